@@ -1,21 +1,6 @@
 internal import Replication
 internal import Transport
 
-/// The cluster that the operator starts a node for.
-package struct ClusterPlace: Hashable, Sendable {
-    /// The cluster's name, in ASCII.
-    package var name: String
-    /// The seeds, which led to the saved members. With other seeds these members are forgotten. So a copy of a file
-    /// does not lead its node to the members that the original knew.
-    package var leads: String
-
-    /// Creates a place.
-    package init(name: String, leads: String) {
-        self.name = name
-        self.leads = leads
-    }
-}
-
 /// The row in `cluster`: the cluster that this database belongs to. See DESIGN.md, "Clusters".
 enum ClusterRecord {
     /// Reads the identity of the cluster, within the transaction that opens the file. A database without an identity
@@ -28,7 +13,7 @@ enum ClusterRecord {
         }
         var identity = read
         if identity.stage == .begun, try isEmpty(connection) {
-            // Of two identities the older one wins. That of an old file without rows would make a node with many rows
+            // The older of two identities wins. So an old file without rows would make a node with many rows
             // hash them all anew.
             identity = configuration.newCluster(configuration.wallClock().milliseconds).named(stored.name)
             try write(identity, connection)

@@ -77,7 +77,7 @@ final class RowWriter {
 
     func create(_ key: ByteString, _ text: ByteString) throws(StoreError) -> CreateOutcome {
         // A spoilt row still occupies its key.
-        guard let found = try unlessSpoilt({ () throws(StoreError) in try table.todo(key: key) }) else {
+        guard let found = try ignoringInvalidRow({ () throws(StoreError) in try table.todo(key: key) }) else {
             return .exists(nil)
         }
         if let found { return .exists(Todo(id: found.reference, row: found.row)) }
@@ -131,7 +131,7 @@ final class RowWriter {
     func merge(_ encoded: EncodedRow, at wall: WallReading) throws(StoreError) -> Merged {
         let row = encoded.row
         guard row.isValid else { return .passedOver }
-        let found = try unlessSpoilt { () throws(StoreError) in try table.row(key: row.key) }
+        let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: row.key) }
         guard let stored = found else { return .passedOver }
         guard let old = stored else {
             clock.observe(row.latestStamp.time, at: wall)
@@ -151,7 +151,7 @@ final class RowWriter {
     /// Finds a todo and checks the condition. A spoilt row counts as absent, as in `Reader`. A missing todo passes
     /// every condition; the caller answers 404.
     private func find(_ address: TodoAddress, _ condition: TodoCondition?) throws(StoreError) -> StoredRow? {
-        let found = try unlessSpoilt { () throws(StoreError) in
+        let found = try ignoringInvalidRow { () throws(StoreError) in
             switch address {
             case .id(let id): try table.todo(id: id)
             case .externID(let key): try table.todo(key: ByteString(key))
@@ -163,7 +163,7 @@ final class RowWriter {
     }
 
     /// Returns `nil` instead of throwing `invalidRow`.
-    private func unlessSpoilt<Value>(_ read: () throws(StoreError) -> Value) throws(StoreError) -> Value? {
+    private func ignoringInvalidRow<Value>(_ read: () throws(StoreError) -> Value) throws(StoreError) -> Value? {
         do throws(StoreError) { return try read() } catch .invalidRow { return nil }
     }
 

@@ -4,7 +4,7 @@ internal import Runtime
 /// answers them, and begins again.
 final class Writer: Sendable {
     let queue: WriteQueue
-    private let ended = Latch()
+    private let ended = AsyncLatch()
 
     /// Starts the thread. `lock` is released after the core's connection is closed.
     init(_ core: Handover<WriterCore>, queue: WriteQueue, lock: any DatabaseLock) throws(SystemThread.Refused) {

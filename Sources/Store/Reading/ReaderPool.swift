@@ -24,7 +24,7 @@ final class ReaderPool: @unchecked Sendable {
     typealias Job = (Reader) -> Void
 
     private let condition = NSCondition()
-    private let ended = Latch()
+    private let ended = AsyncLatch()
     private let maxJobs: Int
     private let maxLongJobsRunning: Int
     private var shortJobs = Deque<Job>()
@@ -96,7 +96,7 @@ final class ReaderPool: @unchecked Sendable {
     private func run(_ handover: Handover<Reader>) {
         let reader = handover.take()
         while let (jobs, isLong) = next() {
-            reader.together(jobs.count) { for job in jobs { job(reader) } }
+            reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
             if isLong { longJobEnded() }
         }
     }

@@ -3,12 +3,16 @@ internal import class Foundation.NSLock
 /// A gate that opens once. Tasks wait for it.
 ///
 /// `@unchecked Sendable`: all state is used under `lock` only.
-final class Latch: @unchecked Sendable {
+package final class AsyncLatch: @unchecked Sendable {
     private let lock = NSLock()
     private var isOpen = false
     private var waiters: [CheckedContinuation<Void, Never>] = []
 
-    func open() {
+    /// A closed gate.
+    package init() {}
+
+    /// Resumes all waiting tasks. May be called more than once.
+    package func open() {
         let waiters = lock.withLock {
             isOpen = true
             defer { self.waiters = [] }
@@ -17,7 +21,8 @@ final class Latch: @unchecked Sendable {
         for waiter in waiters { waiter.resume() }
     }
 
-    func wait() async {
+    /// Returns when the gate is open. Cancellation does not end the wait.
+    package func wait() async {
         await withCheckedContinuation { continuation in
             let isOpen = lock.withLock {
                 if !self.isOpen { waiters.append(continuation) }

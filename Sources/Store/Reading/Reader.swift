@@ -141,7 +141,7 @@ final class Reader {
 
     /// Runs `body` in one transaction if that can begin, so that each of several reads does not need its own. `body`
     /// must not take a snapshot.
-    func together(_ count: Int, _ body: () -> Void) {
+    func inOneTransaction(_ count: Int, _ body: () -> Void) {
         let hasBegun = count > 1 && (try? begin.run()) != nil
         body()
         if hasBegun { end() }
