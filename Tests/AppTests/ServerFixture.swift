@@ -33,7 +33,7 @@ func withServer(
         continuation.yield(port)
         continuation.finish()
     }
-    let group = ServiceGroup(services: [DrainingHTTP(server: server, limit: drainLimit)], logger: .silent)
+    let group = ServiceGroup(services: [HTTPService(server: server, limit: drainLimit)], logger: .silent)
     try await withThrowingTaskGroup(of: Void.self) { tasks in
         tasks.addTask {
             defer {

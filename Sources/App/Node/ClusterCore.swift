@@ -41,7 +41,7 @@ struct ClusterCore: Service {
         self.transport = transport
         if cluster.encryptKey == nil, !transport.boundAddress.isLoopback {
             logger.log(
-                .warning, "No cluster.encrypt_key: whoever reaches this address can read and change all todos",
+                .warning, "No cluster.encrypt_key: any host that reaches this address can read and change all todos",
                 [.bindAddress: transport.boundAddress])
         }
     }

@@ -25,11 +25,11 @@ struct HTTPCredentials: Sendable {
         certificate = LockedBox(loaded.map { ($0.validity, false) })
         tokens = try settings.tokens.map { try AccessTokens(try Self.tokens($0, logger)) }
         if tokens != nil, tls == nil, !settings.isLoopback {
-            logger.warning("Tokens without node.http.tls: whoever sees the traffic of this node can read and use them")
+            logger.warning("Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
         }
         if tokens == nil, settings.tls?.clientCA == nil, !settings.isLoopback {
             logger.warning(
-                "Neither tokens nor node.http.tls.client_ca: whoever reaches the REST API can read and change all todos"
+                "Neither tokens nor node.http.tls.client_ca: any host that reaches the REST API can read and change all todos"
             )
         }
     }

@@ -97,7 +97,7 @@ private func run(
         // This service comes before the others, so it ends after them.
         services.append(
             .init(
-                service: DrainingHTTP(server: admin, limit: .milliseconds(200)),
+                service: HTTPService(server: admin, limit: .milliseconds(200)),
                 failureTerminationBehavior: .gracefullyShutdownGroup))
     }
     let node = NodeService(
@@ -105,7 +105,7 @@ private func run(
         commits: figures.commits, logger: logger)
     services += [
         .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup),
-        .init(service: DrainingHTTP(server: http), failureTerminationBehavior: .gracefullyShutdownGroup),
+        .init(service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup),
     ]
     var configuration = ServiceGroupConfiguration(services: services, logger: quiet(logger))
     configuration.maximumGracefulShutdownDuration = shutdownLimit

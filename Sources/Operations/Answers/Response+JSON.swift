@@ -30,11 +30,3 @@ extension HTTPFields {
 
     private static let revalidated: HTTPFields = [.contentType: "application/json", .cacheControl: "no-cache"]
 }
-
-extension HTTPField.Name {
-    /// Leads to the next page of a list (RFC 8288).
-    package static let link: Self = {
-        guard let name = Self("Link") else { preconditionFailure("Link is no name of a header") }
-        return name
-    }()
-}

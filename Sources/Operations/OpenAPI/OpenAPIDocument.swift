@@ -153,7 +153,7 @@ extension Schema {
         named: "Fault",
         [
             .required("message", string().example(.string("expected length >= 1"))),
-            .required("location", string().example(.string("body.todo"))),
+            .required("location", string().example(.string("body.name"))),
             .optional("value", any.noted("The value at that place, unless it is long.").example(.string(""))),
         ])
 }

@@ -3,7 +3,7 @@ internal import HTTPTypes
 /// Finds the endpoint for a method and a path.
 ///
 /// The table compares paths segment by segment after percent-decoding, so an encoded slash stays inside its segment. A
-/// parameter cannot be empty, so `/todos/` and `//todos` match nothing.
+/// parameter cannot be empty, so `/books/` and `//books` match nothing.
 struct RouteTable: Sendable {
     enum Match {
         /// `parameters` are the segments of the path that stand for parameters, still percent-encoded.

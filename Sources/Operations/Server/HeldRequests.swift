@@ -3,7 +3,7 @@ internal import NIOCore
 
 /// The requests of one connection or stream whose answers have not ended. They take memory from `CommonRoom.requests`.
 struct HeldRequests {
-    /// The first bytes of a request do not count if no other request is before it. Most requests that write a todo are
+    /// The first bytes of a request do not count if no other request is before it. Most requests with a body are
     /// smaller, so they find room when larger ones do not. The number of connections and streams bounds the sum.
     static let freeBytes = 4 << 10
 

@@ -98,7 +98,7 @@ struct SecureChannel: ServerChildChannel {
     }
 
     /// The library's defaults bound everything else: frames of 16 KiB, 64 KiB of a body that was not read yet, and 200
-    /// resets or control frames of a client in 30 s. Without the last limit, a few packets a second would keep the node
+    /// resets or control frames of a client in 30 s. Without the last limit, a few packets a second would keep the server
     /// busy (CVE-2023-44487, CVE-2019-9515).
     private var http2Configuration: NIOHTTP2Handler.Configuration {
         var configuration = NIOHTTP2Handler.Configuration()

@@ -41,7 +41,7 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
         let text = TodoListText(list, service, room, for: arguments.client)
         if let next = try await text.begin() {
-            headers[.link] = "<\(basePath)\(list.path(behind: next))>; rel=\"next\""
+            headers.setNextPage(basePath + list.path(behind: next))
         }
         return Response(status: .ok, headers: headers, body: text.body)
     }

@@ -38,12 +38,8 @@ struct TodoList: Sendable {
 }
 
 extension Operation.Parameter {
-    static let limit = Operation.Parameter(
-        "limit", in: .query, .integer(1...TodoList.maximumLimit).example(.number("100")),
-        "The most todos in the answer. The `Link` header leads to the next page.")
-    static let cursor = Operation.Parameter(
-        "cursor", in: .query, .string(pattern: TodoCursor.pattern),
-        "The place where the page begins. Take it from the `Link` header of the previous page of this node.")
+    static let limit = pageLimit(upTo: TodoList.maximumLimit, items: "todos")
+    static let cursor = pageCursor(TodoCursor.pattern)
     static let completed = Operation.Parameter(
         "completed", in: .query, .boolean, "Only completed todos, or only open ones.")
 }

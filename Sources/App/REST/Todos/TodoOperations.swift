@@ -54,7 +54,7 @@ extension Operation {
             "Without `limit` the answer has all todos, and is sent while they are read. Todos that are created meanwhile are "
             + "missing, and no todo is there twice.",
         parameters: [.limit, .cursor, .completed, .ifMatch, .ifNoneMatch],
-        answer: Answer(status: .ok, note: "The todos.", schema: .array(of: .todo), headers: [.listTag, .link]))
+        answer: Answer(status: .ok, note: "The todos.", schema: .array(of: .todo), headers: [.listTag, .nextPage]))
 
     static let createTodo = Operation(
         id: "create-todo", method: .post, path: "/todos", tag: todosTag, summary: "Create a todo", body: .createTodo,
@@ -111,5 +111,4 @@ extension Operation.Header {
     static let entityTag = Self(
         name: .eTag, note: "The strong tag of this state on this node, for `If-Match` and `If-None-Match`.")
     static let listTag = Self(name: .eTag, note: "The weak tag of this state, for `If-None-Match`.")
-    static let link = Self(name: .link, note: "The next page, with `rel=\"next\"`. Missing on the last page.")
 }

@@ -3,7 +3,7 @@ internal import ServiceLifecycle
 
 /// The REST API with a time limit for its last requests. A client that reads slowly must not keep the node from saying
 /// farewell to the cluster.
-struct DrainingHTTP: Service {
+struct HTTPService: Service {
     let server: HTTPServer
     /// How long the last requests may take after the node was told to stop.
     var limit: Duration = .seconds(2)
