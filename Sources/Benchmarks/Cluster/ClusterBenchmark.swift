@@ -62,7 +62,7 @@ package struct ClusterBenchmark: Sendable {
         var figures: [[Scene: Double]] = []
         for transport in options.transports {
             let life = LifeBenchmark(fleet: fleet, options: options, transport: transport)
-            figures.append(try await Blocking.run { try life.run(progress) })
+            figures.append(try await Blocking.run { try life.run(named: transport, progress) })
         }
         for scene in Scene.allCases { table.add(scene.rawValue, figures.map { $0[scene] }) }
         report.tables.append(table)

@@ -15,14 +15,15 @@ package struct CompareBenchmark: Sendable {
     private let fleets: [Fleet]
     private let transports: [String]
     private let rounds: Int
+    private let lives: Int
 
     /// `transports`: their names in the configuration; both programs must have them. `rounds`: number of bursts for each
-    /// load and program.
-    package init(_ fleet: Fleet, with other: Fleet, transports: [String], rounds: Int) {
-        (fleets, self.transports, self.rounds) = ([fleet, other], transports, rounds)
+    /// load and program. `lives`: how often each program runs a cluster from its start to a failure; may be 0.
+    package init(_ fleet: Fleet, with other: Fleet, transports: [String], rounds: Int, lives: Int) {
+        (fleets, self.transports, self.rounds, self.lives) = ([fleet, other], transports, rounds, lives)
     }
 
-    /// Takes about two minutes with 60 rounds. All its processes have ended when it returns, also after a cancellation.
+    /// Takes about three minutes with 60 rounds. All its processes have ended when it returns, also after a cancellation.
     package func run(
         machine: Machine, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> BenchmarkReport {
@@ -56,7 +57,27 @@ package struct CompareBenchmark: Sendable {
                 """)
         try measureRequests(&table, progress)
         for transport in transports { try measureReplication(transport, &table, progress) }
+        for transport in transports where lives > 0 { try measureLives(transport, &table, progress) }
         return table
+    }
+
+    /// Measures the scenes of `bench cluster`. The two clusters run one after the other, so these ratios vary more.
+    private func measureLives(
+        _ transport: String, _ table: inout BenchmarkReport.Table, _ progress: (String) -> Void
+    ) throws(BenchmarkError) {
+        var options = ClusterBenchmark.Options(transports: [transport])
+        options.idleSeconds = 5
+        var figures: [[[Scene: Double]]] = [[], []]
+        for round in 0..<lives {
+            for program in PairedSamples.order(in: round) {
+                let life = LifeBenchmark(fleet: fleets[program], options: options, transport: transport)
+                figures[program].append(try life.run(named: "\(transport)-life-\(round)", progress))
+            }
+        }
+        for scene in Scene.allCases {
+            let samples = try PairedSamples(rounds: lives, isTime: scene != .burstRate) { figures[$0][$1][scene] ?? 0 }
+            table.add("\(transport), \(scene.rawValue)", samples.figures)
+        }
     }
 
     /// Measures the REST API of a node that stands alone.
@@ -119,9 +140,15 @@ package struct CompareBenchmark: Sendable {
 
     private static var loads: [Load] {
         let (one, list) = (HTTPRequestText.get("/todos/1"), HTTPRequestText.get("/todos"))
-        let reads = [
+        // A node keeps its newest page. It reads a page after a cursor for each request.
+        let page = HTTPRequestText.get("/todos?cursor=00007fffffffffff7fffffffffffffff")
+        let others = [
             Load(name: "read one todo", connections: 64) { _, _ in one },
             Load(name: "list of \(listCount)", connections: 16) { _, _ in list },
+            Load(name: "list of \(listCount) after a cursor", connections: 16) { _, _ in page },
+            Load(name: "complete or reopen", connections: 16) { _, number in
+                HTTPRequestText.complete("todo-\(number % listCount)", (number / listCount).isMultiple(of: 2))
+            },
         ]
         let creates = [1, 16, 64].map { connections in
             Load(name: "create", connections: connections, status: 201) { round, number in
@@ -129,6 +156,6 @@ package struct CompareBenchmark: Sendable {
             }
         }
         // Creates come last, since they make the list longer.
-        return reads + creates
+        return others + creates
     }
 }

@@ -138,8 +138,8 @@ enum HTTPRequestText {
         return write("POST", "/todos", body)
     }
 
-    static func complete(_ externID: String) -> [UInt8] {
-        write("PUT", "/todos/by-extern-id/\(externID)", "{\"completed\":true}")
+    static func complete(_ externID: String, _ isCompleted: Bool = true) -> [UInt8] {
+        write("PUT", "/todos/by-extern-id/\(externID)", "{\"completed\":\(isCompleted)}")
     }
 
     private static func write(_ method: String, _ path: String, _ body: String) -> [UInt8] {

@@ -7,12 +7,13 @@ struct LifeBenchmark {
     let options: ClusterBenchmark.Options
     let transport: String
 
-    func run(_ progress: (String) -> Void) throws(BenchmarkError) -> [Scene: Double] {
+    /// `name` names the files of the nodes. The fleet must not have used it before.
+    func run(named name: String, _ progress: (String) -> Void) throws(BenchmarkError) -> [Scene: Double] {
         func show(_ text: String) { progress("\(transport): \(text)") }
         var figures: [Scene: Double] = [:]
         show("forms")
         let start = try TestedCluster.start(
-            3, spare: 1, named: transport, in: fleet, transport: transport, key: options.key)
+            3, spare: 1, named: name, in: fleet, transport: transport, key: options.key)
         let (cluster, fourth) = (start.cluster, start.spare[0])
         defer { for node in cluster.nodes + [fourth] { node.stop() } }
         figures[.formed] = start.seconds

@@ -9,12 +9,15 @@ struct PairedSamples {
     ) throws(BenchmarkError) {
         self.isTime = isTime
         for round in 0..<rounds {
-            for program in round.isMultiple(of: 2) ? [0, 1] : [1, 0] {
+            for program in Self.order(in: round) {
                 let sample = try measure(program, round)
                 samples[program].append(sample)
             }
         }
     }
+
+    /// The programs in the order in which a round measures them.
+    static func order(in round: Int) -> [Int] { round.isMultiple(of: 2) ? [0, 1] : [1, 0] }
 
     /// The median and the quartiles of the rounds' ratios, then the median of each program. A ratio above 1 means that
     /// program 0 is faster.

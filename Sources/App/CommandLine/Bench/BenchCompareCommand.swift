@@ -10,11 +10,13 @@ struct BenchCompareCommand: AsyncParsableCommand {
         discussion: """
             Starts nodes of both programs on free ports of 127.0.0.1, and ends them. The speed of a machine changes from \
             minute to minute. So the programs take turns in very short bursts, and only the ratio of their speeds \
-            counts. Takes about two minutes.
+            counts. Takes about three minutes.
             """, helpNames: CommandLineNames.help)
 
     @Argument(help: "The executable of the other build.") var program: String
     @Option(help: "Bursts for each load and program.") var rounds = 60
+    @Option(help: "Rounds that also compare start, idling, full sync and failure of a cluster: 40 s for each transport.")
+    var lives = 0
     @Option(help: "Where the databases are put.") var directory: String?
     @OptionGroup var output: BenchOutput
 
@@ -23,15 +25,16 @@ struct BenchCompareCommand: AsyncParsableCommand {
             throw ValidationError("\(program) is not an executable file")
         }
         guard (1...10_000).contains(rounds) else { throw ValidationError("--rounds must be 1 to 10000") }
+        guard (0...100).contains(lives) else { throw ValidationError("--lives must be 0 to 100") }
         let directory = try BenchDirectory.checked(directory)
         let machine = Machine(directory: directory, version: BuildInfo.version)
         // Nodes start in another directory, so the path must not be relative.
         let path = URL(fileURLWithPath: program).path
         let transports = TransportRegistry.current.kinds
-        try await output.report { [rounds] progress in
+        try await output.report { [rounds, lives] progress in
             let fleet = try Fleet(in: directory)
             let other = try Fleet(executable: path, in: directory)
-            return try await CompareBenchmark(fleet, with: other, transports: transports, rounds: rounds)
+            return try await CompareBenchmark(fleet, with: other, transports: transports, rounds: rounds, lives: lives)
                 .run(machine: machine, progress)
         }
     }
