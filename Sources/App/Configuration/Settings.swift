@@ -149,15 +149,3 @@ extension Settings {
             name: cluster.name, leads: cluster.seeds.map(\.description).sorted().joined(separator: " "))
     }
 }
-
-/// A host name, an IPv4 address or an IPv6 address (without brackets), and a port. A name is resolved again at each
-/// use.
-struct HostAndPort: Sendable, Hashable, CustomStringConvertible {
-    var host: String
-    var port: UInt16
-
-    var description: String { host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]:\(port)" : "\(host):\(port)" }
-
-    /// Whether only this machine reaches the address. Of all names, only `localhost` counts as such.
-    var isLoopback: Bool { host.isSame(as: "localhost") || PeerAddress(description)?.isLoopback == true }
-}

@@ -1,0 +1,30 @@
+/// The result of a merge.
+package struct MergeOutcome: Hashable, Sendable {
+    /// For each row, in the given order: whether it changed anything here.
+    package var isNews: [Bool]
+    /// Rows that were news, and whose stamps are further ahead of the wall than right clocks make them.
+    package var aheadCount: Int
+    /// The greatest stamp among those. Its origin is the node whose clock was ahead.
+    package var furthestAhead: Stamp?
+    /// Rows left out, since they break a rule of the table or another program has spoilt the row here.
+    package var passedOverCount: Int
+
+    /// Creates a result, by default without rows that are ahead or were left out.
+    package init(isNews: [Bool], aheadCount: Int = 0, furthestAhead: Stamp? = nil, passedOverCount: Int = 0) {
+        self.isNews = isNews
+        self.aheadCount = aheadCount
+        self.furthestAhead = furthestAhead
+        self.passedOverCount = passedOverCount
+    }
+
+    /// Counts a row with the greatest stamp `stamp` that was news, if the clock of its writer was ahead. `stored`: the
+    /// greatest stamp of the row that it replaced. A write over a row that is ahead must itself be ahead, and is not
+    /// counted. Nothing is counted while the wall time is unconfirmed, since this node's clock may be the wrong one.
+    package mutating func noteNews(_ stamp: Stamp, over stored: Stamp?, at wall: WallReading) {
+        guard wall.isConfirmed, wall.isAhead(stamp.time), !(stored.map { wall.isAhead($0.time) } ?? false) else {
+            return
+        }
+        aheadCount += 1
+        furthestAhead = max(furthestAhead ?? stamp, stamp)
+    }
+}

@@ -1,0 +1,16 @@
+/// The top of a hash tree: its summary, the 256 sums below the root, and the cluster whose key they were made with.
+package struct TopSums: Hashable, Sendable {
+    /// Root and count.
+    package let summary: TreeSummary
+    /// The 256 sums below the root, shortened to eight bytes.
+    package let sums: [UInt64]
+    /// The cluster whose key the sums were made with.
+    package let cluster: ClusterIdentity
+
+    /// Creates the top of a tree. All three must be of one moment.
+    package init(summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity) {
+        self.summary = summary
+        self.sums = sums
+        self.cluster = cluster
+    }
+}

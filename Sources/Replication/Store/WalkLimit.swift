@@ -1,0 +1,46 @@
+/// How much one answer to a walk may read and hold. So no walk holds more than a part of the
+/// database, however much its peer asks for.
+///
+/// A bucket is read as a whole. An answer ends with the bucket that brings it to `maxRows` rows or `maxBytes` bytes
+/// read. It holds at most `maxBytes` of rows, or one larger row. Of further rows in its last bucket it holds only the
+/// places. It also holds 24 bytes for each row of its buckets.
+package struct WalkLimit: Hashable, Sendable {
+    /// Rows read.
+    package var maxRows = 4_096
+    /// Bytes of the rows read, and of those held.
+    package var maxBytes = 2 * 1024 * 1024
+
+    /// The limits of all walks but those of tests.
+    package init() {}
+}
+
+/// What an answer to a walk has read and holds, against its limit.
+package struct WalkBudget {
+    /// The limit of the answer.
+    package let limit: WalkLimit
+    private var readRows = 0
+    private var readBytes = 0
+    private var heldBytes = 0
+
+    /// An answer that has read nothing yet.
+    package init(_ limit: WalkLimit) { self.limit = limit }
+
+    /// Whether the answer must not read a further bucket.
+    package var isSpent: Bool { readRows >= limit.maxRows || readBytes >= limit.maxBytes }
+
+    /// A row of this size was read.
+    package mutating func noteRead(_ bytes: Int) {
+        readRows += 1
+        readBytes += bytes
+    }
+
+    /// Reserves room for a row of this size; `false`: the answer must not hold it.
+    package mutating func hold(_ bytes: Int) -> Bool {
+        guard heldBytes + bytes <= limit.maxBytes else { return false }
+        heldBytes += bytes
+        return true
+    }
+
+    /// A held row does not belong to the answer after all.
+    package mutating func release(_ bytes: Int) { heldBytes -= bytes }
+}

@@ -1,0 +1,44 @@
+/// The result of a walk for one side of it.
+package struct WalkOutcome: Hashable, Sendable {
+    /// The donor says that it is synced. Set for the initiator only.
+    package var isPeerSynced = false
+    /// The donor has stored all rows that it was sent. Set for the initiator only.
+    package var hasPeerAll = true
+    /// Why this side has refused the walk; `nil`: it has not.
+    package var refusal: WalkMessage.Refusal?
+    /// Rows that were news here.
+    package var mergedCount = 0
+    /// Rows that came, news or not.
+    package var receivedCount = 0
+    /// Rows sent to the other side.
+    package var sentCount = 0
+    /// Merged rows whose stamps are further ahead of the wall than right clocks make them.
+    package var aheadCount = 0
+    /// The greatest stamp among those.
+    package var furthestAhead: Stamp?
+    /// Rows that were left out of merges: see `MergeOutcome`.
+    package var passedOverCount = 0
+    /// Merges that the store of this side could not carry out.
+    package var failedMergeCount = 0
+    /// How often this side has sent and then waited for the other one. The driver counts it.
+    package var roundTrips = 0
+
+    /// The result before anything was exchanged.
+    package init() {}
+
+    /// Whether all rows that came are stored here.
+    package var isWhole: Bool { passedOverCount == 0 && failedMergeCount == 0 }
+
+    /// Whether the walk repaired a difference. The peer has later versions of the rows that were passed over here, so
+    /// what is sent for them is in vain and not counted.
+    package var isProductive: Bool { mergedCount > 0 || sentCount > passedOverCount }
+
+    /// Adds the result of one merge.
+    package mutating func note(_ merge: MergeOutcome) {
+        receivedCount += merge.isNews.count
+        mergedCount += merge.isNews.count { $0 }
+        aheadCount += merge.aheadCount
+        passedOverCount += merge.passedOverCount
+        if let stamp = merge.furthestAhead { furthestAhead = max(furthestAhead ?? stamp, stamp) }
+    }
+}
