@@ -144,7 +144,7 @@ struct MemberTable: Sendable {
     }
 
     /// Marks every unconfirmed member so that its join is broadcast when it is confirmed.
-    mutating func tellOfUnconfirmed() {
+    mutating func markUnconfirmedAsNews() {
         for list in [List.vouched, .plain, .checking] {
             for slot in self[list] where !self[slot].isNews { update(slot) { $0.isNews = true } }
         }

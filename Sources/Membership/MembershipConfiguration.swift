@@ -42,7 +42,7 @@ package struct MembershipConfiguration: Hashable, Sendable {
     /// The local health runs from 0 to one less than this. Default 8, so that probes wait at most 8 times as long.
     package var localHealthLimit = 8
 
-    /// Time between push/pulls with a random member in clusters of up to 32 members. `Formulas.pushPullInterval`
+    /// Time between push/pulls with a random member in clusters of up to 32 members. `SWIMFormulas.pushPullInterval`
     /// lengthens it for larger ones. Default 30 s.
     package var pushPullInterval: Duration = .seconds(30)
 

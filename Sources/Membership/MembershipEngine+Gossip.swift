@@ -202,7 +202,7 @@ extension MembershipEngine {
     /// members that are alive, and one suspect. If it counted all suspects, members that crash together would need
     /// confirmations from each other.
     private func neededConfirmations(suspectCount: Int, newcomerCount: Int = 0) -> Int {
-        Formulas.neededConfirmations(
+        SWIMFormulas.neededConfirmations(
             multiplier: configuration.suspicionMultiplier, memberCount: clusterSize - suspectCount - newcomerCount + 1)
     }
 
@@ -240,7 +240,7 @@ extension MembershipEngine {
     private func newSuspicion(of suspect: MemberRecord, by accuser: String) -> Suspicion {
         let minimum = max(
             configuration.minimumSuspicion,
-            Formulas.minimumSuspicion(
+            SWIMFormulas.minimumSuspicion(
                 multiplier: configuration.suspicionMultiplier, memberCount: clusterSize,
                 interval: configuration.probeInterval))
         let needed = neededConfirmations(

@@ -69,7 +69,7 @@ extension MembershipEngine {
             let isNews = !weDialled || table.liveCount + table.unconfirmedCount > 0
             // A node that joins here was not in the earlier list that named the unconfirmed members, so they are news
             // to it.
-            if !weDialled { table.tellOfUnconfirmed() }
+            if !weDialled { table.markUnconfirmedAsNews() }
             for (index, node) in remote.nodes.enumerated() {
                 apply(node, from: peer, weDialled: weDialled, isNews: isNews, isFirst: index == 0)
             }
@@ -108,7 +108,7 @@ extension MembershipEngine {
 
     mutating func pushPullTick(settling: Duration) {
         guard !isLeaving else { return }
-        let regular = Formulas.pushPullInterval(configuration.pushPullInterval, memberCount: clusterSize)
+        let regular = SWIMFormulas.pushPullInterval(configuration.pushPullInterval, memberCount: clusterSize)
         if own.reachability.isInDoubt {
             // The peers' lists show whether other nodes reach this one, so the next one should come soon.
             clock.add(.pushPull(settling: settling), in: configuration.firstPushPullInterval)

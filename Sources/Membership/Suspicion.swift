@@ -39,7 +39,7 @@ struct Suspicion: Sendable {
     private mutating func refreshDeadline() {
         deadline =
             startedAt
-            + Formulas.suspicionTimeout(
+            + SWIMFormulas.suspicionTimeout(
                 confirmations: min(accusers.count - 1, needed), needed: needed, minimum: minimum, maximum: maximum)
     }
 }

@@ -8,7 +8,7 @@ final class Dial {
         /// Waits for the welcome.
         case connecting(until: ContinuousClock.Instant)
         /// The attempt failed; a plain connection finds out why.
-        case probing(StrangerProbe, until: ContinuousClock.Instant)
+        case probing(DialDiagnosis, until: ContinuousClock.Instant)
         case up(Hello)
         case over
     }
@@ -62,7 +62,7 @@ final class Dial {
     }
 
     /// Waits while a plain connection finds out why the attempt failed.
-    func wait(for probe: StrangerProbe) {
+    func wait(for probe: DialDiagnosis) {
         guard case .connecting(let deadline) = state else { return probe.close() }
         state = .probing(probe, until: deadline)
     }

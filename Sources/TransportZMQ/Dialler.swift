@@ -270,8 +270,8 @@ final class Dialler {
         // Only exchanges report the exact reason.
         guard dial.hasWaiting else { return lose(dial, .noAnswer) }
         let source = shared.local.source(towards: dial.address)
-        do throws(StrangerProbe.AtOnce) {
-            let probe = try StrangerProbe(dial.address, from: source, poller: shared.reactor.poller) {
+        do throws(DialDiagnosis.AtOnce) {
+            let probe = try DialDiagnosis(dial.address, from: source, poller: shared.reactor.poller) {
                 [unowned self, unowned dial] finding in
                 lose(dial, finding.error(hasKey: shared.reactor.hasKey, ofZMTP: known))
             }

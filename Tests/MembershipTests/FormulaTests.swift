@@ -23,7 +23,7 @@ struct FormulaTests {
         let rows = Vector.formula("push_pull_scale")
         #expect(rows.count == 8)
         for row in rows {
-            let interval = Formulas.pushPullInterval(.seconds(row["interval_s"] ?? 0), memberCount: row["n"] ?? 0)
+            let interval = SWIMFormulas.pushPullInterval(.seconds(row["interval_s"] ?? 0), memberCount: row["n"] ?? 0)
             #expect(interval == .seconds(row["s"] ?? 0))
         }
     }
@@ -33,7 +33,7 @@ struct FormulaTests {
         let rows = Vector.formula("suspicion_timeout")
         #expect(rows.count == 9)
         for row in rows {
-            let minimum = Formulas.minimumSuspicion(
+            let minimum = SWIMFormulas.minimumSuspicion(
                 multiplier: row["mult"] ?? 0, memberCount: row["n"] ?? 0,
                 interval: .milliseconds(row["interval_ms"] ?? 0))
             #expect(minimum == .milliseconds(row["min_ms"] ?? 0))
@@ -45,7 +45,7 @@ struct FormulaTests {
         let rows = Vector.formula("suspicion_remaining")
         #expect(rows.count == 9)
         for row in rows {
-            let timeout = Formulas.suspicionTimeout(
+            let timeout = SWIMFormulas.suspicionTimeout(
                 confirmations: row["confirmations"] ?? 0, needed: row["k"] ?? 0,
                 minimum: .milliseconds(row["min_ms"] ?? 0), maximum: .milliseconds(row["max_ms"] ?? 0))
             #expect(timeout - .milliseconds(row["elapsed_ms"] ?? 0) == .milliseconds(row["remaining_ms"] ?? 0))
@@ -54,8 +54,8 @@ struct FormulaTests {
 
     @Test("Three members need no confirmations, four need two")
     func neededConfirmations() {
-        #expect((0...3).map { Formulas.neededConfirmations(multiplier: 4, memberCount: $0) } == [0, 0, 0, 0])
-        #expect(Formulas.neededConfirmations(multiplier: 4, memberCount: 4) == 2)
-        #expect(Formulas.neededConfirmations(multiplier: 1, memberCount: 1_000) == 0)
+        #expect((0...3).map { SWIMFormulas.neededConfirmations(multiplier: 4, memberCount: $0) } == [0, 0, 0, 0])
+        #expect(SWIMFormulas.neededConfirmations(multiplier: 4, memberCount: 4) == 2)
+        #expect(SWIMFormulas.neededConfirmations(multiplier: 1, memberCount: 1_000) == 0)
     }
 }

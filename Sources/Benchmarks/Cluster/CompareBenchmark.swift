@@ -85,7 +85,9 @@ package struct CompareBenchmark: Sendable {
         _ table: inout BenchmarkReport.Table, _ progress: (String) -> Void
     ) throws(BenchmarkError) {
         let ports = try Fleet.freePorts(fleets.count)
-        let nodes = zip(fleets, ports).map { Node("alone", in: $0, port: 0, httpPort: $1, Node.Options()) }
+        let nodes = zip(fleets, ports).map {
+            MeasuredNode("alone", in: $0, port: 0, httpPort: $1, MeasuredNode.Options())
+        }
         defer { for node in nodes { node.stop() } }
         for node in nodes {
             try node.start()

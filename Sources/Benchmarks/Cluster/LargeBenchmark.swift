@@ -78,9 +78,9 @@ struct LargeBenchmark: Sendable {
         var found = Found()
         let ports = try Fleet.freePorts(6)
         let nodes = (0..<3).map { index in
-            Node(
+            MeasuredNode(
                 "large-\(transport)-\(index + 1)", in: fleet, port: ports[index], httpPort: ports[3 + index],
-                Node.Options(
+                MeasuredNode.Options(
                     transport: transport, key: options.key, seeds: index == 2 ? [] : [ports[0], ports[1]],
                     logLevel: "info"))
         }
@@ -120,7 +120,7 @@ struct LargeBenchmark: Sendable {
     }
 
     private func repair(
-        _ donor: Node, _ joiner: Node, _ count: Int, _ found: inout Found, _ progress: (String) -> Void
+        _ donor: MeasuredNode, _ joiner: MeasuredNode, _ count: Int, _ found: inout Found, _ progress: (String) -> Void
     ) throws {
         progress("\(Self.differingTodos) differ")
         joiner.stop()

@@ -72,7 +72,9 @@ struct LifeBenchmark {
         cluster.nodes.map(\.figures.processorSeconds)
     }
 
-    private func all(_ nodes: [Node], say statuses: [String], of member: Node) throws(BenchmarkError) -> Bool {
+    private func all(_ nodes: [MeasuredNode], say statuses: [String], of member: MeasuredNode) throws(BenchmarkError)
+        -> Bool
+    {
         for node in nodes {
             let status = try node.info().members.first { $0.name == member.name }?.status
             guard let status, statuses.contains(status) else { return false }

@@ -28,8 +28,8 @@ struct SingleNodeBenchmark {
     /// The measurements alternate in each round.
     func run(_ progress: (String) -> Void) throws -> (table: BenchmarkReport.Table, chart: Chart) {
         let ports = try Fleet.freePorts(6)
-        let reader = Node("reader", in: fleet, port: ports[0], httpPort: ports[1], Node.Options())
-        let writer = Node("writer", in: fleet, port: ports[2], httpPort: ports[3], Node.Options())
+        let reader = MeasuredNode("reader", in: fleet, port: ports[0], httpPort: ports[1], MeasuredNode.Options())
+        let writer = MeasuredNode("writer", in: fleet, port: ports[2], httpPort: ports[3], MeasuredNode.Options())
         for node in [reader, writer] {
             try node.start()
             try waitUntil(30, "\(node.name) ready") { () throws(BenchmarkError) in try node.isReady() }
@@ -109,7 +109,7 @@ struct SingleNodeBenchmark {
         return (table, .bars(BarChart(title: "one node: requests per second", bars: bars)))
     }
 
-    private func bareHandler(like node: Node, _ path: String, port: UInt16) throws(BenchmarkError) -> Process {
+    private func bareHandler(like node: MeasuredNode, _ path: String, port: UInt16) throws(BenchmarkError) -> Process {
         let body = try node.ask(HTTPRequestText.get(path)).body
         let file = "\(fleet.directory)/body-\(port)"
         do {

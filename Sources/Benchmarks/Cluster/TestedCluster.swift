@@ -2,20 +2,20 @@ internal import Glibc
 
 /// Nodes that have each other as seeds.
 struct TestedCluster {
-    let nodes: [Node]
+    let nodes: [MeasuredNode]
 
     /// Starts `count` nodes at once. Returns when all are ready and each sees all alive, with the seconds that this
     /// took. The `spare` nodes are not started. A node continues with the database of its name if there is one.
     static func start(
         _ count: Int, spare: Int = 0, named name: String, in fleet: Fleet, transport: String, key: String
-    ) throws(BenchmarkError) -> (cluster: TestedCluster, spare: [Node], seconds: Double) {
+    ) throws(BenchmarkError) -> (cluster: TestedCluster, spare: [MeasuredNode], seconds: Double) {
         let ports = try Fleet.freePorts(2 * (count + spare))
         let seeds = Array(ports[..<count])
-        var nodes: [Node] = []
+        var nodes: [MeasuredNode] = []
         for index in 0..<(count + spare) {
-            let options = Node.Options(transport: transport, key: key, seeds: seeds)
+            let options = MeasuredNode.Options(transport: transport, key: key, seeds: seeds)
             nodes.append(
-                Node(
+                MeasuredNode(
                     "\(name)-\(index + 1)", in: fleet, port: ports[index],
                     httpPort: ports[count + spare + index], options))
         }

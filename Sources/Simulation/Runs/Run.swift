@@ -35,7 +35,7 @@ package struct Run {
         package var acknowledgedCount: Int
         /// Writes that were refused or failed.
         package var refusedCount: Int
-        /// See `Ledger.exemptedCount`.
+        /// See `ClientLedger.exemptedCount`.
         package var exemptedCount: Int
         /// Time from the end of all faults until everything was whole and equal; `nil` where that did not happen.
         package var healedAfter: Duration?

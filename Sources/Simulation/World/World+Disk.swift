@@ -136,7 +136,7 @@ extension World {
     func note(_ result: DatabaseResult, isAcknowledged: Bool, on node: SimulatedNode) {
         guard case .write(let write) = result.work else { return }
         func note(_ row: Row, _ isTimely: Bool, _ isAcknowledged: Bool) {
-            let span = Ledger.Span(askedAt: write.askedAt, answeredAt: now, isTimely: isTimely)
+            let span = ClientLedger.Span(askedAt: write.askedAt, answeredAt: now, isTimely: isTimely)
             ledger.committed(row, span, isAcknowledged: isAcknowledged)
         }
         for attempt in result.attempts { note(attempt, false, false) }

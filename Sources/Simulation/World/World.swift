@@ -62,7 +62,7 @@ package final class World {
     var nodes: [SimulatedNode] = []
     var network: Network
     /// Every write of a client, for the checkers of data.
-    package internal(set) var ledger = Ledger()
+    package internal(set) var ledger = ClientLedger()
     /// How fast writes spread; `nil` where that is not measured.
     package internal(set) var spread: Spread?
     /// How members have judged each other; `nil` where that is not recorded.

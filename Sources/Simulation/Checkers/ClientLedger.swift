@@ -5,7 +5,7 @@ internal import Transport
 ///
 /// The ledger keeps every write to every register, and judges replicas by one rule: the write with the greatest (time,
 /// origin) stands. The rule is written out here again, so that a mistake in `Row.merged` does not hide itself.
-package struct Ledger: Sendable {
+package struct ClientLedger: Sendable {
     /// One write to one register.
     struct Version<Value: Hashable & Sendable>: Sendable {
         var value: Value
@@ -108,7 +108,7 @@ package struct Ledger: Sendable {
 }
 
 // What a replica must hold in the end.
-extension Ledger {
+extension ClientLedger {
     /// What is wrong with a replica: the first fault of each kind.
     func faults(of replica: any Replica) -> [(checker: Violation.Checker, detail: String)] {
         var faults: [(checker: Violation.Checker, detail: String)] = []
@@ -170,7 +170,7 @@ extension Ledger {
 }
 
 // The order of writes as clients saw it.
-extension Ledger {
+extension ClientLedger {
     /// Of two writes further apart than this the later one has the later stamp, whichever nodes made them. This covers
     /// the difference of two clocks, and how far a stamp may be ahead of its clock.
     static let longestDisorder: Duration = .seconds(20)
@@ -207,7 +207,7 @@ extension Ledger {
     }
 }
 
-extension Ledger.Todo {
+extension ClientLedger.Todo {
     fileprivate var isTimely: Bool {
         presence.allSatisfy(\.span.isTimely) && text.allSatisfy(\.span.isTimely)
             && completed.allSatisfy(\.span.isTimely)

@@ -2,7 +2,7 @@ internal import Glibc
 internal import Transport
 
 /// The formulas of SWIM and Lifeguard, with the same rounding as memberlist.
-package enum Formulas {
+package enum SWIMFormulas {
     /// Shortest time from suspicion to failure in a cluster of `memberCount`:
     /// multiplier x max(1, log10 n) x interval, the logarithm cut to three decimals.
     package static func minimumSuspicion(multiplier: Int, memberCount: Int, interval: Duration) -> Duration {

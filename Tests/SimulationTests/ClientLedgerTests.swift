@@ -4,8 +4,8 @@ import Testing
 import Transport
 
 /// The ledger judges all other simulations. It must notice each kind of fault, and must not report what is allowed.
-@Suite("Ledger")
-struct LedgerTests {
+@Suite("Ledger of clients")
+struct ClientLedgerTests {
     private let writer = NodeID(1)
 
     private func stamp(_ time: UInt64, _ origin: UInt64 = 1) -> Stamp {
@@ -22,13 +22,13 @@ struct LedgerTests {
         return replica
     }
 
-    private func faults(_ ledger: Ledger, _ replica: MemoryReplica) -> [Violation.Checker] {
+    private func faults(_ ledger: ClientLedger, _ replica: MemoryReplica) -> [Violation.Checker] {
         ledger.faults(of: replica).map(\.checker)
     }
 
     @Test("A write that is there, or replaced by a later one, is no fault")
     func allowed() {
-        var ledger = Ledger()
+        var ledger = ClientLedger()
         ledger.committed(created(1), isAcknowledged: true)
         #expect(faults(ledger, replica(created(1))).isEmpty)
         var edited = created(1)
@@ -46,7 +46,7 @@ struct LedgerTests {
 
     @Test("An acknowledged create, edit or tick that is missing is a lost write")
     func lost() {
-        var ledger = Ledger()
+        var ledger = ClientLedger()
         ledger.committed(created(1), isAcknowledged: true)
         #expect(faults(ledger, replica()) == [.lostWrite])
         var edited = created(1)
@@ -69,7 +69,7 @@ struct LedgerTests {
 
     @Test("A todo that is there although its delete was acknowledged is a resurrection")
     func resurrected() {
-        var ledger = Ledger()
+        var ledger = ClientLedger()
         ledger.committed(created(1), isAcknowledged: true)
         ledger.committed(created(1).deleted(at: stamp(2)), isAcknowledged: true)
         #expect(faults(ledger, replica(created(1))) == [.resurrection])
@@ -79,7 +79,7 @@ struct LedgerTests {
 
     @Test("A key, a value or a stamp that no client wrote is an invented write")
     func invented() {
-        var ledger = Ledger()
+        var ledger = ClientLedger()
         ledger.committed(created(1), isAcknowledged: true)
         #expect(faults(ledger, replica(created(1, text: "b"))) == [.inventedWrite])
         var ticked = created(1)
@@ -91,7 +91,7 @@ struct LedgerTests {
 
     @Test("Writes that only a lost database had may be gone, but not those that another database has")
     func exempt() {
-        var ledger = Ledger()
+        var ledger = ClientLedger()
         ledger.committed(created(1), isAcknowledged: true)
         var kept = ledger
         kept.exempt(replica(created(1)), survivors: [replica(created(1))])
@@ -102,21 +102,21 @@ struct LedgerTests {
         #expect(ledger.exemptedCount == 3 && faults(ledger, replica()).isEmpty)
     }
 
-    private func span(_ asked: Int, _ answered: Int, isTimely: Bool = true) -> Ledger.Span {
-        Ledger.Span(
+    private func span(_ asked: Int, _ answered: Int, isTimely: Bool = true) -> ClientLedger.Span {
+        ClientLedger.Span(
             askedAt: .zero + .seconds(asked), answeredAt: .zero + .seconds(answered), isTimely: isTimely)
     }
 
     @Test("Of two writes far apart the later one has the later stamp, if the clocks were right")
     func disorder() {
         for (asked, isTimely, isFault) in [(22, true, true), (20, true, false), (22, false, false)] {
-            var ledger = Ledger()
+            var ledger = ClientLedger()
             ledger.committed(created(100), span(0, 1), isAcknowledged: true)
             // This write was asked for later, but has an earlier stamp.
             ledger.committed(created(50), span(asked, asked + 1, isTimely: isTimely), isAcknowledged: true)
             #expect(ledger.disorders.isEmpty == !isFault)
         }
-        var ledger = Ledger()
+        var ledger = ClientLedger()
         ledger.committed(created(50), span(0, 1), isAcknowledged: true)
         ledger.committed(created(100), span(60, 61), isAcknowledged: true)
         #expect(ledger.disorders.isEmpty)
@@ -124,7 +124,7 @@ struct LedgerTests {
 
     @Test("A row is lacking if an acknowledged write of it is neither there nor replaced")
     func lacking() {
-        var ledger = Ledger()
+        var ledger = ClientLedger()
         ledger.committed(created(1), isAcknowledged: false)
         #expect(!ledger.isLacking(created(1), in: nil))
         var edited = created(1)
@@ -143,7 +143,7 @@ struct LedgerTests {
     }
 }
 
-extension Ledger {
+extension ClientLedger {
     fileprivate mutating func committed(_ row: Row, isAcknowledged: Bool) {
         committed(row, Span(askedAt: .zero, answeredAt: .zero, isTimely: true), isAcknowledged: isAcknowledged)
     }

@@ -2,7 +2,7 @@ internal import Foundation
 internal import Runtime
 
 /// A real node: a process of the fleet's program on free ports of 127.0.0.1, seen from outside. For one thread at a time.
-final class Node {
+final class MeasuredNode {
     /// Settings of a node.
     struct Options {
         /// The cluster's transport; unused by a node that stands alone.

@@ -2,9 +2,9 @@ internal import CSockets
 internal import Glibc
 import Transport
 
-/// Finds out why no link came about, which libzmq does not report. The probe makes one plain TCP connection, sends the
-/// first bytes of a ZMTP greeting (RFC 23) and examines the answer. Confined to the owner thread.
-final class StrangerProbe {
+/// Finds out why no link came about, which libzmq does not report. It probes with one plain TCP connection: it sends
+/// the first bytes of a ZMTP greeting (RFC 23) and examines the answer. Confined to the owner thread.
+final class DialDiagnosis {
     enum Finding: Equatable {
         case refused
         case noAnswer
