@@ -136,6 +136,6 @@ cluster:
   # allow_clear.
   encrypt_key: null
 
-  # true: a cluster without a key may listen where other machines reach it. Whoever reaches bind_addr can then read and
-  # change all todos, and stop nodes. Only for a network of the nodes alone.
+  # true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then
+  # read and change all todos, and stop nodes. Only for a network of the nodes alone.
   allow_clear: false

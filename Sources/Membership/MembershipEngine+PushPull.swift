@@ -86,8 +86,8 @@ extension MembershipEngine {
     }
 
     /// Whether this node delays its start because another node has its name or its identity. Meanwhile it answers no
-    /// pings or push/pulls, so that other nodes do not take it for a member. Of two such nodes that start together one
-    /// then goes on.
+    /// pings or push/pulls, so that other nodes do not take it for a member. So if two such nodes start together, one
+    /// goes on.
     package var isHeldBack: Bool { joiner.isHeldBack }
 
     /// Whether this node has met every node that it knows of and that may belong to its cluster.

@@ -125,6 +125,6 @@ extension FigureChecks {
             lifecycle),
         .perSetting("Every drop that is reported is counted, and those yet to be reported", drops),
         .perSetting("Open exchanges count on both sides until they are over", exchanges),
-        .perPlugin("Whoever is turned away is counted each time, though reported once", refusals),
+        .perPlugin("A refused peer is counted each time, though reported once", refusals),
     ]
 }

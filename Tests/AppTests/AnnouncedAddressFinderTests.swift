@@ -64,7 +64,7 @@ struct AnnouncedAddressFinderTests {
         #expect(isNews && finder.address == machine.addresses[0])
     }
 
-    @Test("Of several addresses it tells the one from which it reaches others, and keeps that")
+    @Test("A node with several addresses announces the one from which it reaches others, and keeps that")
     func ways() throws {
         let machine = Fake()
         machine.addresses = [try address("172.17.0.1:7946"), try address("10.0.0.2:7946")]

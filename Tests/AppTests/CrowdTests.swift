@@ -142,7 +142,7 @@ struct CrowdTests {
         }
     }
 
-    @Test("Where all places are taken the longest idle connection gives way, whoever has it")
+    @Test("When all places are taken, the longest idle connection of any client gives way")
     func allIdle() async throws {
         try await withServer(limits: Self.eight) { port, _ in
             var connections: [RawConnection] = []

@@ -10,7 +10,7 @@ enum HTTP2Frames {
         var stream: UInt32
         var payload: [UInt8]
 
-        /// Of a frame that resets a stream, or ends a connection.
+        /// The code in a frame that resets a stream, or ends a connection.
         var errorCode: UInt32? {
             let bytes = kind == Kind.goAway.rawValue ? payload.dropFirst(4).prefix(4) : payload.prefix(4)
             return bytes.count == 4 ? bytes.reduce(0) { $0 << 8 | UInt32($1) } : nil

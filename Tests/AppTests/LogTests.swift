@@ -39,7 +39,7 @@ struct LogTests {
         }
     }
 
-    @Test("Who logs never waits for who reads; what is dropped is counted, and told as soon as there is room")
+    @Test("Logging never waits for the reader; dropped lines are counted, and reported as soon as there is room")
     func unread() throws {
         let pipe = try Pipe()
         let writer = LineWriter(pipe.writer, maximumBytes: 10_000)

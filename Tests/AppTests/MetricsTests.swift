@@ -126,7 +126,7 @@ extension Scrape {
         self.init(String(decoding: TextFormat.text(NodeMetrics.all, figures), as: UTF8.self))
     }
 
-    /// Of requests only.
+    /// Has the figures of requests only.
     init(_ http: HTTPMetrics) { self.init(NodeFigures(http: http, commits: CommitMetrics())) }
 
     func lag(_ peer: String) -> Double? { self["acs_replication_lag_seconds{peer=\"\(peer)\"}"] }

@@ -25,8 +25,8 @@ struct SQLiteFile: Sendable {
 
     func run(_ statements: String) throws { try rows(statements) }
 
-    /// Makes a database of the first version with todos `todo-1` to `todo-count`. Each third one is completed. Of 5,000
-    /// todos five share each `created_at`; up to 1,000 have different ones.
+    /// Makes a database of the first version with todos `todo-1` to `todo-count`. Each third one is completed. With
+    /// 5,000 todos, five share each `created_at`; up to 1,000 have different ones.
     func fill(_ count: Int) throws {
         try run(Self.seedSchema)
         try run(

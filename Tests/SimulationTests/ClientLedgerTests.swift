@@ -107,7 +107,7 @@ struct ClientLedgerTests {
             askedAt: .zero + .seconds(asked), answeredAt: .zero + .seconds(answered), isTimely: isTimely)
     }
 
-    @Test("Of two writes far apart the later one has the later stamp, if the clocks were right")
+    @Test("A much later write has the later stamp, if the clocks were right")
     func disorder() {
         for (asked, isTimely, isFault) in [(22, true, true), (20, true, false), (22, false, false)] {
             var ledger = ClientLedger()

@@ -35,7 +35,7 @@ struct MeetingTests {
         #expect(quickCount >= 20, "\(quickCount) of 30")
     }
 
-    @Test("Of ten nodes the one that has started alone begins the cluster, and all others join it")
+    @Test("The node that has started alone begins the cluster, and nine others join it")
     func first() {
         for seed: UInt64 in 1...10 {
             var decisions: [String] = []

@@ -81,7 +81,7 @@ struct StoreTests {
         #expect(try await store.todo(id: 1) == changed)
     }
 
-    @Test("Of many concurrent writes with the same condition only one succeeds, though they share commits")
+    @Test("Only one of many concurrent writes with the same condition succeeds, though they share commits")
     func conditionsTogether() async throws {
         let condition = TodoCondition(demanded: .some([try await store.created("a", "milk").version]))
         let store = store

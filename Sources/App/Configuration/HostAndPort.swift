@@ -9,6 +9,6 @@ struct HostAndPort: Sendable, Hashable, CustomStringConvertible {
 
     var description: String { host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
-    /// Whether only this machine reaches the address. Of all names, only `localhost` counts as such.
+    /// Whether only this machine reaches the address. The only name that counts is `localhost`.
     var isLoopback: Bool { host.isSame(as: "localhost") || PeerAddress(description)?.isLoopback == true }
 }

@@ -102,7 +102,7 @@ struct Settings: Sendable, Equatable {
             return ConfigurationFault(
                 location: "cluster.encrypt_key",
                 message:
-                    "expected a key, such as -keygen makes, or cluster.allow_clear: true, with which whoever reaches "
+                    "expected a key, such as -keygen makes, or cluster.allow_clear: true, with which any host that reaches "
                     + "\(open) can read and change all todos and stop the node; found neither")
         }
     }

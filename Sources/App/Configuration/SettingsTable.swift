@@ -133,7 +133,7 @@ struct SettingsTable: Sendable {
         ) { $0.cluster.encryptKey = $1 },
         Setting(
             "cluster.allow_clear", .flag, default: "false",
-            "true: a cluster without a key may listen where other machines reach it. Whoever reaches bind_addr can then read and change "
+            "true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then read and change "
                 + "all todos, and stop nodes. Only for a network of the nodes alone."
         ) { $0.cluster.allowsClear = $1 },
     ]

@@ -9,7 +9,7 @@ package struct ClockHold: Hashable, Sendable {
     package var earliest: Int64?
     /// The upper bound, in the same unit; `nil`: no bound.
     package var latest: Int64?
-    /// More than half of the clocks agree. Of two clocks, both have to.
+    /// More than half of the clocks agree. If there are two clocks, both have to.
     package var isConfirmed = false
 
     /// No bounds, since no other clock is known.

@@ -63,7 +63,7 @@ extension ReplicationEngine {
         }
         if let witness = heartbeat.witness, witness == membersSum { hear(witness: node) }
         let state = table.state(node)
-        // Of two nodes that differ, the one with the lower id walks first. The other one
+        // When two nodes differ, the one with the lower id walks first. The other one
         // walks only if that does not help.
         let patience = configuration.heartbeatInterval * (own.id.origin < node ? 0.9 : 2.9)
         if let since = state.report.differsSince, now - since >= patience {

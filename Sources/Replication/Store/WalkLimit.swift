@@ -2,8 +2,8 @@
 /// database, however much its peer asks for.
 ///
 /// A bucket is read as a whole. An answer ends with the bucket that brings it to `maxRows` rows or `maxBytes` bytes
-/// read. It holds at most `maxBytes` of rows, or one larger row. Of further rows in its last bucket it holds only the
-/// places. It also holds 24 bytes for each row of its buckets.
+/// read. It holds at most `maxBytes` of rows, or one larger row. It holds only the places of further rows in its last
+/// bucket. It also holds 24 bytes for each row of its buckets.
 package struct WalkLimit: Hashable, Sendable {
     /// Rows read.
     package var maxRows = 4_096

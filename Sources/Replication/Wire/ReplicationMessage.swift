@@ -10,7 +10,7 @@ internal import Transport
 ///                others: origin u64, start u64, head u64 each
 ///     pull       kind u8 3, origin u64, start u64, then per range of numbers: first u64, count u8
 ///
-/// Of a message in an unknown version only the version is read.
+/// If a message has an unknown version, only the version is read.
 ///
 /// A pull asks the origin for changes again. They come unchanged, and only to the peer that asked.
 ///

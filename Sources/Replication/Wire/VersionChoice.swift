@@ -1,9 +1,9 @@
 /// The version of the replication channel that a node speaks, chosen from its own versions
 /// and those that its peers tell.
 ///
-/// A message goes to all peers at once, so there is one version for all. Of the node's own versions it is the one that
-/// most peers speak, and the highest of several with as many speakers. If all peers share a version, this is the
-/// highest common one. So a cluster that is upgraded node by node keeps the old version until its last node is new.
+/// A message goes to all peers at once, so there is one version for all. The node chooses among its own versions the
+/// one that most peers speak, and the highest of several with as many speakers. If all peers share a version, this is
+/// the highest common one. So a cluster that is upgraded node by node keeps the old version until its last node is new.
 /// Peers that do not speak the chosen version are left out.
 package struct VersionChoice: Hashable, Sendable {
     /// The chosen version.

@@ -171,8 +171,8 @@ extension ClientLedger {
 
 // The order of writes as clients saw it.
 extension ClientLedger {
-    /// Of two writes further apart than this the later one has the later stamp, whichever nodes made them. This covers
-    /// the difference of two clocks, and how far a stamp may be ahead of its clock.
+    /// If two writes are further apart than this, the later one has the later stamp, whichever nodes made them. This
+    /// covers the difference of two clocks, and how far a stamp may be ahead of its clock.
     static let longestDisorder: Duration = .seconds(20)
 
     /// Todos whose writes were made in another order than their stamps say. A todo with a write under a wrong clock is

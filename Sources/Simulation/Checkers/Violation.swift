@@ -44,7 +44,7 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         /// than the one that it replaces. Or a stamp is far from the true time although its node hears enough right
         /// clocks.
         case clock
-        /// Of two acknowledged writes to one register, far apart in time, the earlier one has the later stamp.
+        /// Two acknowledged writes to one register are far apart in time, and the earlier one has the later stamp.
         case disorder
     }
 

@@ -204,7 +204,7 @@ struct Chaos {
         guard let node = nodeAstray(world) else { return }
         let jump = Int64.random(in: -World.day...World.day, using: &world.generator)
         node.clock.offsetMilliseconds += jump
-        // The clock is set right again later. Of two jumps at once, the second may be undone first.
+        // The clock is set right again later. If two jumps overlap, the second may be undone first.
         world.perform(in: world.generator.duration(in: faults.downTime)) { _ in
             node.clock.offsetMilliseconds -= jump
         }

@@ -3,7 +3,7 @@ internal import Transport
 /// How often each fault is injected while faults are on. Rates are per minute of virtual time for the whole cluster,
 /// unless the comment says otherwise. Zero switches a fault off.
 package struct Faults: Hashable, Sendable {
-    /// Share of datagrams that are lost. Of a stream it is the share of segments, which arrive late instead.
+    /// Share of datagrams that are lost. The same share of a stream's segments arrives late instead.
     package var loss = 0.0
     /// Share of datagrams that arrive twice.
     package var duplication = 0.0
