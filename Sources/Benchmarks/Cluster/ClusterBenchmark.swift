@@ -84,11 +84,13 @@ package struct ClusterBenchmark: Sendable {
 
     private static func note(_ options: Options) -> String {
         """
-        Times in seconds unless said otherwise, each measured once. Formed: process start until all are ready and see all \
-        alive. Idle: \(options.idleSeconds.short) s without requests; processor time of the busiest node; bytes that the \
-        loopback device carried, headers of IP and above with them, by three, whoever sent them: nothing else should run. Burst: \(options.todos) creates by 64 connections \
-        on one node; equal: from the last answer until all show the same fingerprint and number. New node: process start to \
-        ready, with everything there. Suspect and failed: from kill -9 until both others say so.
+        Times are in seconds unless a row names another unit. Each is measured once. Formed: the time from process \
+        start until all nodes are ready and see each other alive. Idle: \(options.idleSeconds.short) s without \
+        requests. The processor time is that of the busiest node. The bytes are a third of all traffic on the loopback \
+        device, with the headers of IP and above, so no other program should run. Burst: \(options.todos) creates by \
+        64 connections on one node. Equal: the time from the last answer until all nodes show the same fingerprint and \
+        count. New node: the time from process start until the node is ready and has all todos. Suspect and failed: \
+        the time from kill -9 until both other nodes report that status.
         """
     }
 }

@@ -32,11 +32,12 @@ struct LargeBenchmark: Sendable {
         var table = BenchmarkReport.Table(
             "\(options.largeTodos) todos", subject: "figure", columns: options.transports,
             note: """
-                Full sync: an empty node's process start to ready, while a client makes \(Self.liveWrites) todos a second on the \
-                donor. Memory: most of each node during the sync, less that of the donor before it, of the joiner when it \
-                ran alone and empty. Repair: of \(Self.differingTodos) todos that were changed while one of the two nodes \
-                was down; bytes are all that the loopback device carried from that node's start until the data was equal, \
-                with joining, heartbeats and headers.
+                Full sync: the time from the start of an empty node until it is ready. A client meanwhile creates \
+                \(Self.liveWrites) todos a second on the donor. Memory: the peak of each node during the sync, minus a \
+                baseline. The donor's baseline is its memory before the sync. The joiner's baseline is its memory when \
+                it ran alone and empty. Repair: \(Self.differingTodos) todos were changed while one of the two nodes \
+                was down. The bytes are all traffic on the loopback device from that node's start until the data was \
+                equal. They include joining, heartbeats and headers.
                 """)
         var found: [Found] = []
         for transport in options.transports {

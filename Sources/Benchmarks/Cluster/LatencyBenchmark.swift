@@ -37,8 +37,9 @@ struct LatencyBenchmark {
         var table = BenchmarkReport.Table(
             "Replication, seen from outside (ms)", subject: "from", columns: ["p50", "p99", "p99.9", "most"],
             note: """
-                A POST on one of three nodes until a GET has found the todo on both others, \(options.latencyRounds) times, one at a \
-                time, the nodes in turn; the transports alternate. The client asks the one node and then the other without pause.
+                The time runs from a POST on one of three nodes until a GET has found the todo on both others. The \
+                client creates \(options.latencyRounds) todos, one at a time. The nodes take turns, and the transports \
+                alternate. The client polls the two other nodes, one after the other, without a pause.
                 """)
         var bars: [BarChart.Bar] = []
         for (index, transport) in options.transports.enumerated() {

@@ -85,11 +85,12 @@ struct SingleNodeBenchmark {
             "One node, from outside", subject: "requests",
             columns: ["per second", "p50 ms", "p99 ms", "limit per second", "of the limit"],
             note: """
-                Closed loop: each connection sends its next request when it has the answer. Medians of \(rounds) rounds of \
-                \(secondsPerPoint.short) s, percentiles over all of them. The limits were measured in the same rounds: for creates \
-                one write of 4 KiB in place with fdatasync after the other on the same file system, for reads the HTTP library with a handler \
-                that returns the same bytes from memory. While nothing changes a node keeps its list and reads it once; with updates it is read \
-                anew. The client is part of this machine's load.
+                Closed loop: each connection sends its next request when it has the answer. Rates are medians of \
+                \(rounds) rounds of \(secondsPerPoint.short) s. Percentiles cover all rounds. The limits were measured \
+                in the same rounds. The limit of creates is a loop that writes 4 KiB in place and calls fdatasync, on \
+                the same file system. The limit of reads is the HTTP library with a handler that returns the same \
+                bytes from memory. A node keeps its list while nothing changes, and reads it again after an update. \
+                The client is part of this machine's load.
                 """)
         let sync = Percentiles(syncs).p50
         let pairs: [(String, Double?)] = [

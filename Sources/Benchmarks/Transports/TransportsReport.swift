@@ -48,13 +48,14 @@ struct TransportsReport: Sendable {
             "Against C, \(payload) bytes, two endpoints", subject: "",
             columns: ["messages/s", "packets/s", "C: messages/s", "messages / C", "packets / C"],
             note: """
-                Messages that arrived, a second, with one sender and one receiver in one process, each taken out of \
-                arrivals. C hands the same payload to sendmmsg (a datagram for each message, batches of 64, unconnected \
-                sockets, two threads on two cores) or to zmq_send (one at a time; DEALER to ROUTER for send, PUB to SUB for broadcast) in a loop and \
-                counts on a second thread, with the same window. Transports put several messages into one packet or \
-                frame: packets are the UDP packets that the machine sent meanwhile, so that nothing else should. A \
-                broadcast over UDP is repeated in a cluster this small, and counts once. Medians of the rounds; a ratio \
-                is taken in each round.
+                The rates count the messages that the receiver took from its arrivals. One sender and one receiver run \
+                in one process. C sends the same payload in a loop with the same window, and counts on a second \
+                thread. For UDP it calls sendmmsg (a datagram for each message, batches of 64, unconnected sockets, \
+                two threads on two cores). For ZeroMQ it calls zmq_send (one message at a time; DEALER to ROUTER for \
+                send, PUB to SUB for broadcast). Transports put several messages into one packet or frame. The packets \
+                are all UDP packets that the machine sent meanwhile, so no other program should send any. A broadcast \
+                over UDP is repeated in a cluster this small, and counts once. The figures are medians of the rounds. \
+                A ratio is taken in each round.
                 """)
         for mode in FlowRequest.Mode.allCases {
             for (transport, limit) in pairs {
@@ -79,9 +80,10 @@ struct TransportsReport: Sendable {
         let limits = contestants.filter { !$0.isLimit }
             .map { "\($0.name) \(findings.messageLimit(of: $0))" }.joined(separator: "; ")
         let note = """
-            From send to the arrival of the answer, one at a time, over all rounds. What is larger than a message may be \
-            (bytes: \(limits)) goes over one exchange that stays open. C: one datagram each way; DEALER to ROUTER and \
-            back; as many bytes each way on one TCP connection, which is what exchanges are to be held against.
+            The time runs from send to the arrival of the answer, with one message at a time. Percentiles cover all \
+            rounds. A payload above the limit of a message (bytes: \(limits)) goes over one exchange that stays open. \
+            C sends one datagram each way, or a message from DEALER to ROUTER and back, or the payload each way on one \
+            TCP connection. Compare exchanges with the TCP row.
             """
         let shares = [("p50", 0.5), ("p99", 0.99)]
         return shares.map { name, share in
@@ -104,10 +106,10 @@ struct TransportsReport: Sendable {
         var table = BenchmarkReport.Table(
             "Messages a second by send, two endpoints", subject: "", columns: messagePayloads.map(Self.size),
             note: """
-                The sender keeps as many messages on the way as turned out fastest: windows of 64, 512 and 4,096, of 2 \
-                MiB at most, are tried for a sixth of the time each, and one that loses more than 0.1 % is not taken \
-                where another loses less. From the first message handed over to the last arrival. \(largestLoss) A \
-                payload larger than a message may be has no figure.
+                The sender tries windows of 64, 512 and 4,096 messages, at most 2 MiB, for a sixth of the time each. \
+                It then uses the fastest window. It rejects a window that loses more than 0.1 % if another one loses \
+                less. The time runs from the first send to the last arrival. \(largestLoss) A payload above the limit \
+                of a message has no figure.
                 """)
         for contestant in contestants {
             table.add(
@@ -140,9 +142,9 @@ struct TransportsReport: Sendable {
         }
         guard var last = tables.last else { return [] }
         last.note = """
-            One endpoint broadcasts to all others, all in this process, with a window as above that the slowest receiver \
-            opens; only messages that every receiver got are counted, each once. C: a datagram for each receiver; one PUB \
-            and a SUB for each receiver, all SUBs in one thread.
+            One endpoint broadcasts to all others in the same process. The window is chosen as above, and the slowest \
+            receiver opens it. A message counts once, and only if every receiver got it. C sends a datagram to each \
+            receiver, or uses one PUB and a SUB for each receiver. All SUBs share one thread.
             """
         return tables.dropLast() + [last]
     }
@@ -152,8 +154,8 @@ struct TransportsReport: Sendable {
             "Processor time of a message, microseconds, two endpoints", subject: "",
             columns: messagePayloads.map(Self.size),
             note: """
-                User and system time of this process during the flows above, over messages that arrived: sender, receiver \
-                and what the system does for them.
+                The figures are the user and system time of this process during the flows above, divided by the \
+                messages that arrived. They include the sender, the receiver and the kernel's work for both.
                 """)
         for mode in FlowRequest.Mode.allCases {
             for contestant in contestants {
@@ -173,8 +175,9 @@ struct TransportsReport: Sendable {
             "One exchange, messages of \(Self.size(TransportsPlan.chunkBytes)), one direction", subject: "",
             columns: ["MB/s", "processor ms/MB"],
             note: """
-                From the first message to the last one read. C: writes and reads of the same size on one TCP connection; \
-                zmq_send from a DEALER to a ROUTER, 64 messages on the way at most.
+                The time runs from the first send until the last message is read. C writes and reads blocks of the \
+                same size on one TCP connection, or calls zmq_send from a DEALER to a ROUTER with at most 64 messages \
+                on the way.
                 """)
         for contestant in withStream where findings.streams[contestant.name] != nil {
             table.add(
