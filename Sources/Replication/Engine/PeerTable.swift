@@ -20,7 +20,7 @@ struct PeerTable: Sendable {
     /// Since when there has been at least one peer.
     private(set) var since: EngineInstant?
     private var entries: [NodeID: Entry] = [:]
-    /// Timers by peer. Of many peers, few have one.
+    /// Timers by peer. Few peers have one, even in a large cluster.
     private var timers: [NodeID: EngineInstant] = [:]
     private(set) var walkCount = 0
     /// Peers with an obstacle, as of the last look.
@@ -67,7 +67,7 @@ struct PeerTable: Sendable {
         let known = Set(peers.map(\.nodeID))
         var originals: [ReplicationPeer] = []
         let addresses = Set(peers.map(\.address))
-        // Of an original and its copy, the one that was a peer before stays.
+        // If an original and its copy are both listed, the one that was a peer before stays.
         func order(_ peer: ReplicationPeer) -> (NodeID, Int, PeerAddress) {
             (peer.nodeID, addresses.contains(peer.address) ? 0 : 1, peer.address)
         }
