@@ -84,7 +84,8 @@ let package = Package(
             name: "Cluster", dependencies: ["Membership", "Replication", "Transport"], exclude: ["DESIGN.md"],
             swiftSettings: strict + fast),
         .target(
-            name: "Transport", dependencies: [deques], exclude: ["DESIGN.md"], swiftSettings: strict + fast),
+            name: "Transport", dependencies: [deques, .product(name: "HeapModule", package: "swift-collections")],
+            exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(
             name: "TransportKit",
             dependencies: [
@@ -96,9 +97,7 @@ let package = Package(
             name: "TransportInMemory", dependencies: ["Transport", "TransportKit"], exclude: ["DESIGN.md"],
             swiftSettings: strict),
         .target(
-            name: "Membership",
-            dependencies: ["Transport", .product(name: "HeapModule", package: "swift-collections")],
-            exclude: ["DESIGN.md"], swiftSettings: strict + fast),
+            name: "Membership", dependencies: ["Transport"], exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(
             name: "Replication", dependencies: ["Transport", deques], exclude: ["DESIGN.md"],
             swiftSettings: strict + fast),

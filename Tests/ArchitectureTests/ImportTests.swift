@@ -30,7 +30,7 @@ struct ImportTests {
         // What a process needs of the system.
         "Runtime": ["CSockets", "Foundation", "Glibc", "Synchronization"],
         // The contract of transports. The C library converts addresses to text and back.
-        "Transport": ["DequeModule", "Foundation", "Glibc"],
+        "Transport": ["DequeModule", "Foundation", "Glibc", "HeapModule"],
         // Secret bytes, and what is derived from them.
         "Keys": ["CSodium", "Transport"],
         "TransportKit": [
@@ -46,7 +46,7 @@ struct ImportTests {
         ],
         "TransportConformance": ["Foundation", "Testing", "Transport", "TransportKit"],
         // The engines. Membership uses the C library's logarithm.
-        "Membership": ["Glibc", "HeapModule", "Transport"],
+        "Membership": ["Glibc", "Transport"],
         "Replication": ["DequeModule", "Transport"],
         // Both engines and the exchanges of a node.
         "Cluster": ["Membership", "Replication", "Transport"],

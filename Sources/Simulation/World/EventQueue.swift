@@ -1,4 +1,3 @@
-internal import Membership
 internal import Transport
 
 /// Events by time; those of one instant keep the order in which they were added. The queue sorts places instead of the

@@ -1,5 +1,4 @@
 package import HeapModule
-package import Transport
 
 /// Timers by instant. Those of the same instant come out in the order in which they were added, so that runs repeat
 /// exactly.
