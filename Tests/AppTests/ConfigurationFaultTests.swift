@@ -249,7 +249,7 @@ struct ConfigurationFaultTests {
         let bomb =
             "a0: &a0 [x,x]\n"
             + (1...levels).map { "a\($0): &a\($0) [\(separator)*a\($0 - 1),\(separator)*a\($0 - 1)]\n" }.joined()
-        let duration = ContinuousClock().measure { #expect(!settingsFaults(bomb + "? *a\(levels)\n: 1\n").isEmpty) }
-        #expect(duration < .seconds(5))
+        let messages = settingsFaults(bomb + "? *a\(levels)\n: 1\n").map(\.message)
+        #expect(messages == ["expected at most \(YAMLDocument.maximumAliasCount) aliases, found more"])
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import NIOCore
 import Testing
 
 @testable import AutoClusterSync
@@ -22,12 +23,14 @@ struct HTTP1RulesTests {
     func closing(request: String) async throws {
         let service = MemoryTodoService()
         service.fill(300, text: "x")
-        try await withServer(service) { port, _ in
+        // No timeout can close the connection while the test waits.
+        var limits = HTTPLimits()
+        (limits.idleTimeout, limits.stallTimeout) = (.seconds(3_600), .seconds(3_600))
+        limits.bodyTimeout = .seconds(3_600)
+        try await withServer(service, limits: limits) { port, _ in
             try await RawConnection.with(port: port) { connection in
-                let start = ContinuousClock.now
                 try await connection.send(request)
                 let answer = try await connection.receiveAll()
-                #expect(ContinuousClock.now - start < .seconds(20), "not by the idle timeout")
                 let version = request.contains("HTTP/1.0") ? "HTTP/1.0 " : "HTTP/1.1 "
                 let head = answer.components(separatedBy: "\r\n\r\n")[0].lowercased()
                 #expect(answer.hasPrefix(version) && head.contains("connection: close"), "\(answer.prefix(300))")

@@ -174,7 +174,7 @@ struct HTTPApplicationTests {
         var limits = HTTPLimits()
         (limits.idleTimeout, limits.stallTimeout) = (.seconds(1), .milliseconds(2500))
         (limits.bodyTimeout, limits.lingerTimeout) = (.milliseconds(500), .milliseconds(100))
-        let start = ContinuousClock.now
+        // With the default limits, the waits below would pass their deadlines.
         try await withServer(limits: limits) { port, _ in
             let post = "POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n"
             for text in ["", "GET /health", "GET /todos HTTP/1.1\r\nX: ", post, post + "{"] {
@@ -193,8 +193,6 @@ struct HTTPApplicationTests {
                 }
             }
         }
-        // With the default limits it would take minutes.
-        #expect(ContinuousClock.now - start < .seconds(60))
     }
 
     @Test("A client that takes nothing of its answer is cut off, and does not hold up the shutdown")

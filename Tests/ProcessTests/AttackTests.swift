@@ -129,15 +129,15 @@ extension AttackTests {
     /// The attacker for the cluster's transport, at all ports by which nodes reach each other.
     private static func attacker(of cluster: TestCluster) throws -> any Attacker {
         let members = cluster.members
-        let nodeIDs = try members.map { try #require(nodeID(in: $0.process?.output ?? "")) }
+        let nodeIDs = try members.indices.map { try nodeID(in: cluster.database($0)) }
         return members[0].transport == "zmq"
             ? ZMTPAttacker(ports: members.flatMap { [$0.port] + [$0.publishPort].compactMap(\.self) }, nodeIDs)
             : UDPAttacker(ports: members.map(\.port), nodeIDs)
     }
 
-    /// The node's id as it logs it at its start. An eavesdropper could read the id in any heartbeat.
-    private static func nodeID(in output: String) -> NodeID? {
-        output.split(whereSeparator: \.isWhitespace).first { $0.hasPrefix("node.id=") }
-            .flatMap { NodeID(String($0.dropFirst(8))) }
+    /// The node's id. An eavesdropper could read it in any heartbeat.
+    private static func nodeID(in database: SQLiteFile) throws -> NodeID {
+        let digits = try database.rows("SELECT printf('%016x', node_id) FROM node").first ?? ""
+        return try #require(NodeID(digits))
     }
 }

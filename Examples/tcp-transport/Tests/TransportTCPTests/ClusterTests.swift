@@ -16,7 +16,7 @@ struct ClusterTests {
         try await agree(nodes, todos: 0)
         for number in 0..<60 { try await nodes[number % 3].create(number) }
         try await agree(nodes, todos: 60)
-        await nodes[1].kill()
+        try await nodes[1].kill()
         for number in 60..<100 { try await nodes[number % 2 * 2].create(number) }
         try nodes[1].start()
         try await agree(nodes, todos: 100)
@@ -113,10 +113,14 @@ private final class Node {
     }
 
     /// Kills the process with SIGKILL.
-    func kill() async {
+    func kill() async throws {
         guard let process else { return }
         Glibc.kill(process.processIdentifier, SIGKILL)
-        while process.isRunning { try? await Task.sleep(for: .milliseconds(10)) }
+        let deadline = ContinuousClock.now + .seconds(30)
+        while process.isRunning {
+            try #require(.now < deadline, "the killed process has not ended")
+            try await Task.sleep(for: .milliseconds(10))
+        }
     }
 
     func create(_ number: Int) async throws {
