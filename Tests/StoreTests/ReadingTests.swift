@@ -93,15 +93,16 @@ struct ReadingTests {
             try other.rows("SELECT extern_id FROM todos WHERE completed = 1 ORDER BY extern_id") == ["b", "c"])
     }
 
-    @Test("The pages of open and of completed todos are those of the whole list, filtered", arguments: [3, 1_200])
-    func kinds(openCount: Int) async throws {
+    @Test(
+        "The pages of open and of completed todos are those of the whole list, filtered",
+        arguments: ["i % 601 != 0", "i % 3 = 0"])
+    func kinds(completedWhere condition: String) async throws {
         await store.close()
-        let every = 1_800 / openCount + 1
         try OtherProgram(directory.file()).run(
             """
             WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1800)
             INSERT INTO todos (extern_id, todo, completed, created_at)
-              SELECT 'k' || i, 'text', \(openCount == 3 ? "i % \(every) != 0" : "i > 1200"),
+              SELECT 'k' || i, 'text', \(condition),
                 '2026-01-02T03:04:' || printf('%02d', i % 7) || '.000Z' FROM n
             """)
         let reopened = try Store.open(.test(directory.file()))
