@@ -5,7 +5,8 @@ import NIOSSL
 import TestSupport
 import Testing
 
-/// A connection that sends and receives bytes as they are, to say things that a proper client would not.
+/// A connection that sends and receives bytes as they are, to say things that a proper client would not. Unlike the
+/// `HTTPClient` of the process tests, it can stop within a request, read slowly, and stay open.
 ///
 /// It takes 64 KiB that no test waits for. A server that has more to say has to wait.
 struct RawConnection: Sendable {

@@ -70,6 +70,7 @@ struct ShippedConfigurationTests {
         #expect(Set(seen).count == seen.count, "\(seen)")
     }
 
+    /// The file is generated from `SettingsTable`, so this test holds the table's defaults equal to those of `Settings`.
     @Test("The reference file says what the defaults are")
     func referenceFile() throws {
         let path = configs.appending(path: "reference.yaml").path

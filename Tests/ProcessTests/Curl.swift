@@ -1,6 +1,6 @@
 import Foundation
 
-/// Debian's `curl`: a client that shares no code with the nodes.
+/// Debian's `curl`: a client that shares no code with the nodes. It speaks TLS and HTTP/2, which `HTTPClient` does not.
 enum Curl {
     struct Answer {
         /// The program's exit status: 0 when there was an answer.
@@ -54,7 +54,8 @@ enum Curl {
     }
 }
 
-/// A connection of Debian's `openssl s_client`, which is closed when this object is released.
+/// A connection of Debian's `openssl s_client`, which is closed when this object is released. Unlike `Curl`, it keeps
+/// one TLS connection open between the steps of a test.
 final class TLSConnection {
     private let process = Process()
     private let input = Pipe()

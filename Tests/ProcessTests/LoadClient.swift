@@ -4,7 +4,7 @@ import Runtime
 import Transport
 
 /// A client that creates, updates and deletes todos through one node until it is stopped, and records its writes in a
-/// ledger.
+/// ledger. It is a workload, and has no HTTP code of its own.
 struct LoadClient: Sendable {
     /// Keys that all clients write. They are created before the faults begin. Clients never delete those with an odd
     /// number.

@@ -1,7 +1,8 @@
 import Foundation
 
 /// Runs `curl` commands in a shell exactly as a manual has them. A configuration file of curl leads ports 8080 and up
-/// of localhost to the nodes' ports.
+/// of localhost to the nodes' ports. The command's text is under test, with its quoting; `Curl` builds its own
+/// arguments instead.
 final class ShellCurl: Sendable {
     struct Answer {
         var status: Int
