@@ -7,7 +7,7 @@ internal import Operations
 ///
 /// - Without a limit, a chunk is read when it is needed. A todo that is created meanwhile is newer than the current
 ///   place in the list, and does not show. No todo shows twice.
-/// - With a limit, the page is read whole, for the link to the next page. Of a heavy page only the places are kept, and
+/// - With a limit, the page is read whole, for the link to the next page. A heavy page keeps only its places, and
 ///   its todos are read again in their turn. Todos that have arrived between them meanwhile do not show.
 ///
 /// `@unchecked Sendable`: only one task at a time uses the list. The task that answers the request also sends the list.
