@@ -1,3 +1,6 @@
+// The first file of the module loads Glibc before Foundation. Otherwise the compiler takes the types of pthreads for
+// those of Dispatch when it compiles the whole module at once.
+internal import Glibc
 internal import class Foundation.NSLock
 
 /// A gate that opens once. Tasks wait for it.
