@@ -70,6 +70,11 @@ node:
     # A file with up to 100 such tokens, one a line, in place of token. Blank lines and lines that begin with # are
     # ignored. SIGHUP makes the node read the file again.
     tokens_file: null
+    # The token for the operations below /admin, such as backups. They accept no other token. Without an admin token
+    # they answer only over loopback. Set one if a proxy runs on the machine of the node.
+    admin_token: null
+    # A file like tokens_file, in place of admin_token.
+    admin_tokens_file: null
     # The most that one client may take. Times are in seconds.
     limits:
       # All header fields of a request together: 1024 to 1048576 bytes.

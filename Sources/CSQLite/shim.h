@@ -19,3 +19,14 @@ static inline int acs_disable_triggers(sqlite3 *connection) {
 /// Switches off memory statistics, for which SQLite counts the bytes of every allocation under one lock. Works only
 /// before the first connection. Variadic in C.
 static inline int acs_skip_memory_statistics(void) { return sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); }
+
+/// The least size of the write-ahead log, by the header of its shared memory (https://sqlite.org/walformat.html, §2.1).
+/// Call this within a write transaction, which keeps the header from changing. 0: the log has no frames.
+static inline sqlite3_int64 acs_least_wal_bytes(sqlite3 *connection) {
+    sqlite3_file *file = 0;
+    void volatile *header = 0;
+    if (sqlite3_file_control(connection, "main", SQLITE_FCNTL_FILE_POINTER, &file) != SQLITE_OK) return 0;
+    if (file->pMethods->xShmMap(file, 0, 32768, 0, &header) != SQLITE_OK || !header) return 0;
+    sqlite3_int64 page_bytes = ((volatile unsigned short *)header)[7], frames = ((volatile unsigned *)header)[4];
+    return frames == 0 ? 0 : 32 + frames * (24 + (page_bytes == 1 ? 65536 : page_bytes));
+}

@@ -300,3 +300,12 @@ int cs_file_identity(const char *path, uint64_t *device, uint64_t *number) {
     *number = status.st_ino;
     return 0;
 }
+
+int cs_open_path(const char *path) { return open(path, O_PATH | O_CLOEXEC); }
+
+int64_t cs_file_size(const char *path) {
+    struct statx found;
+    if (statx(AT_FDCWD, path, 0, STATX_SIZE, &found) == 0) return (int64_t)found.stx_size;
+    struct stat status;
+    return stat(path, &status) == 0 ? status.st_size : 0;
+}

@@ -15,6 +15,12 @@ package struct TerminalProgress {
     /// Shows `text`.
     package func show(_ text: String) { if isTerminal { write(text) } }
 
+    /// Shows `text` in place of the last one.
+    package func replace(with text: String) {
+        clear()
+        show(text)
+    }
+
     /// Clears the line. Call it before other lines are printed.
     package func clear() { if isTerminal { write("\r\u{1b}[K") } }
 

@@ -10,6 +10,14 @@ package final class LockedBox<Value: Sendable>: @unchecked Sendable {
     /// Holds `value` until another replaces it.
     package init(_ value: Value) { current = value }
 
+    /// Replaces the value and returns the old one, in one step.
+    package func exchange(_ new: Value) -> Value {
+        lock.withLock {
+            defer { current = new }
+            return current
+        }
+    }
+
     /// The current value.
     package var value: Value {
         get { lock.withLock { current } }

@@ -17,15 +17,15 @@ package final class SteppedStore {
     }
 
     private let opened: OpenedStore
-    private let reader: Reader
     /// The work of the transaction under way.
     private var batch: [WriteQueue.Work] = []
 
     /// Blocks like `Store.open`, and throws the same errors.
     package init(_ configuration: StoreConfiguration) throws(StoreError) {
         opened = try OpenedStore(configuration, readerCount: 1)
-        reader = opened.readers[0]
     }
+
+    private var reader: Reader { opened.readers[0].reader }
 
     /// See `Store.nodeID`.
     package var nodeID: NodeID { opened.nodeID }
@@ -66,7 +66,7 @@ package final class SteppedStore {
     /// The first fault that SQLite finds in the database (https://sqlite.org/pragma.html#pragma_integrity_check);
     /// `nil`: there is none.
     package func integrityFault() throws(StoreError) -> String? {
-        let report = try opened.core.connection.text("PRAGMA integrity_check(1)")
+        let report = try opened.core.database.connection.text("PRAGMA integrity_check(1)")
         return report == "ok" ? nil : report
     }
 
@@ -114,7 +114,7 @@ package final class SteppedStore {
     ) {
         opened.queue.submit(
             LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in
-                try core.connection.replaceKnownMembers(with: members)
+                try core.database.connection.replaceKnownMembers(with: members)
             })
     }
 
@@ -138,6 +138,15 @@ package final class SteppedStore {
             return value
         }
         opened.queue.submit(request)
+    }
+
+    /// Makes a whole pass of the scrub, with its repairs: see `Store.repair`.
+    package func scrub() throws(StoreError) {
+        var scrub = Scrub()
+        while scrub.passCount == 0 {
+            try scrub.step(opened.rows.shared, reader)
+            try opened.core.repair(buckets: scrub.suspects)
+        }
     }
 
     // MARK: Transactions

@@ -121,7 +121,7 @@ package final class Store: ReplicaStore, Sendable {
     /// Replaces the saved members.
     package func saveKnownMembers(_ members: [KnownMember]) async throws(StoreError) {
         try await write(bytes: members.count * 64) { (core) throws(StoreError) in
-            try core.connection.replaceKnownMembers(with: members)
+            try core.database.connection.replaceKnownMembers(with: members)
         }
     }
 
@@ -154,7 +154,7 @@ package final class Store: ReplicaStore, Sendable {
         committed.finish()
     }
 
-    private func write<Value>(_ write: TodoWrite<Value>) async throws(StoreError) -> Value {
+    func write<Value>(_ write: TodoWrite<Value>) async throws(StoreError) -> Value {
         try await self.write(bytes: write.bytes, write.body)
     }
 

@@ -52,6 +52,14 @@ package enum StoreError: Error, Hashable, Sendable {
         return self == .refused
     }
 
+    /// Whether the file holds something that this program has not written.
+    var isDamage: Bool {
+        switch self {
+        case .corrupt, .notADatabase, .rowChanged: true
+        default: false
+        }
+    }
+
     /// Whether the disk or another program is the cause, so that other requests would fail too.
     /// Damage may concern a single request.
     var concernsAllRequests: Bool {

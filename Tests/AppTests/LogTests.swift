@@ -118,7 +118,7 @@ struct LogTests {
             (.dialFailed(peer, .otherTransport), "node.transport.kind"),
             (.dialFailed(peer, .otherCluster(.standard)), "cluster.name"),
             (.membership(.otherCluster(tag, own: tag, at: peer)), "auto-cluster-sync detach"),
-            (.membership(.copyFound(name: "b", at: peer)), "auto-cluster-sync detach"),
+            (.membership(.copyFound(name: "b", at: peer)), "auto-cluster-sync adopt"),
             (
                 .membership(.nameConflict(NameConflict(name: "a", holder: party, claimant: party, isOwnName: true))),
                 "node.name"

@@ -13,7 +13,7 @@ struct ImportTests {
         "App": [
             "ArgumentParser", "Benchmarks", "Cluster", "Commands", "DequeModule", "Dispatch", "Foundation", "Glibc",
             "HTTPTypes", "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL", "Operations",
-            "Prometheus",
+            "AsyncHTTPClient", "NIOHTTP1", "NIOPosix", "Prometheus",
             "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "UnixSignals",
             "Yams",

@@ -196,7 +196,7 @@ struct ApartTests {
     }
 
     @Test(
-        "a copy of a database does not open while the original's node runs, and opens once it is detached",
+        "a copy of a database does not open while the original's node runs, and opens once it is adopted",
         .timeLimit(.minutes(2)), arguments: Transports.all)
     func copy(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, joinTimeout: 2)
@@ -213,7 +213,8 @@ struct ApartTests {
         try await cluster[0].create("b", "text")
         try await cluster.has(1, "b")
         try cluster.stop(2)
-        try cluster.detach(2)
+        try cluster.directory.command("adopt node-1.db", status: 1)
+        try cluster.directory.command("adopt node-3.db")
         try cluster.start(2)
         try await cluster.allReady()
         try await cluster.converged(count: 2, within: .seconds(20))
@@ -221,7 +222,7 @@ struct ApartTests {
 }
 
 extension TestCluster {
-    fileprivate func removeDatabase(_ index: Int) throws {
+    func removeDatabase(_ index: Int) throws {
         try FileManager.default.removeItem(at: directory.appendingPathComponent(members[index].database))
     }
 
@@ -234,8 +235,7 @@ extension TestCluster {
 
     /// Makes a database forget its cluster and its node's id. The todos stay.
     func detach(_ index: Int) throws {
-        let command = try NodeProcess(["detach", members[index].database], in: directory, log: "detach.log")
-        #expect(command.waitForExit(seconds: 10) == NodeProcess.Exit(status: 0, wasSignal: false))
+        try directory.command("detach \(members[index].database)")
     }
 
     /// Waits until a node has turned away a node of a cluster with another name.

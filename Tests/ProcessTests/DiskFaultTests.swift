@@ -36,7 +36,7 @@ struct DiskFaultTests {
         try await scene.underLoad {
             try await scene.pass(1)
             try disk.protect(files)
-            try await refusesWrites(scene, status: 500)
+            try await refusesWrites(scene, status: 503)
             try await scene.pass(FaultScene.seconds / 2)
             try await goesOnReading(scene)
             try disk.unprotect(files)
@@ -44,7 +44,7 @@ struct DiskFaultTests {
             #expect(try cluster.process(0).pid == pid, "not restarted")
 
             try disk.abort()
-            try await refusesWrites(scene, status: 500)
+            try await refusesWrites(scene, status: 503)
             try await scene.pass(FaultScene.seconds / 2)
             try await goesOnReading(scene)
             let process = try cluster.process(0)

@@ -85,7 +85,9 @@ struct LoadClient: Sendable {
     static func outcome(of answer: HTTPAnswer) -> WriteLedger.Outcome {
         switch answer.status {
         case 200, 201, 204: .acknowledged
-        case 404, 409, 503, 507: .refused
+        case 404, 409, 507: .refused
+        // A disk that has failed may have kept the write. This 503 alone has no `Retry-After`.
+        case 503 where answer["retry-after"] != nil: .refused
         default: .unknown
         }
     }

@@ -19,8 +19,7 @@ struct OutsideChangeTests {
             UPDATE todos SET todo = 'a' WHERE extern_id = 'lesser'; UPDATE todos SET todo = 'z' WHERE extern_id = 'greater';
             UPDATE todos SET completed = 0 WHERE extern_id = 'ticked'; DELETE FROM todos WHERE extern_id = 'removed';
             """)
-        _ = try await cluster[0].create("next", "m")
-        try await cluster.converged(count: 4, within: .seconds(15))
+        try await cluster.converged(count: 3, within: .seconds(15))
         for index in 0...1 {
             #expect(try await cluster[index].todo("lesser")?.todo == "a")
             #expect(try await cluster[index].todo("greater")?.todo == "z")

@@ -42,6 +42,9 @@ final class TestDisk {
     /// Command prefix: executes the following command where this disk is mounted.
     func launcher(in directory: URL) -> [String] { mounts.launcher(in: directory) }
 
+    /// The path by which the tests reach a file on this disk.
+    func path(of name: String) -> String { "/proc/\(mounts.pid)/root\(directory.path)/\(name)" }
+
     /// Fills the disk.
     func fill() throws { try mounts.shell("cat /dev/zero >>'\(directory.path)/ballast' 2>/dev/null; true") }
 

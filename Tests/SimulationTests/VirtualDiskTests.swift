@@ -72,6 +72,49 @@ struct VirtualDiskTests {
 
     // MARK: - The store
 
+    @Test(
+        "A power cut while a removed file is written anew leaves no database or a whole one", arguments: ["", "-wal"])
+    func recovery(suffix: String) throws {
+        var outcomes: Set<Bool> = []
+        for step in 1...120 {
+            let disk = VirtualDisk(seed: UInt64(step))
+            let store = try open(disk, checkpointPages: 4_000)
+            var acknowledged = Set((0..<5).map(String.init).filter { create($0, "x", in: store) == nil })
+            #expect(disk.remove(disk.path + suffix, isDurable: true))
+            #expect(create("refused", "x", in: store) != nil)
+            disk.endProcess(after: step)
+            let isRecovered = (try? store.scrub()) != nil
+            if isRecovered, create("after", "x", in: store) == nil { acknowledged.insert("after") }
+            outcomes.insert(acknowledged.contains("after"))
+            withExtendedLifetime(store) { disk.cutPower() }
+            guard isRecovered || !suffix.isEmpty || disk.file(disk.path) != nil else { continue }
+            let reopened = try open(disk)
+            #expect(try keys(of: reopened).isSuperset(of: acknowledged), "step \(step)")
+            #expect(try reopened.integrityFault() == nil)
+        }
+        #expect(outcomes == [false, true])
+    }
+
+    @Test("A removed file is written anew on a disk that is full or fails, once the disk works")
+    func recoveryOnBadDisk() throws {
+        for seed: UInt64 in 0..<60 {
+            let disk = VirtualDisk(seed: seed)
+            let store = try open(disk)
+            #expect(create("before", "x", in: store) == nil)
+            #expect(disk.remove(disk.path, isDurable: true))
+            disk.faults.isFull = true
+            #expect(throws: StoreError.self) { try store.scrub() }
+            #expect(try store.todo(externID: "before") != nil)
+            (disk.faults.isFull, disk.faults.failedReads, disk.faults.failedWrites) = (false, 0.05, 0.02)
+            for _ in 0..<3 { try? store.scrub() }
+            disk.faults = DiskFaults()
+            try store.scrub()
+            #expect(create("after", "x", in: store) == nil)
+            withExtendedLifetime(store) { disk.cutPower() }
+            #expect(try keys(of: try open(disk)) == ["before", "after"])
+        }
+    }
+
     @Test("A dead process leaves what it wrote, and a power cut leaves what was synced", arguments: [false, true])
     func ends(isPowerCut: Bool) throws {
         let disk = VirtualDisk(seed: 3)

@@ -136,10 +136,10 @@ struct ClusterRecordTests {
         _ = try await store.created("a")
         try await store.adopt(store.cluster.founded)
         try await store.saveKnownMembers([member])
-        #expect(throws: StoreError.self) { try Detaching.run(on: directory.file()) }
+        #expect(throws: StoreError.self) { try IdentityChange.detach.apply(to: directory.file()) }
         let (cluster, node) = (store.cluster, store.nodeID)
         await store.close()
-        try Detaching.run(on: directory.file())
+        try IdentityChange.detach.apply(to: directory.file())
         store = try open()
         #expect(try await store.knownMembers().isEmpty)
         #expect(store.nodeID != node && !store.cluster.isSameCluster(as: cluster) && !store.cluster.isFounded)

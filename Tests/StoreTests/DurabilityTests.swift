@@ -194,7 +194,7 @@ struct DurabilityTests {
         _ = try await store.created("a")
         try FileManager.default.removeItem(atPath: path)
         let error = await failure { _ = try await store.created("b") }
-        #expect(error == .ioError(path: path, reason: "the file was removed or renamed"))
+        #expect(error == .ioError(path: path, reason: "\(path) was removed or replaced"))
         await store.close()
     }
 

@@ -95,7 +95,7 @@ struct ReadingTests {
 
     @Test(
         "The pages of open and of completed todos are those of the whole list, filtered",
-        arguments: ["i % 601 != 0", "i % 3 = 0"])
+        arguments: ["i % 601 != 0", "i % 3 = 0", "i > 1200"])
     func kinds(completedWhere condition: String) async throws {
         await store.close()
         try OtherProgram(directory.file()).run(

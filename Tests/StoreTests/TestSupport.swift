@@ -121,7 +121,7 @@ extension Store {
     /// Limits the database to this many pages of 4 KiB. Beyond, SQLite reports a full disk.
     func limitPages(_ count: Int64) async throws {
         try await write { (core) throws(StoreError) in
-            try core.connection.execute("PRAGMA max_page_count = \(count)")
+            try core.database.connection.execute("PRAGMA max_page_count = \(count)")
         }
     }
 
@@ -198,5 +198,27 @@ extension CreateOutcome {
     var isNew: Bool {
         if case .created = self { return true }
         return false
+    }
+}
+
+extension Store {
+    /// Makes a whole pass of the scrub. Returns the number of its steps.
+    @discardableResult
+    func scrubAll() async throws -> Int {
+        var (scrub, steps) = (Scrub(), 0)
+        while scrub.passCount == 0 {
+            _ = try await advance(&scrub)
+            try await repair(after: scrub)
+            steps += 1
+        }
+        return steps
+    }
+
+    /// Creates the todos `key 0`, `key 1` and so on, with the texts `text 0.`, `text 1.` and so on.
+    func fill(_ count: Int) async throws {
+        _ = try await create(
+            (0..<count).map {
+                ImportedTodo(externID: "key \($0)", text: "text \($0).", isCompleted: false, createdAtMilliseconds: nil)
+            })
     }
 }

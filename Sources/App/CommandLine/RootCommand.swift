@@ -9,7 +9,9 @@ struct RootCommand: AsyncParsableCommand {
         abstract: "A todo service whose instances keep the same data, each in its own SQLite file.",
         version: BuildInfo.version,
         subcommands: [
-            ServeCommand.self, DetachCommand.self, ClockCommand.self, SimulateCommand.self, BenchCommand.self,
+            ServeCommand.self, BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self,
+            ImportCommand.self, CheckCommand.self, AdoptCommand.self, DetachCommand.self, ClockCommand.self,
+            SimulateCommand.self, BenchCommand.self,
         ],
         defaultSubcommand: ServeCommand.self,
         helpNames: CommandLineNames.help)

@@ -10,6 +10,17 @@ enum AccessTokenFile {
         var description: String
     }
 
+    /// Reads the file that the setting or option `key` names. Blocks.
+    static func read(_ path: String, key: String) throws(UnusableFile) -> (tokens: [AccessToken], isReadableByAll: Bool)
+    {
+        let file = try UnusableFile.read(path, key: key, maximumBytes: maximumBytes)
+        do {
+            return (try parse(file.bytes), file.isReadableByAll)
+        } catch {
+            throw UnusableFile(key: key, path: path, reason: error.description)
+        }
+    }
+
     /// Returns at least one token.
     static func parse(_ bytes: [UInt8]) throws(Fault) -> [AccessToken] {
         guard let text = String(validating: bytes, as: UTF8.self) else {

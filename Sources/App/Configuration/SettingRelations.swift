@@ -24,8 +24,8 @@ struct SettingRelations {
                 faultInFile(first, "expected \(name) beside it, found nothing")
             }
         }
-        if lines["node.http.token"] != nil {
-            faultInFile("node.http.tokens_file", "expected either this or node.http.token, found both")
+        for key in ["node.http.token", "node.http.admin_token"] where lines[key] != nil {
+            faultInFile("\(key)s_file", "expected either this or \(key), found both")
         }
         guard let plugin = draft.olderTransport, let section = plugin.olderSection else { return }
         let key = "node.\(section).bind_addr"

@@ -35,7 +35,9 @@ extension SettingsDraft {
         self.init(transports: transports)
         var reader = SettingsReader(table)
         reader.read(text, into: &self)
-        isFileSecret = ["node.http.token", "cluster.encrypt_key"].contains { reader.lines[$0] != nil }
+        isFileSecret = ["node.http.token", "node.http.admin_token", "cluster.encrypt_key"].contains {
+            reader.lines[$0] != nil
+        }
         var relations = SettingRelations(table: table, lines: reader.lines, flags: flags)
         relations.checkFile(self)
         // The older section of a transport also chooses that transport.

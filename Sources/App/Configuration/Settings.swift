@@ -30,6 +30,8 @@ struct Settings: Sendable, Equatable {
         var tls: TLSFiles?
         /// `nil`: requests need no token.
         var tokens: TokenSource?
+        /// `nil`: the operations below `/admin` answer only over loopback.
+        var adminTokens: TokenSource?
         var limits = HTTPLimits()
 
         /// The URL of the API at `address`, without a path.
@@ -117,7 +119,9 @@ struct Settings: Sendable, Equatable {
     var cluster: Cluster?
 
     /// Whether this process has keys or tokens.
-    var hasSecrets: Bool { cluster?.encryptKey != nil || http.tls != nil || http.tokens != nil }
+    var hasSecrets: Bool {
+        cluster?.encryptKey != nil || http.tls != nil || http.tokens != nil || http.adminTokens != nil
+    }
 }
 
 extension Settings {

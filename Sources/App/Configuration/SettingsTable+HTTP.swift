@@ -57,6 +57,15 @@ extension SettingsTable {
                 "A file with up to 100 such tokens, one a line, in place of token. Blank lines and lines that begin with # are ignored. SIGHUP "
                     + "makes the node read the file again."
             ) { $0.tokensFile = $1 },
+            Setting(
+                "node.http.admin_token", .accessToken, default: "null",
+                "The token for the operations below /admin, such as backups. They accept no other token. Without an admin token they "
+                    + "answer only over loopback. Set one if a proxy runs on the machine of the node."
+            ) { $0.settings.http.adminTokens = .token($1) },
+            Setting(
+                "node.http.admin_tokens_file", .path.asGuard, default: "null",
+                "A file like tokens_file, in place of admin_token."
+            ) { $0.settings.http.adminTokens = .file($1) },
         ] + limits
 
     private static let limits = [

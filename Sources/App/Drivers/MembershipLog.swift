@@ -69,7 +69,7 @@ struct MembershipLog {
             guard let repeats = repeated.note("copy \(place)", at: now) else { return }
             logger.log(
                 .error,
-                "A copy of this node's database runs elsewhere, and this node does not open meanwhile: stop one of them, or run 'auto-cluster-sync detach' on this file",
+                "A copy of this node's database runs elsewhere, and this node does not open meanwhile: stop one of them, or run 'auto-cluster-sync adopt' on this file",
                 [.peerName: name, .peerAddress: place, .repeats: repeats])
         case .otherCluster(let theirs, _, let place): note(otherCluster: theirs.name, at: place, now)
         case .unreachable(let address):

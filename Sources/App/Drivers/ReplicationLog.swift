@@ -41,7 +41,7 @@ struct ReplicationLog {
             guard repeated.note("same \(peer.nodeID)", at: now) != nil else { return }
             logger.log(
                 .error,
-                "Two nodes have the same id: a database was copied. They exchange nothing; give one of them a new file",
+                "Two nodes have the same id: a database was copied. They exchange nothing; stop one, and run 'auto-cluster-sync adopt' on its file",
                 [.peerAddress: peer.address, .peerID: peer.nodeID])
         case .walkFailed(let peer, let error):
             guard let repeats = repeated.note("walk \(peer.nodeID)", at: now) else { return }

@@ -34,6 +34,7 @@ enum LogKey: String {
     case received = "replication.received"
     case aheadMilliseconds = "replication.ahead_ms"
     case durationMilliseconds = "duration_ms"
+    case fingerprint = "store.fingerprint"
     case todoCount = "store.todos"
     case takenOver = "store.taken_over"
     case edited = "store.edited"

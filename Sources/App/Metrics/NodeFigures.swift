@@ -15,6 +15,7 @@ struct NodeFigures: Sendable {
 
     let http: HTTPMetrics
     let commits: CommitMetrics
+    let scrubPasses = AtomicCount()
     /// The kind of the node's transport; `nil` for a node that stands alone.
     var transportKind: String?
     var store = OfStore()

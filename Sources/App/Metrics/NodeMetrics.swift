@@ -77,6 +77,18 @@ enum NodeMetrics {
                 ("damaged", changes.allDamage),
             ]
         },
+        .counter("acs_store_scrub_passes_total", "Passes in which the scrub has compared all rows with the hash tree.")
+        {
+            $0.scrubPasses.value
+        },
+        .counter(
+            "acs_store_scrub_mismatches_total",
+            "Buckets of the hash tree whose rows were damaged, missing or unreadable. Damage that the node cannot repair counts in each pass."
+        ) { $0.store.outsideChanges.mismatchedBuckets },
+        .counter(
+            "acs_store_recovered_files_total",
+            "How often the node has written its database anew, since one of its files was removed."
+        ) { $0.store.outsideChanges.recoveredFiles },
         .gauge("acs_store_database_bytes", "Size of the database file.") { Int($0.system.databaseBytes) },
         .gauge("acs_store_log_bytes", "Size of the write-ahead log beside the database file.") {
             Int($0.system.logBytes)

@@ -11,7 +11,8 @@ struct HTTPCredentials: Sendable {
     let tls: LockedBox<NIOSSLContext>?
     /// `nil`: requests need no token.
     let tokens: AccessTokens?
-
+    /// `nil`: admin operations answer only over loopback.
+    let adminTokens: AccessTokens?
     private let settings: Settings.HTTP
     private let logger: Logger
     private let certificate: LockedBox<(validity: CertificateValidity, isTold: Bool)?>
@@ -23,9 +24,11 @@ struct HTTPCredentials: Sendable {
         let loaded = try settings.tls.map { try Self.load($0, logger) }
         tls = loaded.map { LockedBox($0.context) }
         certificate = LockedBox(loaded.map { ($0.validity, false) })
-        tokens = try settings.tokens.map { try AccessTokens(try Self.tokens($0, logger)) }
-        if tokens != nil, tls == nil, !settings.isLoopback {
-            logger.warning("Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
+        tokens = try settings.tokens.map { try AccessTokens(try Self.tokens($0, "tokens", logger)) }
+        adminTokens = try settings.adminTokens.map { try AccessTokens(try Self.tokens($0, "admin_tokens", logger)) }
+        if tokens != nil || adminTokens != nil, tls == nil, !settings.isLoopback {
+            logger.warning(
+                "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
         }
         if tokens == nil, settings.tls?.clientCA == nil, !settings.isLoopback {
             logger.warning(
@@ -54,8 +57,9 @@ struct HTTPCredentials: Sendable {
                 certificate.value = (loaded.validity, false)
             }
         }
-        if let tokens, case .file = settings.tokens, let source = settings.tokens {
-            attempt("tokens") { try tokens.replace(with: try Self.tokens(source, logger)) }
+        let sets = [("tokens", tokens, settings.tokens), ("admin_tokens", adminTokens, settings.adminTokens)]
+        for case (let name, let tokens?, .file(let path)?) in sets {
+            attempt(name) { try tokens.replace(with: try Self.tokens(.file(path), name, logger)) }
         }
         failures.forEach(noteFailure)
         guard failures.isEmpty || !reloaded.isEmpty else { return }
@@ -85,21 +89,14 @@ struct HTTPCredentials: Sendable {
         return loaded
     }
 
-    private static func tokens(_ source: Settings.TokenSource, _ logger: Logger) throws -> [AccessToken] {
+    private static func tokens(_ source: Settings.TokenSource, _ name: String, _ logger: Logger) throws -> [AccessToken]
+    {
         switch source {
         case .token(let token): return [token]
         case .file(let path):
-            let key = "node.http.tokens_file"
-            let file = try UnusableFile.read(path, key: key, maximumBytes: AccessTokenFile.maximumBytes)
-            let tokens: [AccessToken]
-            do {
-                tokens = try AccessTokenFile.parse(file.bytes)
-            } catch {
-                throw UnusableFile(key: key, path: path, reason: error.description)
-            }
-            if file.isReadableByAll {
-                logger.log(.warning, "Every user of this machine can read node.http.tokens_file", [.path: path])
-            }
+            let key = "node.http.\(name)_file"
+            let (tokens, isReadableByAll) = try AccessTokenFile.read(path, key: key)
+            if isReadableByAll { logger.log(.warning, "Every user of this machine can read \(key)", [.path: path]) }
             return tokens
         }
     }

@@ -4,7 +4,7 @@ internal import Store
 /// The todos of a store that may not be open yet. The API refuses requests until then. A request that comes through all
 /// the same gets `closed`.
 extension NodeParts: TodoService {
-    private var opened: Store {
+    var opened: Store {
         get throws(StoreError) {
             guard let store else { throw .closed }
             return store

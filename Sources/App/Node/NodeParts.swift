@@ -38,6 +38,9 @@ final class NodeParts: Sendable {
         return core?.readiness.isSet ?? true
     }
 
+    /// Whether the node ends its requests. It does not while it drains.
+    var isStopping: Bool { signals.isStopping }
+
     var readiness: Readiness {
         if signals.isAsked { return .stopping }
         switch stage {

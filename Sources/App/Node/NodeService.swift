@@ -37,7 +37,7 @@ struct NodeService: Service {
             try await core.run()
         } else {
             parts.stage = .complete(store, nil)
-            logger.info("Node is ready, standing alone")
+            logger.log(.info, "Node is ready, standing alone", [.path: store.path, .todoCount: store.todoCount])
             try? await gracefulShutdown()
         }
     }
@@ -88,6 +88,9 @@ extension Logger {
             log(
                 .info, "Took over todos written by another program",
                 [.takenOver: changes.takenOver, .edited: changes.edited, .removed: changes.removed])
+        }
+        if changes.recoveredFiles > 0 {
+            warning("A file of the database was removed: the node has written the database anew, with all todos")
         }
         if changes.damaged > 0 {
             log(

@@ -61,9 +61,12 @@ private func run(
     let (limits, credentials) = (try limits(settings.http.limits, logger), reload.credentials)
     let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
     let wantsToken = credentials.tokens != nil
-    var api = try API.node(
-        parts, health: health, unsent: unsent, basePath: settings.http.basePath, isReady: { parts.isServing }
-    ).documented(limits: limits, wantsToken: wantsToken)
+    var api = API.node(
+        parts, health: health, further: AdminEndpoints(parts, logger: logger).all, unsent: unsent,
+        basePath: settings.http.basePath, isReady: { parts.isServing })
+    api.tags.append(AdminEndpoints.tag)
+    api.adminTokens = credentials.adminTokens
+    api = try api.documented(limits: limits, wantsToken: wantsToken)
     let figures = NodeFigures(
         http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
         transportKind: settings.cluster?.transport.kind)
@@ -81,7 +84,9 @@ private func run(
             logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address)])
             listening.announce(port)
         })
-    var services: [ServiceGroupConfiguration.ServiceConfiguration] = [.init(service: reload)]
+    var services: [ServiceGroupConfiguration.ServiceConfiguration] = [
+        .init(service: reload), .init(service: ScrubService(parts: parts, passes: figures.scrubPasses, logger: logger)),
+    ]
     var listeners = [listening]
     if let address = settings.http.adminAddress {
         let listening = ListeningPort()

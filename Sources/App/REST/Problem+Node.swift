@@ -24,8 +24,10 @@ extension Problem {
     static let unavailable = Problem(
         status: .serviceUnavailable, detail: "the node cannot answer at the moment", headers: [.retryAfter: "1"])
     static let storageFull = Problem(status: .insufficientStorage, detail: "the node's disk is full")
+    /// Has no `Retry-After`, unlike every other 503: the node cannot tell when its disk recovers, nor whether the disk has
+    /// kept the write.
     static let storageFailed = Problem(
-        status: .internalServerError, detail: "the node cannot read or write its disk")
+        status: .serviceUnavailable, detail: "the node cannot read or write its disk", isFault: true)
 
     /// The problem that reports an error of the store, or a cancelled task; `nil` for any other error.
     init?(failure: any Error) {
@@ -38,9 +40,8 @@ extension Problem {
         case .refused, .unlike: self = .preconditionFailed
         case .diskFull: self = .storageFull
         case .overloaded, .closed, .cancelled, .busy: self = .unavailable
-        case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .invalidRow, .ioError, .corrupt, .tooLarge,
-            .failed, .rowChanged, .stampsUsedUp:
-            self = .storageFailed
+        case .cannotOpen, .notADatabase, .inUse, .ioError, .corrupt, .rowChanged: self = .storageFailed
+        case .foreign, .newerVersion, .invalidRow, .tooLarge, .failed, .stampsUsedUp: self = .unexpected
         }
     }
 }

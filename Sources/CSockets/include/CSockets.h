@@ -108,4 +108,10 @@ int cs_source_address(const uint8_t *host, int host_length, uint16_t port, uint8
 /// such a question must store a new time, which costs each fdatasync another request to the disk. Returns 0 or -errno.
 int cs_file_identity(const char *path, uint64_t *device, uint64_t *number);
 
+/// The size of a file; 0 if there is none. Like `cs_file_identity`, this does not ask for the times of the file.
+int64_t cs_file_size(const char *path);
+
+/// Opens a file with O_PATH. Closing such a descriptor releases no record lock of the process. Returns -1 on failure.
+int cs_open_path(const char *path);
+
 #endif

@@ -64,7 +64,11 @@ package struct BrowserRules: Sendable {
 
     /// Refuses a write from a page of another origin, before the body is read.
     func checkOrigin(of request: Request) throws(Problem) {
-        guard !request.method.isRead else { return }
+        if !request.method.isRead { try checkPage(of: request) }
+    }
+
+    /// Refuses any request from a page of another origin.
+    func checkPage(of request: Request) throws(Problem) {
         let origin = request.headers.value(of: .origin)?.lowercased()
         if let origin, origins.contains(origin) { return }
         switch request.headers.value(of: .secFetchSite) {

@@ -14,6 +14,8 @@ package struct Problem: Error, Equatable, Sendable {
     package var members: JSONObject
     /// Headers of the answer besides `Content-Type`.
     package var headers: HTTPFields
+    /// Whether the service itself failed, so that the observer learns the cause. By default: every 5xx but 503.
+    package var isFault: Bool
 
     /// A fault leaves out a value that is longer than this as JSON.
     static let maximumValueBytes = 4096
@@ -22,17 +24,15 @@ package struct Problem: Error, Equatable, Sendable {
     /// See the properties.
     package init(
         status: HTTPResponse.Status, detail: String, faults: [RequestFault] = [], members: JSONObject = JSONObject(),
-        headers: HTTPFields = [:]
+        headers: HTTPFields = [:], isFault: Bool? = nil
     ) {
         self.status = status
         self.detail = detail
         self.faults = faults
         self.members = members
         self.headers = headers
+        self.isFault = isFault ?? (status.code >= 500 && status != .serviceUnavailable)
     }
-
-    /// Whether the service itself failed. A 503 is no failure: the client may try again.
-    var isFault: Bool { status.code >= 500 && status != .serviceUnavailable }
 
     /// `application/problem+json`, with `json` as the body.
     package func response() -> Response {

@@ -45,6 +45,9 @@ package struct API: Sendable {
     package var commonProblems: [Problem] = []
     /// The names of the operator's settings for hosts and origins, for refusals; `nil`: there are none.
     package var browserSettings: BrowserRules.SettingNames?
+    /// The tokens of operators. Admin operations accept no others. `nil`: admin operations answer only clients on this
+    /// machine, which need the same token as for other operations.
+    package var adminTokens: AccessTokens?
     /// Members that problems of this API may have besides those of RFC 9457.
     package var problemMembers: [Schema.Property] = []
 
@@ -66,17 +69,22 @@ package struct API: Sendable {
 }
 
 extension API {
+    /// - Parameter wantsToken: whether the server asks for a token.
+    func needsToken(_ operation: Operation, wantsToken: Bool) -> Bool {
+        wantsToken && !operation.isOpen || operation.isAdmin && adminTokens != nil
+    }
+
     /// Every problem that `operation` can answer with, except those that concern only the connection.
     ///
     /// - Parameter wantsToken: whether the server asks for a token.
     func problems(of operation: Operation, limits: HTTPLimits, wantsToken: Bool) -> [Problem] {
         var problems = operation.errors
         let browsers = BrowserRules(settings: browserSettings)
-        if !operation.isOpen {
-            problems +=
-                wantsToken
-                ? AccessTokens.Refusal.allCases.map { $0.problem(realm: title) } : [browsers.misdirected("a.example")]
+        if needsToken(operation, wantsToken: wantsToken) {
+            problems += AccessTokens.Refusal.allCases.map { $0.problem(realm: title) }
         }
+        if !operation.isOpen, !wantsToken { problems.append(browsers.misdirected("a.example")) }
+        if operation.isAdmin, adminTokens == nil { problems.append(.notLocal) }
         if !operation.isRead { problems.append(browsers.foreignOrigin) }
         if !operation.reportsHealth { problems.append(.crowded) }
         if operation.isConditional { problems.append(.preconditionFailed) }

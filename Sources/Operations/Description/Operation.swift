@@ -10,14 +10,20 @@ package struct Operation: Sendable {
         package var note: String
         /// The schema of a JSON body; `nil`: no body, or a body of another type.
         package var schema: Schema?
+        /// The type of a body that is not JSON, such as `application/pdf`.
+        package var mediaType: String?
         /// Headers that the document mentions.
         package var headers: [Header]
 
         /// See the properties.
-        package init(status: HTTPResponse.Status, note: String, schema: Schema? = nil, headers: [Header] = []) {
+        package init(
+            status: HTTPResponse.Status, note: String, schema: Schema? = nil, mediaType: String? = nil,
+            headers: [Header] = []
+        ) {
             self.status = status
             self.note = note
             self.schema = schema
+            self.mediaType = mediaType
             self.headers = headers
         }
     }
@@ -63,12 +69,14 @@ package struct Operation: Sendable {
     package var reportsHealth: Bool
     /// Whether the operation needs no token. The host name is not checked either.
     package var isOpen: Bool
+    /// Whether the operation is for operators alone: see `API.adminTokens`.
+    package var isAdmin: Bool
 
     /// See the properties.
     package init(
         id: String, method: HTTPRequest.Method, path: String, tag: String? = nil, summary: String, note: String = "",
         parameters: [Parameter] = [], body: Schema? = nil, answer: Answer, errors: [Problem] = [],
-        isAlwaysServed: Bool = false, reportsHealth: Bool = false, isOpen: Bool = false
+        isAlwaysServed: Bool = false, reportsHealth: Bool = false, isOpen: Bool = false, isAdmin: Bool = false
     ) {
         self.id = id
         self.method = method
@@ -83,6 +91,7 @@ package struct Operation: Sendable {
         self.isAlwaysServed = isAlwaysServed
         self.reportsHealth = reportsHealth
         self.isOpen = isOpen
+        self.isAdmin = isAdmin
     }
 }
 

@@ -3,7 +3,7 @@ extension Schema {
     static let schemaMember = "$schema"
 
     /// Adds every fault of `value` to `faults`. `location` is read only if there is one: most requests have none.
-    func check(_ value: JSONValue, at location: @autoclosure () -> String, _ faults: inout RequestFaults) {
+    package func check(_ value: JSONValue, at location: @autoclosure () -> String, _ faults: inout RequestFaults) {
         switch (kind, value) {
         case (.object(let properties), .object(let object)):
             check(object, properties, isClosed: isClosed, at: location(), &faults)

@@ -41,6 +41,12 @@ package struct JSONObject: Sendable, Equatable {
         return Int64(text)
     }
 
+    /// The objects in an array; empty for a missing member, and for one that is no array.
+    package func objects(_ name: String) -> [JSONObject] {
+        guard case .array(let values) = self[name] else { return [] }
+        return values.compactMap { if case .object(let object) = $0 { object } else { nil } }
+    }
+
     /// Adds a member. The object must not have the name yet.
     mutating func append(_ name: String, _ value: JSONValue) { members.append(Member(name: name, value: value)) }
 

@@ -8,6 +8,12 @@ package enum JSONValue: Sendable, Equatable {
     case array([JSONValue])
     case object(JSONObject)
 
+    /// Reads a whole text by the rules of `JSONParser`. The description of an error names the fault and its place.
+    package init(parsing bytes: some Collection<UInt8>) throws { self = try JSONParser.parse(bytes) }
+
+    /// A whole number.
+    package static func integer(_ number: some BinaryInteger) -> Self { .number(String(number)) }
+
     /// Compares texts byte for byte.
     package static func == (left: Self, right: Self) -> Bool {
         switch (left, right) {

@@ -20,7 +20,7 @@ struct OpenAPIDocument {
         }
         var components = JSONObject()
         components.append("schemas", .object(writer.schemas.components))
-        if wantsToken {
+        if wantsToken || api.adminTokens != nil {
             let scheme: JSONValue = ["type": "http", "scheme": "bearer"]
             components.append("securitySchemes", .object(JSONObject([(Writer.tokenScheme, scheme)])))
         }
@@ -52,7 +52,7 @@ struct OpenAPIDocument {
             object.append("tags", .array([operation.tag].compactMap { $0.map { .string($0) } }))
             object.append("summary", .string(operation.summary))
             object.append("description", ifAny: operation.note)
-            if wantsToken, !operation.isOpen {
+            if api.needsToken(operation, wantsToken: wantsToken) {
                 object.append("security", [.object(JSONObject([(Self.tokenScheme, .array([]))]))])
             }
             if !operation.parameters.isEmpty {
@@ -91,6 +91,8 @@ struct OpenAPIDocument {
                 success.append(
                     "content",
                     ["application/json": ["schema": schemas.reference(to: schema), "example": schema.sample]])
+            } else if let type = answer.mediaType {
+                success.append("content", [type: [:]])
             }
             responses.append(String(answer.status.code), .object(success))
             if operation.isConditional, operation.isRead {

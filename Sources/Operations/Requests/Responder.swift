@@ -87,10 +87,8 @@ struct Responder: Sendable {
         if !match.isOpen { try browsers.checkHost(of: request) }
         try browsers.checkOrigin(of: request)
         // The token comes before 404 and 405, so a stranger cannot tell which paths exist.
-        if !match.isOpen, let refusal = tokens?.refusal(of: request) {
-            if refusal == .unknown { observer.tokenRefused(client: client.address()) }
-            throw refusal.problem(realm: api.title)
-        }
+        if !match.isOpen { try checkAccess(of: request, client, isAdmin: match.isAdmin) }
+
         let endpoint: Endpoint
         let segments: [Substring.UTF8View]
         switch match {
@@ -121,6 +119,14 @@ struct Responder: Sendable {
             if problem.isFault { observer.operationFailed(error, operationID: progress.operationID) }
             throw problem
         }
+    }
+
+    private func checkAccess(of request: Request, _ client: Client, isAdmin: Bool) throws(Problem) {
+        if let refusal = (isAdmin ? api.adminTokens ?? tokens : tokens)?.refusal(of: request) {
+            if refusal == .unknown { observer.tokenRefused(client: client.address()) }
+            throw refusal.problem(realm: api.title)
+        }
+        if isAdmin, api.adminTokens == nil, !request.isLocal(from: client.address()) { throw .notLocal }
     }
 
     /// Throws when the body exceeds `maximumBodyBytes`, whatever length the client has announced.

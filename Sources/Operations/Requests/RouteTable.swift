@@ -19,6 +19,11 @@ struct RouteTable: Sendable {
             }
         }
 
+        /// Whether the operation is for operators alone.
+        var isAdmin: Bool {
+            if case .endpoint(let endpoint, _) = self { endpoint.operation.isAdmin } else { false }
+        }
+
         /// Whether the operation reports the state of the service.
         var reportsHealth: Bool {
             if case .endpoint(let endpoint, _) = self { endpoint.operation.reportsHealth } else { false }

@@ -38,6 +38,9 @@ package struct HashTree: Sendable {
         count -= 1
     }
 
+    /// The sum of the hashes of one bucket's rows.
+    package func sum(bucket: UInt16) -> UInt128 { buckets[Int(bucket)] }
+
     /// Root and count of this moment.
     package var summary: TreeSummary { TreeSummary(root: root, count: UInt64(count)) }
 

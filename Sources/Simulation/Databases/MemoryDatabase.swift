@@ -86,6 +86,8 @@ final class MemoryDatabase: NodeDatabase {
 
     func flipBit(ofText key: ByteString) -> Bool { false }
 
+    func scrub(at wall: WallReading) {}
+
     func integrityFault() -> String? { nil }
 
     func words(for error: StoreError) -> String { error.description }

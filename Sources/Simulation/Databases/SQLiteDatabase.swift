@@ -154,6 +154,12 @@ final class SQLiteDatabase: NodeDatabase {
         return disk.flipLastBit(of: Array(text.utf8))
     }
 
+    func scrub(at wall: WallReading) throws(StoreError) {
+        self.wall.value = wall
+        contents.forget()
+        try store?.scrub()
+    }
+
     func integrityFault() -> String? {
         disk.undisturbed {
             contents.forget()

@@ -177,6 +177,13 @@ package final class VirtualDisk {
         return true
     }
 
+    /// Gives a file another name, durably.
+    func move(_ name: String, to target: String) {
+        files[target] = files.removeValue(forKey: name)
+        durableFiles = files
+        noteChange()
+    }
+
     /// Makes a file durable, and with it all earlier changes of names, as the journal of a file system does. `false`
     /// where the disk fails.
     func sync(_ file: VirtualFile) -> Bool {

@@ -31,6 +31,30 @@ package struct VirtualFiles: FileSystem {
         VirtualDisk.find(path)?.file(path).map { FileIdentity(device: 0, number: $0.number) }
     }
 
+    /// Files of simulated disks are removed, but never moved elsewhere.
+    package func watchRemoval(of path: String) -> @Sendable () -> Bool {
+        let watched = identity(of: path)
+        return { identity(of: path) != watched }
+    }
+
+    /// Throws `ioError` after the end of the process.
+    package func rename(_ path: String, to target: String) throws(StoreError) {
+        try runningDisk(path).move(path, to: target)
+    }
+
+    /// Throws `ioError` after the end of the process.
+    package func remove(_ path: String) throws(StoreError) {
+        let disk = try runningDisk(path)
+        if disk.remove(path, isDurable: false) { disk.noteChange() }
+    }
+
+    private func runningDisk(_ path: String) throws(StoreError) -> VirtualDisk {
+        guard let disk = VirtualDisk.find(path), disk.isInUse else {
+            throw .ioError(path: path, reason: "the process has ended")
+        }
+        return disk
+    }
+
     /// Takes the database for the current process of its disk. Throws `inUse` where another process has it.
     package func lock(database: String) throws(StoreError) -> any DatabaseLock {
         guard let disk = VirtualDisk.find(database), disk.take() else { throw .inUse(path: database) }
@@ -47,6 +71,9 @@ package struct VirtualFiles: FileSystem {
         }
 
         deinit { release() }
+
+        /// This lock has no file that could be removed.
+        func renew() {}
 
         func release() { VirtualDisk.find(path)?.giveBack(process: process) }
     }

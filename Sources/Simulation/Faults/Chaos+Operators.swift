@@ -106,7 +106,7 @@ extension Chaos {
         world.perform(in: world.generator.duration(in: faults.downTime)) { world in
             guard node.nodeID == id, !node.isCopy else { return }
             world.discardDatabase(of: index, for: backup)
-            node.disk.isDamaged = isDamaged
+            (node.disk.isDamaged, node.disk.needsRestart) = (isDamaged, isDamaged)
             world.start(index)
         }
     }

@@ -24,6 +24,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case standing
     /// Rows have checksums beside their stamps, with `StoreKind.sqlite`.
     case checksums
+    /// A running node compares its tree with its tables, with `StoreKind.sqlite`.
+    case scrub
     /// The todo endpoints wait for the first sync.
     case readiness
     /// Broadcasts are repeated and passed on.

@@ -93,6 +93,7 @@ package struct MutationCheck: Sendable {
             rates: ["crashes": 0, "donor-deaths": 0, "full-disks": 4]),
         Scene(
             .checksums, "none", .udp, nodes: 3, seconds: 60, store: .sqlite, rates: ["text-flips": 30, "crashes": 10]),
+        Scene(.scrub, "none", .udp, nodes: 3, store: .sqlite, rates: ["text-flips": 30]),
     ]
 
     /// The plan of one run, with or without the mechanism.

@@ -163,8 +163,7 @@ extension World {
             // A process that has said farewell does not start again by itself.
             if node.process?.isLeaving == true { kill(node.index) }
             if node.disk.isSpoilt { discardDatabase(of: node.index, for: nil) }
-            // Damage on a disk is noticed when the next process reads it.
-            if node.disk.isDamaged { kill(node.index) }
+            if node.disk.needsRestart { kill(node.index) } else if node.disk.isDamaged { scrub(node) }
             if node.process == nil { start(node.index) }
             if let told = node.process?.core.membership.local.address, told != node.address {
                 noticeAddress(of: node.index, node.epoch)

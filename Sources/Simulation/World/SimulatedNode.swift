@@ -234,6 +234,8 @@ struct SimulatedDisk {
     var isFailing = false
     /// A bit of the database has been flipped since it was made.
     var isDamaged = false
+    /// The damage may be outside of the rows, where the scrub does not look.
+    var needsRestart = false
     /// Kept for a damaged disk: what the database held when its process ended.
     var lastContents: (any Replica)?
     /// The store has reported damage, and the operator will soon replace the database.

@@ -152,7 +152,9 @@ extension World {
         let node = nodes[index]
         guard !node.isCopy else { return }
         exempt(node.replica, of: index)
-        if node.replica.flipBit() { noteDamage(of: node) }
+        guard node.replica.flipBit() else { return }
+        node.disk.needsRestart = true
+        noteDamage(of: node)
     }
 
     /// Like `flipBit`, but in the text of a todo, which SQLite's integrity check cannot notice.
@@ -167,6 +169,13 @@ extension World {
     private func noteDamage(of node: SimulatedNode) {
         node.disk.isDamaged = true
         ledger.allowsDamage = true
+        perform(in: diskGenerator.duration(in: .zero...(.seconds(10)))) { $0.scrub(node) }
+    }
+
+    /// Makes one pass of the scrub. The service scrubs all the time; here only passes after damage are made.
+    func scrub(_ node: SimulatedNode) {
+        guard node.process != nil, !options.without.contains(.scrub) else { return }
+        do throws(StoreError) { try node.replica.scrub(at: reading(node)) } catch { noteFailure(error, of: node.index) }
     }
 
     /// Exempts the writes that only the database `lost` holds: the checkers no longer expect them.

@@ -11,6 +11,12 @@ package protocol FileSystem: Sendable {
     func size(of path: String) -> Int64
     /// The identity changes when another file takes the name; `nil`: there is no file.
     func identity(of path: String) -> FileIdentity?
+    /// Follows the file that has this path now. The result tells whether that file has lost its last name.
+    func watchRemoval(of path: String) -> @Sendable () -> Bool
+    /// Renames a file durably within its directory. A file at `target` is replaced.
+    func rename(_ path: String, to target: String) throws(StoreError)
+    /// Removes a file, if there is one.
+    func remove(_ path: String) throws(StoreError)
     /// Keeps a second node off the database. Throws `inUse` if another node has it open.
     func lock(database: String) throws(StoreError) -> any DatabaseLock
 }
@@ -29,6 +35,8 @@ package struct FileIdentity: Hashable, Sendable {
 
 /// A lock that a node holds as long as its database is open.
 package protocol DatabaseLock: AnyObject, Sendable {
+    /// Takes the lock again if its file was removed. Throws `inUse` if another node has taken it meanwhile.
+    func renew() throws(StoreError)
     /// Releases the lock. May be called more than once.
     func release()
 }

@@ -59,10 +59,7 @@ package struct SystemFiles: FileSystem {
     }
 
     /// See `FileSystem`.
-    package func size(of path: String) -> Int64 {
-        var status = stat()
-        return stat(path, &status) == 0 ? Int64(status.st_size) : 0
-    }
+    package func size(of path: String) -> Int64 { FileSize.find(path) }
 
     /// See `FileSystem`.
     package func identity(of path: String) -> FileIdentity? {
@@ -72,7 +69,33 @@ package struct SystemFiles: FileSystem {
     /// See `FileSystem`.
     package func lock(database: String) throws(StoreError) -> any DatabaseLock { try FileLock(database: database) }
 
-    private static func resolved(_ name: String) -> String? {
+    /// See `FileSystem`.
+    package func watchRemoval(of path: String) -> @Sendable () -> Bool {
+        let file = PinnedFile(path)
+        return { file?.isUnlinked == true }
+    }
+
+    /// See `FileSystem`.
+    package func rename(_ path: String, to target: String) throws(StoreError) {
+        guard Glibc.rename(path, target) == 0 else { throw .ioError(path: target, reason: systemMessage(errno)) }
+        try sync(Self.split(target).directory)
+    }
+
+    /// See `FileSystem`.
+    package func remove(_ path: String) throws(StoreError) {
+        guard unlink(path) == 0 || errno == ENOENT else { throw .ioError(path: path, reason: systemMessage(errno)) }
+    }
+
+    /// Flushes a file or a directory to the disk. SQLite must not have the file open: see `FileLock`.
+    package func sync(_ path: String) throws(StoreError) {
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw .ioError(path: path, reason: systemMessage(errno)) }
+        defer { close(descriptor) }
+        guard fsync(descriptor) == 0 else { throw .ioError(path: path, reason: systemMessage(errno)) }
+    }
+
+    /// The absolute path of an existing file, without symbolic links; `nil`: see `errno`.
+    static func resolved(_ name: String) -> String? {
         guard let resolved = realpath(name, nil) else { return nil }
         defer { free(resolved) }
         return String(cString: resolved)

@@ -34,11 +34,11 @@ extension Restamping {
     /// A function of its own, so that the connection closes before the lock is released.
     private func change(_ path: String, _ copyPath: String) throws(StoreError) -> Int {
         let connection = try Connection(path: path, mode: .readWrite)
-        _ = try LogFiles.checkLeftLog(connection, path: path, in: SystemFiles())
+        _ = try LeftLog.check(connection, path: path, in: SystemFiles())
         let copy = try Statement("VACUUM INTO ?1", on: connection)
         try copy.bind(copyPath, at: 1)
         try copy.run()
-        try Self.sync(copyPath)
+        try SystemFiles().sync(copyPath)
         try connection.execute("PRAGMA synchronous = FULL")
         return try connection.transaction { () throws(StoreError) in
             _ = try Schema.migrate(connection, path: path) {
@@ -53,14 +53,6 @@ extension Restamping {
             try ClockBound(bound, on: connection).store(time(bound))
             return references.count
         }
-    }
-
-    /// Flushes a file to the disk.
-    private static func sync(_ path: String) throws(StoreError) {
-        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw .ioError(path: path, reason: systemMessage(errno)) }
-        defer { close(descriptor) }
-        guard fsync(descriptor) == 0 else { throw .ioError(path: path, reason: systemMessage(errno)) }
     }
 }
 

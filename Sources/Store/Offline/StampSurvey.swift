@@ -1,4 +1,3 @@
-internal import Glibc
 package import Replication
 package import Transport
 
@@ -55,7 +54,7 @@ package struct StampSurvey: Sendable {
     static func existing(_ name: String) throws(StoreError) -> DatabaseFile {
         let file = try DatabaseFile(name, in: SystemFiles())
         switch try file.content() {
-        case .nothing: throw .cannotOpen(path: file.path, reason: systemMessage(ENOENT))
+        case .nothing: throw .cannotOpen(path: file.path, reason: "it is missing or empty")
         case .other: throw .notADatabase(path: file.path)
         case .database(Schema.applicationID, let version): try Schema.checkVersion(version, path: file.path)
         case .database: throw .foreign(path: file.path, found: "no node has opened it yet")

@@ -1,4 +1,3 @@
-internal import CSQLite
 internal import Replication
 internal import Transport
 
@@ -19,7 +18,7 @@ struct OpenedStore {
     let rows: IndexedRows
     let committed: BatchQueue<EncodedRow>
     let core: WriterCore
-    let readers: [Reader]
+    let readers: [ReaderSlot]
     let queue: WriteQueue
     /// Released only after the core's connection is closed.
     let lock: any DatabaseLock
@@ -43,11 +42,14 @@ struct OpenedStore {
             opening = try Opening(connection, configuration, path: path, checksIndexes: hasLog)
         } catch {
             // Moving a long log into the database takes long, and this log may not have been checked.
-            if case .cancelled = error { acs_keep_wal_on_close(connection.handle) }
+            if case .cancelled = error { connection.keepLogOnClose() }
             throw error
         }
         cancellation.letGo(connection)
         nodeID = opening.nodeID
+        // A process that was killed may have left an unfinished copy.
+        for suffix in [FileRecovery.suffix, Snapshot.suffix] { try? configuration.files.remove(path + suffix) }
+        let files = WatchedFiles(database: path, in: configuration.files)
         let shared = SharedIndex(
             opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes)
         committed = BatchQueue<EncodedRow>(
@@ -55,16 +57,17 @@ struct OpenedStore {
         let rows = try RowWriter(
             on: connection, nodeID: nodeID, cluster: opening.cluster, wallClock: configuration.wallClock,
             clock: opening.clock)
-        core = try WriterCore(
-            path: path, connection: connection, rows: rows, bound: opening.clock.bound,
-            dataVersion: opening.dataVersion,
-            cluster: opening.cluster, logFiles: LogFiles(database: path, in: configuration.files),
+        var readers: [ReaderSlot] = []
+        for _ in 0..<readerCount { readers.append(ReaderSlot(try Reader(files))) }
+        self.readers = readers
+        core = WriterCore(
+            try WriterConnection(
+                connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion),
+            rows: rows, cluster: opening.cluster,
+            recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
                 onOutsideChanges: configuration.onOutsideChanges))
-        var readers: [Reader] = []
-        for _ in 0..<readerCount { readers.append(try Reader(path: path, vfsName: vfsName)) }
-        self.readers = readers
         queue = WriteQueue(maxRequests: configuration.maxWaitingRequests, maxBytes: configuration.maxWaitingBytes)
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
@@ -75,6 +78,12 @@ struct OpenedStore {
         _ file: DatabaseFile, _ vfsName: String?, _ cancellation: Cancellation
     ) throws(StoreError) {
         switch try file.content() {
+        case .nothing where file.hasCompanion(FileRecovery.suffix):
+            throw .cannotOpen(
+                path: file.path,
+                reason:
+                    "it was removed, and \(file.path + FileRecovery.suffix) may hold its todos. Give that file this "
+                    + "name if 'auto-cluster-sync check' finds it sound; otherwise remove it")
         case .nothing: return
         case .other: throw .notADatabase(path: file.path)
         case .database(Schema.applicationID, let version): return try Schema.checkVersion(version, path: file.path)
@@ -104,22 +113,13 @@ struct OpenedStore {
     private static func prepare(
         _ connection: borrowing Connection, _ configuration: StoreConfiguration, _ path: String
     ) throws(StoreError) -> Bool {
-        guard !connection.isReadOnly else { throw .cannotOpen(path: path, reason: "the file is read-only") }
-        try connection.execute(
-            """
-            PRAGMA synchronous = \(configuration.synchronous.rawValue.uppercased());
-            PRAGMA cache_size = -\(Self.cacheBytes >> 10);
-            PRAGMA temp_store = MEMORY;
-            PRAGMA secure_delete = FAST;
-            PRAGMA wal_autocheckpoint = \(configuration.checkpointPages);
-            PRAGMA journal_size_limit = 67108864;
-            """)
+        try connection.prepareForWriting(configuration, path: path)
         // The second check is of the file with its log, which SQLite has now replayed or rolled back.
         if try connection.integer("PRAGMA application_id") != Int64(Schema.applicationID),
             case .foreign(let found) = try SeedDatabase.classify(connection)
         {
             throw .foreign(path: path, found: found)
         }
-        return try LogFiles.checkLeftLog(connection, path: path, in: configuration.files)
+        return try LeftLog.check(connection, path: path, in: configuration.files)
     }
 }

@@ -121,13 +121,3 @@ enum SeedSchema {
         return words
     }
 }
-
-extension Connection {
-    /// The first column of all rows.
-    fileprivate func texts(_ sql: String) throws(StoreError) -> [String] {
-        let statement = try Statement(sql, on: self)
-        var texts: [String] = []
-        while try statement.step() { texts.append(statement.text(0)) }
-        return texts
-    }
-}

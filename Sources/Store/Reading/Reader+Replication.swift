@@ -167,7 +167,8 @@ extension Reader {
         return rows.sorted { ($0.entry.keyHash, $0.entry.rowHash) < ($1.entry.keyHash, $1.entry.rowHash) }
     }
 
-    private func row(_ reference: Int64) throws(StoreError) -> EncodedRow? {
+    /// `nil`: the row is missing, or is not as this program wrote it.
+    func row(_ reference: Int64) throws(StoreError) -> EncodedRow? {
         if reference > 0 {
             defer { rowByID.reset() }
             try rowByID.bind(reference, at: 1)

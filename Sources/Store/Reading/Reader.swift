@@ -55,8 +55,15 @@ final class Reader {
         var todos: [Todo]
     }
 
+    /// Throws unless the path still leads to the files that the writer has open.
+    convenience init(_ files: WatchedFiles) throws(StoreError) {
+        if let fault = files.fault { throw files.error(fault) }
+        try self.init(path: files.path, vfsName: files.system.vfsName)
+    }
+
     init(path: String, vfsName: String? = nil) throws(StoreError) {
         connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
+        connection.keepLogOnClose()
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = MEMORY")
         todoByID = try Statement(Self.selectTodo + " WHERE id = ?1", on: connection)
         todoByExternID = try Statement(Self.selectTodo + " WHERE extern_id = ?1", on: connection)
@@ -83,6 +90,21 @@ final class Reader {
         defer { todoByExternID.reset() }
         try todoByExternID.bind(externID, at: 1)
         return try todoByExternID.step() ? todoByExternID.todo() : nil
+    }
+
+    /// The todos after `externID`, in the order of their keys' bytes, until they take about `maxBytes`.
+    func todos(afterExternID externID: String?, maxBytes: Int) throws(StoreError) -> [Todo] {
+        defer { rowsFrom.reset() }
+        // The least key that is greater.
+        try rowsFrom.bind(externID.map { $0 + "\0" } ?? "", at: 1)
+        var (todos, bytes) = ([Todo](), 0)
+        while bytes < maxBytes, try rowsFrom.step() {
+            // The next call could not find its place by a key that is no text.
+            guard rowsFrom.type(1) == .text, rowsFrom.validText(1) != nil, let todo = rowsFrom.todo() else { continue }
+            todos.append(todo)
+            bytes += MemoryLayout<Todo>.stride + todo.externID.utf8.count + todo.text.utf8.count
+        }
+        return todos
     }
 
     /// Newest first.

@@ -35,7 +35,7 @@ final class ReaderPool: @unchecked Sendable {
     private var isClosed = false
 
     /// Starts one thread for each reader. If this throws, the threads that were started end.
-    init(_ readers: [Handover<Reader>], maxJobs: Int) throws(SystemThread.Refused) {
+    init(_ readers: [Handover<ReaderSlot>], maxJobs: Int) throws(SystemThread.Refused) {
         self.maxJobs = maxJobs
         runningThreads = readers.count
         maxLongJobsRunning = max(1, readers.count - 1)
@@ -58,7 +58,10 @@ final class ReaderPool: @unchecked Sendable {
     ) async throws(StoreError) -> Value {
         let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
             let refusal = submit(lane) { reader in
-                continuation.resume(returning: Result { () throws(StoreError) in try body(reader) })
+                let result = Result { () throws(StoreError) in try body(reader) }
+                // The cache must not keep a bad page after the disk has recovered.
+                if case .failure = result { reader.connection.dropCache() }
+                continuation.resume(returning: result)
             }
             if let refusal { continuation.resume(returning: .failure(refusal)) }
         }
@@ -93,9 +96,10 @@ final class ReaderPool: @unchecked Sendable {
 
     /// The reader, and with it the connection, ends with this function.
     @inline(never)
-    private func run(_ handover: Handover<Reader>) {
-        let reader = handover.take()
+    private func run(_ handover: Handover<ReaderSlot>) {
+        let slot = handover.take()
         while let (jobs, isLong) = next() {
+            let reader = slot.reader
             reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
             if isLong { longJobEnded() }
         }

@@ -1,4 +1,4 @@
-/// Numbers of rows that were not as this node wrote them, by cause.
+/// Numbers of rows and files that were not as this node wrote them, by cause.
 package struct OutsideChanges: Hashable, Sendable {
     /// Inserted by another program: by the seed, or by hand.
     package var takenOver = 0
@@ -10,16 +10,23 @@ package struct OutsideChanges: Hashable, Sendable {
     package var damaged = 0
     /// Indexes that did not hold what their tables hold, and were rebuilt.
     package var damagedIndexes = 0
+    /// Buckets of the hash tree that the scrub found to differ from the tables.
+    package var mismatchedBuckets = 0
+    /// How often the database was written anew, since one of its files was removed.
+    package var recoveredFiles = 0
 
     /// By default all numbers are zero.
     package init(
-        takenOver: Int = 0, edited: Int = 0, removed: Int = 0, damaged: Int = 0, damagedIndexes: Int = 0
+        takenOver: Int = 0, edited: Int = 0, removed: Int = 0, damaged: Int = 0, damagedIndexes: Int = 0,
+        mismatchedBuckets: Int = 0, recoveredFiles: Int = 0
     ) {
         self.takenOver = takenOver
         self.edited = edited
         self.removed = removed
         self.damaged = damaged
         self.damagedIndexes = damagedIndexes
+        self.mismatchedBuckets = mismatchedBuckets
+        self.recoveredFiles = recoveredFiles
     }
 
     /// Damaged rows and indexes together.
@@ -31,5 +38,7 @@ package struct OutsideChanges: Hashable, Sendable {
         left.removed += right.removed
         left.damaged += right.damaged
         left.damagedIndexes += right.damagedIndexes
+        left.mismatchedBuckets += right.mismatchedBuckets
+        left.recoveredFiles += right.recoveredFiles
     }
 }

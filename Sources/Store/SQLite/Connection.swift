@@ -68,6 +68,14 @@ struct Connection: ~Copyable {
         return try statement.step() ? statement.text(0) : ""
     }
 
+    /// The first column of all rows.
+    func texts(_ sql: String) throws(StoreError) -> [String] {
+        let statement = try Statement(sql, on: self)
+        var texts: [String] = []
+        while try statement.step() { texts.append(statement.text(0)) }
+        return texts
+    }
+
     /// Runs `body` between `begin` and COMMIT. If anything throws, the transaction is rolled back.
     func transaction<Value>(
         _ begin: String = "BEGIN IMMEDIATE", _ body: () throws(StoreError) -> Value
@@ -90,11 +98,14 @@ struct Connection: ~Copyable {
 
     var isReadOnly: Bool { sqlite3_db_readonly(handle, "main") == 1 }
 
-    /// Whether the file was removed or renamed since it was opened. Writes are lost then.
-    var hasMoved: Bool {
-        var moved: Int32 = 0
-        return sqlite3_file_control(handle, "main", SQLITE_FCNTL_HAS_MOVED, &moved) == SQLITE_OK && moved != 0
-    }
+    /// The size of the committed part of the log. Valid within a write transaction.
+    var committedLogBytes: Int64 { acs_least_wal_bytes(handle) }
+
+    /// Empties SQLite's page cache, so that later reads see what the file holds.
+    func dropCache() { sqlite3_db_release_memory(handle) }
+
+    /// Closing this connection will neither move the log into the database nor remove it.
+    func keepLogOnClose() { acs_keep_wal_on_close(handle) }
 
     private static func percentEncoded(_ path: String) -> String {
         var text = ""

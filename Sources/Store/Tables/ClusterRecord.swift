@@ -43,7 +43,8 @@ enum ClusterRecord {
         try update.run()
     }
 
-    private static func read(
+    /// `nil`: the database belongs to no cluster.
+    static func read(
         _ connection: borrowing Connection
     ) throws(StoreError) -> (ClusterPlace, ClusterIdentity)? {
         let row = try Statement("SELECT name, leads, made_at, key0, key1, stage FROM cluster", on: connection)

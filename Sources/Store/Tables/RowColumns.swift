@@ -65,6 +65,9 @@ extension Statement {
         return .invalidRow(path: databasePath, id: integer(0), reason: reason)
     }
 
+    /// Whether another program has inserted or edited the row.
+    var isForeignWrite: Bool { isNull(5) || !claim.edits.isEmpty }
+
     private var claim: RowClaim {
         RowClaim(checksum: isNull(11) ? nil : integer(11), edits: ForeignEdits(rawValue: integer(12)))
     }

@@ -29,6 +29,8 @@ final class SharedIndex: @unchecked Sendable {
     var outsideChanges: OutsideChanges { lock.withLock { changes } }
     var spoiltCount: Int { lock.withLock { spoilt } }
 
+    func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
+
     /// Applies the changes of one commit, in order.
     func apply(_ changes: [RowChange]) {
         lock.withLock {

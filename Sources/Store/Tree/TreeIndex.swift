@@ -33,6 +33,11 @@ struct TreeIndex {
         if entry.reference > 0 { todoCount -= 1 }
     }
 
+    /// The first bucket from `start` on that has rows.
+    func firstUsedBucket(from start: Int) -> UInt16? {
+        tree.count == 0 ? nil : buckets[start...].firstIndex { !$0.isEmpty }.map { UInt16($0) }
+    }
+
     /// In no order.
     func references(bucket: UInt16) -> [Int64] { buckets[Int(bucket)] }
 }

@@ -17,6 +17,12 @@ struct CommitNews {
     let onCommit: @Sendable (CommitReport) -> Void
     let onOutsideChanges: @Sendable (OutsideChanges) -> Void
 
+    /// Counts and reports findings that belong to no transaction.
+    func publish(_ changes: OutsideChanges) {
+        shared.count(changes)
+        onOutsideChanges(changes)
+    }
+
     func publish(_ item: Item) {
         if item.reloaded != nil || item.cluster != shared.cluster {
             shared.replace(with: item.reloaded, of: item.cluster)

@@ -13,7 +13,8 @@ final class RowWriter {
         var local: [EncodedRow] = []
     }
 
-    private let table: RowTable
+    /// Replaced when the database is written anew.
+    var table: RowTable
     private let nodeID: NodeID
     private var hasher: RowHasher
     private let wallClock: @Sendable () -> WallReading
@@ -75,7 +76,10 @@ final class RowWriter {
 
     // MARK: Local writes
 
-    func create(_ key: ByteString, _ text: ByteString) throws(StoreError) -> CreateOutcome {
+    /// `atMilliseconds`: the time that the todo shows; `nil`: now.
+    func create(
+        _ key: ByteString, _ text: ByteString, isCompleted: Bool = false, atMilliseconds: Int64? = nil
+    ) throws(StoreError) -> CreateOutcome {
         // A spoilt row still occupies its key.
         guard let found = try ignoringInvalidRow({ () throws(StoreError) in try table.todo(key: key) }) else {
             return .exists(nil)
@@ -83,9 +87,11 @@ final class RowWriter {
         if let found { return .exists(Todo(id: found.reference, row: found.row)) }
         let tombstone = try table.tombstone(key: key)
         let wall = wallClock()
-        let now = min(max(wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
+        let shown = min(
+            max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
         var row = Row.created(
-            key: key, text: text, atMilliseconds: now, stamp: try nextStamp(after: tombstone?.row, at: wall))
+            key: key, text: text, completed: isCompleted, atMilliseconds: shown,
+            stamp: try nextStamp(after: tombstone?.row, at: wall))
         if let tombstone { row = row.merged(with: tombstone.row) }
         let id = try writeLocal(row, over: tombstone)
         guard let todo = Todo(id: id, row: row) else {

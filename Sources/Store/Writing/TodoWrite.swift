@@ -1,6 +1,6 @@
 internal import Replication
 
-/// A write of one todo, as a client asks for it. Its sizes are checked; `body` runs in the transaction.
+/// A write of todos, as a client asks for it. Its sizes are checked; `body` runs in the transaction.
 struct TodoWrite<Value: Sendable>: Sendable {
     /// The size of its key and text.
     let bytes: Int
@@ -42,5 +42,25 @@ extension TodoWrite<Todo?> {
 extension TodoWrite<Bool> {
     static func delete(_ address: TodoAddress, if condition: TodoCondition?) -> Self {
         Self(bytes: 0) { (core) throws(StoreError) in try core.rows.delete(address, condition) }
+    }
+}
+
+extension TodoWrite<Int> {
+    /// The result is the number of todos that did not exist.
+    static func create(_ todos: [ImportedTodo]) throws(StoreError) -> Self {
+        var bytes = 0
+        for todo in todos {
+            try check(todo.externID.utf8.count, Row.maxKeyBytes)
+            try check(todo.text.utf8.count, Row.maxTextBytes)
+            bytes += todo.externID.utf8.count + todo.text.utf8.count
+        }
+        return Self(bytes: bytes) { (core) throws(StoreError) in
+            try todos.count { (todo) throws(StoreError) in
+                let outcome = try core.rows.create(
+                    ByteString(todo.externID), ByteString(todo.text), isCompleted: todo.isCompleted,
+                    atMilliseconds: todo.createdAtMilliseconds)
+                return if case .created = outcome { true } else { false }
+            }
+        }
     }
 }

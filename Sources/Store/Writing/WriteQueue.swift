@@ -17,11 +17,13 @@ final class WriteQueue: @unchecked Sendable {
     enum Work {
         case local(any LocalRequest)
         case merge(MergeRequest, Range<Int>)
+        /// Runs between two transactions, when the tree and the file hold the same rows. It comes alone.
+        case chore(any LocalRequest)
 
         /// Runs within a transaction. May be called again after that was rolled back.
         func run(_ core: WriterCore) throws(StoreError) {
             switch self {
-            case .local(let request): try request.run(core)
+            case .local(let request), .chore(let request): try request.run(core)
             case .merge(let request, let range): try request.run(range, core.rows)
             }
         }
@@ -29,14 +31,14 @@ final class WriteQueue: @unchecked Sendable {
         /// Notes the commit, and sends the result if the request is complete.
         func answer() {
             switch self {
-            case .local(let request): request.answer()
+            case .local(let request), .chore(let request): request.answer()
             case .merge(let request, _): request.answer()
             }
         }
 
         func fail(_ error: StoreError) {
             switch self {
-            case .local(let request): request.fail(error)
+            case .local(let request), .chore(let request): request.fail(error)
             case .merge(let request, _): request.fail(error)
             }
         }
@@ -47,6 +49,8 @@ final class WriteQueue: @unchecked Sendable {
     private let maxBytes: Int
     private var locals = Deque<any LocalRequest>()
     private var merges = Deque<MergeRequest>()
+    /// Their callers make one at a time: the scrub, and a backup.
+    private var chores = Deque<any LocalRequest>()
     private var bytes = 0
     private var isClosed = false
     private var isWriterWaiting = false
@@ -64,6 +68,11 @@ final class WriteQueue: @unchecked Sendable {
     /// Queues the request, or fails it at once.
     func submit(_ request: MergeRequest) {
         if let refusal = admit(request.bytes, { merges.append(request) }) { request.fail(refusal) }
+    }
+
+    /// Queues a request that runs outside of a transaction, or fails it at once.
+    func submit(chore: any LocalRequest) {
+        if let refusal = admit(0, { chores.append(chore) }) { chore.fail(refusal) }
     }
 
     /// Number of waiting requests. A merge counts as one.
@@ -85,7 +94,7 @@ final class WriteQueue: @unchecked Sendable {
     func next() -> [Work]? {
         condition.lock()
         defer { condition.unlock() }
-        while locals.isEmpty && merges.isEmpty {
+        while locals.isEmpty && merges.isEmpty && chores.isEmpty {
             if isClosed { return nil }
             isWriterWaiting = true
             condition.wait()
@@ -102,6 +111,7 @@ final class WriteQueue: @unchecked Sendable {
     }
 
     private func take(_ maxLocalRequests: Int, _ maxMergeRows: Int) -> [Work] {
+        if let chore = chores.popFirst() { return [.chore(chore)] }
         var work: [Work] = []
         while work.count < maxLocalRequests, let request = locals.popFirst() {
             bytes -= request.bytes

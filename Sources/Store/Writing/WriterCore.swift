@@ -4,50 +4,41 @@ internal import Replication
 ///
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
-    let connection: Connection
+    private(set) var database: WriterConnection
     let rows: RowWriter
-    private let path: String
     /// The cluster, as committed.
     private var cluster: ClusterIdentity
     /// The cluster that the transaction under way takes over, and the rows as hashed with its key.
     private var adoption: (cluster: ClusterIdentity, loaded: Loader.Loaded?)?
-    private let begin: Statement
-    private let commit: Statement
-    private var clockBound: ClockBound
-    private var dataVersion: DataVersion
     private let news: CommitNews
-    private let logFiles: LogFiles
+    private var recovery: FileRecovery
     private var damageReadings = DamageReadings()
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private var isUnreadable = false
     /// How often all rows were read.
     private(set) var readingCount = 0
 
-    /// `dataVersion`: SQLite's data version when the rows were read. `bound`: the durable bound of the clock.
     init(
-        path: String, connection: consuming Connection, rows: RowWriter, bound: HybridTime, dataVersion: Int64,
-        cluster: ClusterIdentity, logFiles: LogFiles, news: CommitNews
-    ) throws(StoreError) {
-        self.path = path
-        self.cluster = cluster
+        _ database: WriterConnection, rows: RowWriter, cluster: ClusterIdentity, recovery: FileRecovery,
+        news: CommitNews
+    ) {
+        self.database = database
         self.rows = rows
-        begin = try Statement("BEGIN IMMEDIATE", on: connection)
-        commit = try Statement("COMMIT", on: connection)
-        clockBound = try ClockBound(bound, on: connection)
-        self.dataVersion = try DataVersion(dataVersion, on: connection)
-        self.connection = connection
+        self.cluster = cluster
+        self.recovery = recovery
         self.news = news
-        self.logFiles = logFiles
     }
+
+    private var path: String { database.files.path }
 
     /// Takes over the identity of another cluster if this one gives way to it. Runs within the transaction under way,
     /// and hashes the rows that this has changed too.
     func adopt(_ other: ClusterIdentity) throws(StoreError) {
         let own = adoption?.cluster ?? cluster
         guard let other = own.taking(over: other) else { return }
-        try ClusterRecord.write(other, connection)
+        try ClusterRecord.write(other, database.connection)
         var loaded = adoption?.loaded
-        if !own.isSameCluster(as: other) { loaded = try rows.rehash(for: other, connection, path: path) }
+        if !own.isSameCluster(as: other) { loaded = try rows.rehash(for: other, database.connection, path: path) }
         adoption = (other, loaded)
     }
 
@@ -59,15 +50,25 @@ final class WriterCore {
 
     /// The last step of a clean end.
     func finish() {
+        recovery.forgetReaders()
+        // This is the last moment at which a removed file can be read.
+        try? recoverFiles()
         // No time after `latest` was given out, so a restart need not skip ahead to the reserved bound. If one of these
         // two steps fails, nothing is lost.
-        try? clockBound.store(rows.clock.latest)
-        try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+        try? database.connection.transaction { () throws(StoreError) in
+            try database.checkLogLength()
+            try database.clockBound.store(rows.clock.latest)
+        }
+        database.checkpoint()
     }
 
     /// Writes `work` in one transaction, publishes the changes, and answers. If a part of the work causes a failure,
     /// the work is split into several transactions.
     func process(_ work: [WriteQueue.Work]) {
+        if case .chore(let request) = work.first {
+            do throws(StoreError) { try request.run(self) } catch { return request.fail(error) }
+            return request.answer()
+        }
         do throws(StoreError) {
             news.publish(try transactionWithRoom(work))
             for piece in work { piece.answer() }
@@ -82,6 +83,36 @@ final class WriterCore {
         }
     }
 
+    /// Takes over the writes of other programs, and recovers removed files. Runs between transactions, and writes nothing
+    /// if no other program has touched the files.
+    func takeOutsideChanges() throws(StoreError) {
+        try recoverFiles()
+        if try database.dataVersion.current() != database.dataVersion.known { news.publish(try transaction([])) }
+    }
+
+    private func recoverFiles() throws(StoreError) {
+        guard let (new, table) = try recovery.recover(database) else { return }
+        (database, rows.table) = (new, table)
+        news.publish(OutsideChanges(recoveredFiles: 1))
+    }
+
+    /// Compares buckets again that a reader has found to differ from the tree. A commit may have come between the
+    /// reader's two looks; none can here. If a bucket still differs, all rows are read anew, which repairs the damage.
+    /// Runs between transactions.
+    func repair(buckets: [UInt16]) throws(StoreError) {
+        try takeOutsideChanges()
+        guard !buckets.isEmpty else { return }
+        let reader = try Reader(database.files)
+        let count = try reader.snapshot { () throws(StoreError) in
+            try buckets.count { (number) throws(StoreError) in try !reader.holds(news.shared.bucket(number)) }
+        }
+        // A write of another program is no damage. The next call takes it over.
+        guard count > 0, try database.dataVersion.current() == database.dataVersion.known else { return }
+        news.publish(OutsideChanges(mismatchedBuckets: count))
+        database.connection.dropCache()
+        news.publish(try transaction([], readsAnew: true))
+    }
+
     /// On a full disk, the log itself may take the room. So it is moved into the database and
     /// truncated, and the work is tried again.
     private func transactionWithRoom(_ work: [WriteQueue.Work]) throws(StoreError) -> CommitNews.Item {
@@ -90,7 +121,7 @@ final class WriterCore {
         } catch {
             switch error {
             case .diskFull:
-                try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+                database.checkpoint()
                 return try transaction(work)
             case .corrupt, .rowChanged: return try transactionReadingAnew(work, after: error)
             default: throw error
@@ -119,7 +150,7 @@ final class WriterCore {
 
     private func readAll() throws(StoreError) -> Loader.Loaded {
         readingCount += 1
-        return try rows.reload(connection, path: path)
+        return try rows.reload(database.connection, path: path)
     }
 
     /// Runs the work in one durable transaction. If it throws, nothing has changed except the
@@ -127,19 +158,18 @@ final class WriterCore {
     private func transaction(
         _ work: [WriteQueue.Work], readsAnew: Bool = false
     ) throws(StoreError) -> CommitNews.Item {
-        guard !connection.hasMoved else { throw .ioError(path: path, reason: "the file was removed or renamed") }
-        if let missing = logFiles.missing {
-            // That log alone may hold acknowledged writes.
-            try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
-            throw .ioError(path: path, reason: "\(missing) was removed or replaced; restart the node")
+        if let fault = database.files.fault {
+            // The log alone may hold acknowledged writes.
+            database.checkpoint()
+            throw database.files.error(fault)
         }
-        try begin.run()
+        try database.begin.run()
         // The time starts only now, since BEGIN waits for other programs that have locked the database.
         let start = ContinuousClock.now
         do throws(StoreError) {
-            let version = try dataVersion.current()
+            let version = try database.dataVersion.current()
             // Another program has written while this one runs. It should not, but the tree has to stay right even then.
-            isUnreadable = version != dataVersion.known
+            isUnreadable = version != database.dataVersion.known
             var reloaded = isUnreadable || readsAnew ? try readAll() : nil
             isUnreadable = false
             for piece in work { try piece.run(self) }
@@ -149,16 +179,19 @@ final class WriterCore {
                 reloaded?.changes += changes
             }
             let bound = rows.reserveTime()
-            if bound != clockBound.durable { try clockBound.store(bound) }
-            try commit.run()
-            clockBound.durable = bound
-            dataVersion.known = version
+            if bound != database.clockBound.durable { try database.clockBound.store(bound) }
+            try database.checkLogLength()
+            try database.commit.run()
+            database.clockBound.durable = bound
+            database.dataVersion.known = version
             cluster = adoption?.cluster ?? cluster
             adoption = nil
             return CommitNews.Item(
                 reloaded: reloaded, cluster: cluster, changes: rows.takeChanges(), duration: .now - start)
         } catch {
-            connection.rollBack()
+            database.connection.rollBack()
+            // The cache must not keep a bad page after the disk has recovered.
+            if error.isDamage { database.connection.dropCache() }
             _ = rows.takeChanges()
             rows.hash(for: cluster)
             adoption = nil

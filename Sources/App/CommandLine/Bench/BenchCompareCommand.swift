@@ -15,7 +15,8 @@ struct BenchCompareCommand: AsyncParsableCommand {
 
     @Argument(help: "The executable of the other build.") var program: String
     @Option(help: "Bursts for each load and program.") var rounds = 60
-    @Option(help: "Rounds that also compare start, idling, full sync and failure of a cluster: 40 s for each transport.")
+    @Option(
+        help: "Rounds that also compare start, idling, full sync and failure of a cluster: 40 s for each transport.")
     var lives = 0
     @Option(help: "Where the databases are put.") var directory: String?
     @OptionGroup var output: BenchOutput

@@ -1,0 +1,129 @@
+internal import AsyncHTTPClient
+internal import Glibc
+internal import HTTPTypes
+internal import NIOCore
+internal import NIOHTTP1
+internal import NIOPosix
+internal import NIOSSL
+internal import Operations
+
+/// Calls the admin operations of a running node. The description of each error is a sentence for the operator.
+struct AdminClient {
+    /// The node has answered with a problem.
+    struct Refusal: Error, CustomStringConvertible {
+        let status: UInt
+        let description: String
+    }
+
+    private static let maxAnswerBytes = 1 << 20
+
+    private let client: HTTPClient
+    private let url: String
+    private let token: AccessToken?
+
+    /// Gives `body` a client, and closes the connections afterwards.
+    static func with<Value>(_ options: NodeOptions, _ body: (Self) async throws -> Value) async throws -> Value {
+        let token = try options.tokenFile.flatMap { try AccessTokenFile.read($0, key: "--token-file").tokens.first }
+        var configuration = HTTPClient.Configuration(
+            tlsConfiguration: try tls(options), redirectConfiguration: .disallow,
+            timeout: .init(
+                connect: .seconds(10), read: .seconds(options.timeoutSeconds), write: .seconds(options.timeoutSeconds)))
+        configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.httpVersion = .http1Only
+        let client = HTTPClient(configuration: configuration)
+        let result: Result<Value, any Error>
+        do {
+            result = .success(try await body(Self(client: client, url: options.url, token: token)))
+        } catch { result = .failure(error) }
+        try await client.shutdown()
+        return try result.get()
+    }
+
+    /// Sends `body`, and returns the object that the node answers with.
+    func call(_ operation: Operation, _ body: JSONValue) async throws -> JSONObject {
+        guard let object = await Self.object(in: try await send(operation, body)) else {
+            throw CommandFailure("the answer of \(url) cannot be read")
+        }
+        return object
+    }
+
+    /// Hands the answer to `take`, piece by piece, with its whole size if the node tells it. Throws unless the answer is
+    /// complete.
+    func download(_ operation: Operation, _ take: (ByteBuffer, _ totalBytes: Int?) throws -> Void) async throws {
+        let response = try await send(operation, nil)
+        let totalBytes = response.headers.first(name: "Content-Length").flatMap { Int($0) }
+        do {
+            for try await piece in response.body { try take(piece, totalBytes) }
+        } catch let error where !(error is CommandFailure) {
+            throw CommandFailure("the answer of \(url) broke off: \(Self.reason(error))")
+        }
+    }
+
+    private func send(_ operation: Operation, _ body: JSONValue?) async throws -> HTTPClientResponse {
+        var request = HTTPClientRequest(url: url + operation.path)
+        request.method = HTTPMethod(rawValue: operation.method.rawValue)
+        if let token {
+            request.headers.add(name: "Authorization", value: "Bearer " + String(decoding: token.bytes, as: UTF8.self))
+        }
+        if let body {
+            var buffer = ByteBuffer()
+            buffer.writeJSON(body)
+            request.body = .bytes(buffer)
+            request.headers.add(name: "Content-Type", value: "application/json")
+        }
+        let response: HTTPClientResponse
+        do {
+            response = try await client.execute(request, deadline: .distantFuture)
+        } catch { throw CommandFailure("no answer from \(url): \(Self.reason(error))") }
+        let status = response.status.code
+        guard status == operation.answer.status.code else {
+            let detail = await Self.object(in: response)?.string("detail") ?? response.status.reasonPhrase
+            let hint = status == 401 ? "; see --token-file" : ""
+            throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
+        }
+        let type = operation.answer.mediaType ?? "application/json"
+        guard response.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
+            throw CommandFailure("\(url) is no node: its answer is not \(type)")
+        }
+        return response
+    }
+
+    private static func object(in response: HTTPClientResponse) async -> JSONObject? {
+        guard let bytes = try? await response.body.collect(upTo: maxAnswerBytes),
+            case .object(let object) = try? JSONValue(parsing: bytes.readableBytesView)
+        else { return nil }
+        return object
+    }
+
+    private static func tls(_ options: NodeOptions) throws -> TLSConfiguration {
+        func read<Value>(_ path: String, _ option: String, _ parse: ([UInt8]) throws -> Value) throws -> Value {
+            let bytes = try UnusableFile.read(path, key: option, maximumBytes: 1 << 20).bytes
+            guard !bytes.isEmpty, let value = try? parse(bytes) else {
+                throw UnusableFile(key: option, path: path, reason: "expected PEM")
+            }
+            return value
+        }
+        var tls = TLSConfiguration.makeClientConfiguration()
+        if let path = options.authorities {
+            tls.trustRoots = .certificates(try read(path, "--cacert", NIOSSLCertificate.fromPEMBytes))
+        }
+        if let certificate = options.certificate, let key = options.key {
+            tls.certificateChain = try read(certificate, "--cert", NIOSSLCertificate.fromPEMBytes).map {
+                .certificate($0)
+            }
+            tls.privateKey = .privateKey(try read(key, "--key") { try NIOSSLPrivateKey(bytes: $0, format: .pem) })
+        }
+        return tls
+    }
+
+    private static func reason(_ error: any Error) -> String {
+        switch error {
+        case let error as IOError: String(cString: strerror(error.errnoCode)).lowercased()
+        case let error as NIOConnectionError: error.connectionErrors.last.map { reason($0.error) } ?? "no such host"
+        case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
+            "TLS failed; does the node speak https, and do --cacert and --cert fit?"
+        case let error as HTTPClientError: error.shortDescription.lowercased()
+        default: "\(error)"
+        }
+    }
+}

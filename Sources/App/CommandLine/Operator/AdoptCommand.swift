@@ -1,0 +1,21 @@
+internal import ArgumentParser
+internal import Operations
+internal import Store
+
+/// Turns a copy of a database into a node of its own.
+struct AdoptCommand: ParsableCommand {
+    static let configuration = CommandConfiguration.ofOperator(
+        "adopt", "Gives a copied database file its own identity.",
+        """
+        The file gets a new node id, and keeps its todos and its cluster. It can then run beside the original, under \
+        another node.name. No node may run on the file.
+        """, failure: "the file was not changed")
+
+    @Argument(help: "Database file of a node.") var file: String
+    @OptionGroup var result: ResultOptions
+
+    func run() throws {
+        let nodeID = try IdentityChange.adopt.apply(to: file)
+        result.show("\(file) has the node id \(nodeID) now", ["file": .string(file), "node_id": "\(nodeID)"])
+    }
+}

@@ -1,0 +1,60 @@
+internal import ArgumentParser
+internal import Operations
+internal import Replication
+internal import Runtime
+internal import Store
+
+/// Shows the state of a database file on one page.
+struct CheckCommand: ParsableCommand {
+    static let configuration = CommandConfiguration.ofOperator(
+        "check", "Checks pages, schema, stamps and tree of a file.",
+        """
+        Only reads the file. A node may run on it meanwhile. The fingerprint is the one that /health/info shows for \
+        these rows.
+        """, failure: "the file is damaged or cannot be read")
+
+    @Argument(help: "Database file of a node, or a backup.") var file: String
+    @OptionGroup var result: ResultOptions
+
+    func run() throws {
+        let check = try FileCheck(file)
+        result.show(Self.lines(check).joined(separator: "\n"), Self.json(check))
+        guard check.faults.isEmpty else { throw ExitCode.failure }
+    }
+
+    private static func lines(_ check: FileCheck) -> [String] {
+        var lines = ["file       \(check.path)"]
+        if let (nodeID, cluster) = check.owner {
+            lines.append("node       \(nodeID), " + (cluster.isEmpty ? "in no cluster" : "in the cluster \(cluster)"))
+        }
+        if let label = check.label { lines.append("backup     as of \(Timestamp.format(label.madeAtMilliseconds))") }
+        lines.append("integrity  " + (check.integrityFaults.isEmpty ? "ok" : "damaged"))
+        lines.append(
+            "schema     version \(check.schema.version)" + (check.schema.missing.isEmpty ? "" : ", incomplete"))
+        if let rows = check.rows {
+            let isAhead = WallReading(milliseconds: WallClock.milliseconds()).isAhead(rows.latest)
+            let latest = rows.latest == .zero ? "none" : "up to \(Timestamp.format(rows.latest.milliseconds))"
+            lines += [
+                "rows       \(rows.todoCount) todos, \(rows.tombstoneCount) tombstones, \(rows.damagedCount) damaged, "
+                    + "\(rows.foreignCount) written by another program",
+                "stamps     \(latest)" + (isAhead ? ", in the future: see 'auto-cluster-sync clock'" : ""),
+                "tree       " + (rows.fingerprint.map { "fingerprint \($0)" } ?? "none before the next start"),
+            ]
+        }
+        return lines + ["", check.faults.isEmpty ? "The file is sound." : "The file is damaged:"] + check.faults
+    }
+
+    private static func json(_ check: FileCheck) -> JSONValue {
+        func count(_ number: Int?) -> JSONValue { number.map { .integer($0) } ?? .null }
+        func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
+        let rows = check.rows
+        return [
+            "file": .string(check.path), "faults": .array(check.faults.map(text)),
+            "node_id": text(check.owner.map { "\($0.nodeID)" }), "cluster": text(check.owner?.clusterName),
+            "schema_version": count(check.schema.version), "todo_count": count(rows?.todoCount),
+            "tombstone_count": count(rows?.tombstoneCount), "damaged_count": count(rows?.damagedCount),
+            "foreign_count": count(rows?.foreignCount), "fingerprint": text(rows?.fingerprint),
+            "latest_stamp": text(rows.map { Timestamp.format($0.latest.milliseconds) }),
+        ]
+    }
+}

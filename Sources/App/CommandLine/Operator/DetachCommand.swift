@@ -1,0 +1,24 @@
+internal import ArgumentParser
+internal import Operations
+internal import Store
+
+/// Takes a database file out of its cluster. This turns two clusters into one.
+struct DetachCommand: ParsableCommand {
+    static let configuration = CommandConfiguration.ofOperator(
+        "detach", "Takes a database file out of its cluster; the todos stay.",
+        """
+        The file gets a new node id, and forgets its cluster and all members. No node may run on the file. To make \
+        two clusters one, detach every file of one of them, and start these nodes with a seed of the other. They \
+        bring their todos. The later of two versions of a todo stays.
+        """, failure: "the file was not changed")
+
+    @Argument(help: "Database file of a node.") var file: String
+    @OptionGroup var result: ResultOptions
+
+    func run() throws {
+        let nodeID = try IdentityChange.detach.apply(to: file)
+        result.show(
+            "Detached \(file): its next start joins the cluster that its seeds lead to, or begins one",
+            ["file": .string(file), "node_id": "\(nodeID)"])
+    }
+}

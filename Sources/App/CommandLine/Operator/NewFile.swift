@@ -1,0 +1,56 @@
+internal import ArgumentParser
+internal import Glibc
+internal import NIOCore
+internal import Store
+
+/// A file that gets its name only when it is complete and on the disk. It replaces no other file.
+final class NewFile {
+    /// The path until `finish`. A process that is killed leaves this file behind.
+    let draftPath: String
+    private let path: String
+    private let descriptor: Int32
+
+    init(_ path: String) throws {
+        guard !path.isEmpty, path != "-" else { throw ValidationError("expected the name of a new file") }
+        try Self.checkFree(path)
+        let draftPath = "\(path).\(String(UInt32.random(in: 0...UInt32.max), radix: 16)).partial"
+        let descriptor = open(draftPath, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw CommandFailure.cannot("create \(path)") }
+        (self.path, self.draftPath, self.descriptor) = (path, draftPath, descriptor)
+    }
+
+    deinit {
+        close(descriptor)
+        unlink(draftPath)
+    }
+
+    func append(_ bytes: ByteBuffer) throws { try bytes.write(to: descriptor, named: path) }
+
+    /// `suffix` is added to the name.
+    func finish(suffix: String = "") throws {
+        let path = path + suffix
+        guard fsync(descriptor) == 0 else { throw CommandFailure.cannot("write \(path)") }
+        try Self.checkFree(path)
+        try SystemFiles().rename(draftPath, to: path)
+    }
+
+    /// SQLite would mix the pages of an old log into a new database, and a lock may belong to a running node.
+    private static func checkFree(_ path: String) throws {
+        var status = stat()
+        for suffix in ["", "-wal", "-shm", "-journal", "-lock"] where lstat(path + suffix, &status) == 0 {
+            throw CommandFailure("\(path)\(suffix) exists; move it away, or choose another name")
+        }
+    }
+}
+
+extension ByteBuffer {
+    /// Writes all readable bytes. Blocks. `name` is for the error.
+    func write(to descriptor: Int32, named name: String) throws {
+        var rest = self
+        while rest.readableBytes > 0 {
+            let count = rest.withUnsafeReadableBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
+            guard count >= 0 || errno == EINTR else { throw CommandFailure.cannot("write \(name)") }
+            rest.moveReaderIndex(forwardBy: Swift.max(0, count))
+        }
+    }
+}

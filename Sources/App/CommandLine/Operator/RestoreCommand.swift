@@ -1,0 +1,34 @@
+internal import ArgumentParser
+internal import Store
+
+/// Makes the database of a new node from a backup.
+struct RestoreCommand: ParsableCommand {
+    static let configuration = CommandConfiguration.ofOperator(
+        "restore", "Makes a node's database from a backup.",
+        """
+        The database gets a new node id. Its node joins the cluster of the backup, and gets all later changes: todos \
+        that were deleted since stay deleted. To go back in time, use --new-cluster for ONE node, and start the \
+        others with empty databases.
+        """, failure: "no database was made")
+
+    @Argument(help: "A file that 'backup' has made. It stays as it is.") var file: String
+    @Argument(help: "The new database. It must not exist.") var to: String
+    @Flag(help: "Found a new cluster. Nodes with the data of the old one stay apart.") var newCluster = false
+    @OptionGroup var result: ResultOptions
+
+    func run() throws {
+        let target = try NewFile(to)
+        _ = try VerifiedBackup(file, name: file)
+        let source = try InputFile(file)
+        while let piece = try source.nextPiece() { try target.append(piece) }
+        let backup = try VerifiedBackup(target.draftPath, name: "the copy of \(file)")
+        try (newCluster ? IdentityChange.newCluster : .adopt).apply(to: target.draftPath)
+        try target.finish()
+        let next =
+            newCluster
+            ? "It founds a new cluster, with another fingerprint. Give all nodes a new cluster.name.\n"
+                + "Start this node first, then the others with empty databases."
+            : "Its node gets all later changes from the cluster."
+        result.show("Restored \(to) from a backup of \(backup.text)\n\(next)", backup.json(file: to))
+    }
+}

@@ -1,0 +1,31 @@
+internal import Operations
+internal import Store
+
+/// A backup whose pages are sound, and whose rows have the fingerprint that it carries.
+struct VerifiedBackup {
+    private let label: BackupLabel
+    private let todoCount: Int
+
+    /// Reads the whole file. Throws for any fault. `name` stands for the file in the error.
+    init(_ path: String, name: String) throws {
+        let check = try FileCheck(path)
+        guard check.faults.isEmpty, let rows = check.rows else {
+            throw CommandFailure("\(name) is damaged: \(check.faults.joined(separator: "; "))")
+        }
+        guard let label = check.label else {
+            throw CommandFailure("\(name) is a database, but no backup: see 'auto-cluster-sync check' and 'adopt'")
+        }
+        (self.label, todoCount) = (label, rows.todoCount)
+    }
+
+    var text: String {
+        "\(todoCount) todos as of \(Timestamp.format(label.madeAtMilliseconds)), fingerprint \(label.fingerprint)"
+    }
+
+    func json(file: String) -> JSONValue {
+        [
+            "file": .string(file), "todo_count": .integer(todoCount), "fingerprint": .string(label.fingerprint),
+            "made_at": .string(Timestamp.format(label.madeAtMilliseconds)),
+        ]
+    }
+}

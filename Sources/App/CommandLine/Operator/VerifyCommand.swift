@@ -1,0 +1,19 @@
+internal import ArgumentParser
+
+/// Proves that a backup is whole.
+struct VerifyCommand: ParsableCommand {
+    static let configuration = CommandConfiguration.ofOperator(
+        "verify", "Proves that a backup is whole.",
+        """
+        Checks every page and row, and compares the rows with the fingerprint that the node had. Only reads the \
+        file.
+        """, failure: "the file is damaged or is no backup")
+
+    @Argument(help: "A file that 'backup' has made.") var file: String
+    @OptionGroup var result: ResultOptions
+
+    func run() throws {
+        let backup = try VerifiedBackup(file, name: file)
+        result.show("\(file) is whole: \(backup.text)", backup.json(file: file))
+    }
+}

@@ -1,0 +1,105 @@
+internal import Foundation
+internal import HTTPTypes
+internal import Hummingbird
+internal import Logging
+internal import NIOCore
+internal import Operations
+internal import Runtime
+internal import Store
+
+/// Carries out the operations below `/admin`. The server has checked that an operator asks.
+struct AdminEndpoints: Sendable {
+    static let tag = API.Tag("admin", "For operators. These operations need an admin token; without one, loopback.")
+
+    private let parts: NodeParts
+    private let logger: Logger
+    private let backups = DownloadSlot()
+    private let exports = DownloadSlot()
+
+    init(_ parts: NodeParts, logger: Logger) {
+        self.parts = parts
+        self.logger = logger
+    }
+
+    var all: [Endpoint] {
+        [
+            Endpoint(.backup) { try await backup(for: $0.client) },
+            Endpoint(.exportTodos) { _ in try await export() },
+            Endpoint(.importTodos) { try await create($0.body.objects("todos")) },
+        ]
+    }
+
+    /// The copy has no name while it is sent, so its space is free however the answer ends.
+    private func backup(for client: Client) async throws -> Response {
+        let lease = try backups.take()
+        let snapshot = try await parts.opened.snapshot()
+        let (file, byteCount) = try await Blocking.run {
+            try snapshot.withBackup(isCancelled: { !client.isThere() || parts.isStopping }) { path in
+                (try FileHandle(forReadingFrom: URL(fileURLWithPath: path)), Int(SystemFiles().size(of: path)))
+            }
+        }
+        logger.log(
+            .info, "Sending a backup",
+            [.clientAddress: client.address()?.ipAddress ?? "unknown", .fingerprint: snapshot.label.fingerprint])
+        let body = ResponseBody(contentLength: byteCount) { writer in
+            var rest = byteCount
+            while rest > 0 {
+                let piece = try await Blocking.run { try file.read(upToCount: DownloadSlot.pieceBytes) }
+                guard let piece, !piece.isEmpty else { throw Problem.storageFailed }
+                rest -= piece.count
+                if rest <= 0 { lease.release() }
+                try await writer.write(ByteBuffer(bytes: piece))
+            }
+            try await writer.finish(nil)
+        }
+        return Self.answer(of: .backup, body)
+    }
+
+    /// A failure after the first piece breaks the answer off, which the client notices.
+    private func export() async throws -> Response {
+        let (lease, store) = (try exports.take(), try parts.opened)
+        let first = try await store.todos(afterExternID: nil, maxBytes: DownloadSlot.pieceBytes)
+        let body = ResponseBody { writer in
+            var todos = first
+            while let last = todos.last {
+                try await writer.write(Self.lines(todos))
+                todos = try await store.todos(afterExternID: last.externID, maxBytes: DownloadSlot.pieceBytes)
+            }
+            lease.release()
+            try await writer.finish(nil)
+        }
+        return Self.answer(of: .exportTodos, body)
+    }
+
+    private func create(_ objects: [JSONObject]) async throws -> Response {
+        let todos = try objects.map { object in
+            guard let externID = object.string("extern_id"), let text = object.string("todo") else {
+                throw Problem.unexpected
+            }
+            return ImportedTodo(
+                externID: externID, text: text, isCompleted: object.boolean("completed") ?? false,
+                createdAtMilliseconds: object.string("created_at").flatMap(Timestamp.parse))
+        }
+        let count = try await parts.opened.create(todos)
+        return .json(.ok, ["created": .integer(count), "skipped": .integer(todos.count - count)])
+    }
+
+    private static func lines(_ todos: [Todo]) -> ByteBuffer {
+        var lines = ByteBuffer()
+        for todo in todos {
+            lines.writeJSON([
+                "extern_id": .string(todo.externID), "todo": .string(todo.text),
+                "completed": .boolean(todo.isCompleted),
+                "created_at": .string(Timestamp.format(todo.createdAtMilliseconds)),
+            ])
+            lines.writeStaticString("\n")
+        }
+        return lines
+    }
+
+    private static func answer(of operation: Operations.Operation, _ body: ResponseBody) -> Response {
+        var headers: HTTPFields = [.cacheControl: "no-store"]
+        headers[.contentType] = operation.answer.mediaType
+        return Response(status: operation.answer.status, headers: headers, body: body)
+    }
+}

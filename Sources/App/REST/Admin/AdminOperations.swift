@@ -1,0 +1,60 @@
+internal import HTTPTypes
+internal import Operations
+internal import Store
+
+extension Schema {
+    /// One line of an export.
+    static let importedTodo = closedObject(
+        named: "ImportedTodo",
+        [
+            .required("extern_id", newExternID), .required("todo", todoText), .optional("completed", completed),
+            .optional("created_at", importedTime),
+        ])
+
+    private static let importedTime = string(
+        format: "date-time",
+        pattern: Pattern(
+            expression: #"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-5][0-9](\.[0-9]{1,9})?Z$"#,
+            expectation: "a time in UTC such as 2026-01-02T03:04:05.678Z"
+        ) { $0.hasSuffix("Z") && !$0.contains(" ") && $0.contains("T") && Timestamp.parse($0) != nil }
+    ).noted("UTC. The default is the time of the import.").example("2026-01-02T03:04:05.678Z")
+
+    fileprivate static let importRequest = closedObject(named: "Import", [.required("todos", array(of: importedTodo))])
+    fileprivate static let importResult = object(
+        named: "ImportResult",
+        [
+            .required("created", integer(0...Int64.max).example(1)),
+            .required("skipped", integer(0...Int64.max).noted("Todos whose `extern_id` existed.")),
+        ])
+}
+
+extension Operation {
+    static let backup = Operation(
+        id: "admin-backup", method: .post, path: "/admin/backup", tag: AdminEndpoints.tag.name,
+        summary: "Make a backup",
+        note:
+            "The backup has every write that the node has acknowledged, and the node's fingerprint. Writes go on meanwhile. "
+            + "The node needs room for a copy of its database.",
+        answer: Answer(status: .ok, note: "An SQLite database.", mediaType: "application/vnd.sqlite3"),
+        errors: [.downloadRuns], isAdmin: true)
+
+    static let exportTodos = Operation(
+        id: "admin-export", method: .get, path: "/admin/export", tag: AdminEndpoints.tag.name,
+        summary: "Export all todos",
+        note:
+            "The todos are sent while they are read, ordered by `extern_id`. Writes during the export may show or not.",
+        answer: Answer(
+            status: .ok, note: "One line of JSON for each todo: `extern_id`, `todo`, `completed` and `created_at`.",
+            mediaType: "application/x-ndjson"), errors: [.downloadRuns], isAdmin: true)
+
+    static let importTodos = Operation(
+        id: "admin-import", method: .post, path: "/admin/import", tag: AdminEndpoints.tag.name, summary: "Import todos",
+        note: "Creates the todos in one transaction. A todo whose `extern_id` exists stays as it is.",
+        body: .importRequest, answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .importResult),
+        isAdmin: true)
+}
+
+extension Problem {
+    static let downloadRuns = Problem(
+        status: .conflict, detail: "the node is answering another such request, and makes one at a time")
+}

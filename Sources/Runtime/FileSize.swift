@@ -1,0 +1,7 @@
+internal import CSockets
+
+/// The size of a file.
+package enum FileSize {
+    /// In bytes; 0 if there is no such file. Costs a later write nothing, unlike stat(2).
+    package static func find(_ path: String) -> Int64 { cs_file_size(path) }
+}

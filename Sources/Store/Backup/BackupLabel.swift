@@ -1,0 +1,30 @@
+/// The row in the table `acs_backup`, which only a backup has.
+package struct BackupLabel: Hashable, Sendable {
+    /// The root of the node's hash tree at the moment of the backup. It comes from the node's memory, so equal rows in
+    /// the backup prove the node's file, the copy and the transfer.
+    package let fingerprint: String
+    /// Since 1970.
+    package let madeAtMilliseconds: Int64
+
+    /// `nil`: the file is no backup.
+    static func read(_ connection: borrowing Connection) throws(StoreError) -> Self? {
+        guard try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'acs_backup'") > 0 else {
+            return nil
+        }
+        let row = try Statement("SELECT fingerprint, made_at FROM acs_backup", on: connection)
+        return try row.step() ? Self(fingerprint: row.text(0), madeAtMilliseconds: row.integer(1)) : nil
+    }
+
+    /// A file stops being a backup when a node writes to it.
+    static func remove(_ connection: borrowing Connection) throws(StoreError) {
+        try connection.execute("DROP TABLE IF EXISTS acs_backup")
+    }
+
+    func write(_ connection: borrowing Connection) throws(StoreError) {
+        try connection.execute("CREATE TABLE acs_backup (fingerprint TEXT NOT NULL, made_at INTEGER NOT NULL)")
+        let insert = try Statement("INSERT INTO acs_backup VALUES (?1, ?2)", on: connection)
+        try insert.bind(fingerprint, at: 1)
+        try insert.bind(madeAtMilliseconds, at: 2)
+        try insert.run()
+    }
+}

@@ -1,0 +1,51 @@
+/// The three files that SQLite has open for a database: the database, its write-ahead log, and the log's shared memory.
+///
+/// SQLite does not notice if another program removes them. Commits would then go into files without a name, and be lost
+/// when the process ends. SQLite itself neither removes nor replaces them while a connection is open.
+final class WatchedFiles: Sendable {
+    static let logSuffixes = ["-wal", "-shm"]
+
+    /// What another program has done to the files.
+    enum Fault: Equatable {
+        /// The file with this path is gone. The open connections still read it.
+        case removed(String)
+        /// The database has another name.
+        case renamed
+        /// Another file has the name of the database.
+        case replaced(by: FileIdentity)
+    }
+
+    let path: String
+    let system: any FileSystem
+    private let database: FileIdentity?
+    private let isRemoved: @Sendable () -> Bool
+    private let logs: [(path: String, identity: FileIdentity)]
+
+    /// For a database that is open and was read. A log file that does not exist is not watched.
+    init(database path: String, in system: any FileSystem) {
+        self.path = path
+        self.system = system
+        database = system.identity(of: path)
+        isRemoved = system.watchRemoval(of: path)
+        logs = Self.logSuffixes.compactMap { suffix in system.identity(of: path + suffix).map { (path + suffix, $0) } }
+    }
+
+    /// `nil`: all files are in their places. Takes a few microseconds.
+    var fault: Fault? {
+        guard let found = system.identity(of: path) else { return isRemoved() ? .removed(path) : .renamed }
+        guard found == database else { return .replaced(by: found) }
+        return logs.first { system.identity(of: $0.path) != $0.identity }.map { .removed($0.path) }
+    }
+
+    /// The error that tells the operator of `fault`.
+    func error(_ fault: Fault) -> StoreError {
+        switch fault {
+        case .removed(let file): .ioError(path: path, reason: "\(file) was removed or replaced")
+        case .renamed: .ioError(path: path, reason: "the file was renamed; move it back")
+        case .replaced:
+            .ioError(
+                path: path,
+                reason: "another file has its name; take that one away. A restart would discard the present data")
+        }
+    }
+}

@@ -1,0 +1,123 @@
+internal import Glibc
+package import Replication
+package import Transport
+
+/// The state of a database file: pages, schema, stamps and hash tree. The check only reads, and a node may run meanwhile.
+package struct FileCheck: Sendable {
+    /// What the rows of a file show.
+    package struct Rows: Sendable {
+        /// Todos that are as a node wrote them.
+        package fileprivate(set) var todoCount = 0
+        /// Tombstones that are as a node wrote them.
+        package fileprivate(set) var tombstoneCount = 0
+        /// Writes of other programs that no node has taken over yet.
+        package fileprivate(set) var foreignCount = 0
+        /// Rows whose checksum does not fit, and rows with values that no todo can hold.
+        package fileprivate(set) var damagedCount = 0
+        /// Table and id of the first damaged row.
+        fileprivate var firstDamaged: String?
+        /// The greatest time in the stamps of the sound rows.
+        package fileprivate(set) var latest = HybridTime.zero
+        /// The root of the tree over the sound rows; `nil`: the file belongs to no cluster, so the tree has no key.
+        package fileprivate(set) var fingerprint: String?
+    }
+
+    /// Absolute.
+    package let path: String
+    /// The first faults that SQLite finds in pages and indexes.
+    package private(set) var integrityFaults: [String] = []
+    /// The version of the tables, and the tables, indexes and triggers of this version that are missing.
+    package private(set) var schema: (version: Int, missing: [String])
+    /// The node, and the name of its cluster; empty for a node that stands alone. `nil` if damage hides them.
+    package private(set) var owner: (nodeID: NodeID, clusterName: String)?
+    /// `nil` if damage keeps the rows from being read.
+    package private(set) var rows: Rows?
+    /// `nil`: the file is no backup.
+    package private(set) var label: BackupLabel?
+
+    /// Reads the whole file: some seconds for a million rows. Throws if the file is missing, is not a node's, or has no
+    /// readable schema.
+    package init(_ name: String) throws(StoreError) {
+        guard let path = SystemFiles.resolved(name) else { throw .cannotOpen(path: name, reason: systemMessage(errno)) }
+        self.path = path
+        let connection = try Self.open(path)
+        schema = (Int(try connection.integer("PRAGMA user_version")), [])
+        if schema.version == Schema.version { schema.missing = try Self.missingObjects(connection) }
+        do throws(StoreError) {
+            integrityFaults = try connection.texts("PRAGMA integrity_check(5)").filter { $0 != "ok" }
+            label = try BackupLabel.read(connection)
+            let cluster = try ClusterRecord.read(connection)
+            let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
+            owner = (nodeID, cluster?.0.name ?? "")
+            rows = try Rows(connection, path: path, hasher: cluster?.1.hasher)
+        } catch .corrupt(_, let reason), .failed(_, _, let reason) {
+            integrityFaults.append(reason)
+        }
+    }
+
+    /// Everything that is wrong, one clause each; empty for a sound file.
+    package var faults: [String] {
+        var faults = integrityFaults + schema.missing.map { "the \($0) is missing" }
+        guard let rows else { return faults }
+        if let first = rows.firstDamaged { faults.append("damaged rows: \(rows.damagedCount), the first is \(first)") }
+        if let label, label.fingerprint != rows.fingerprint || rows.foreignCount > 0 {
+            faults.append("the rows differ from those that the node had at the time of the backup")
+        }
+        return faults
+    }
+
+    /// Opens a snapshot of a node's file.
+    private static func open(_ path: String) throws(StoreError) -> Connection {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
+            throw .cannotOpen(path: path, reason: "it is not a regular file")
+        }
+        guard status.st_size > 0 else { throw .cannotOpen(path: path, reason: "it is empty") }
+        let isInUse = ["-wal", "-journal"].contains { access(path + $0, F_OK) == 0 }
+        let connection = try Connection(path: path, mode: .inspection(isImmutable: !isInUse))
+        try connection.beginSnapshot()
+        guard try connection.integer("PRAGMA application_id") == Schema.applicationID else {
+            throw .foreign(path: path, found: "no node has opened it yet")
+        }
+        let version = Int32(clamping: try connection.integer("PRAGMA user_version"))
+        try Schema.checkVersion(version, path: path)
+        // Earlier versions have no key for the tree.
+        guard version >= 3 else {
+            throw .cannotOpen(
+                path: path, reason: "schema version \(version) is too old to check; start a node on it once")
+        }
+        return connection
+    }
+
+    /// Compares the schema with that of a new database.
+    private static func missingObjects(_ connection: borrowing Connection) throws(StoreError) -> [String] {
+        let new = try Connection(path: ":memory:", mode: .readWrite)
+        _ = try Schema.migrate(new, path: ":memory:") { NodeID(1) }
+        let objects = "SELECT type || ' ' || name FROM sqlite_schema ORDER BY name"
+        let found = Set(try connection.texts(objects))
+        return try new.texts(objects).filter { !found.contains($0) }
+    }
+}
+
+extension FileCheck.Rows {
+    fileprivate init(_ connection: borrowing Connection, path: String, hasher: RowHasher?) throws(StoreError) {
+        var tree = HashTree()
+        for isTombstone in [false, true] {
+            let select = try Statement(isTombstone ? RowColumns.tombstones : RowColumns.todos, on: connection)
+            while try select.step() {
+                if let row = try select.vouchedRow(isTombstone: isTombstone) {
+                    if isTombstone { tombstoneCount += 1 } else { todoCount += 1 }
+                    latest = max(latest, row.row.latestStamp.time)
+                    if let hasher { tree.insert(hasher.digest(row)) }
+                } else if select.isForeignWrite, (try? select.foreignTodo(path: path)) != nil {
+                    foreignCount += 1
+                } else {
+                    damagedCount += 1
+                    firstDamaged = firstDamaged ?? "id \(select.integer(0)) in \(isTombstone ? "tombstones" : "todos")"
+                }
+            }
+        }
+        foreignCount += Int(try connection.integer("SELECT count(*) FROM removals"))
+        if hasher != nil { fingerprint = tree.summary.fingerprint }
+    }
+}

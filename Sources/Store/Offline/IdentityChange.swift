@@ -1,0 +1,46 @@
+internal import Replication
+internal import Runtime
+package import Transport
+
+/// Gives a database a new node id, while no node runs on it. The todos and their stamps stay.
+package enum IdentityChange: Sendable {
+    /// The database stays in its cluster. A copy can then run beside its original.
+    case adopt
+    /// The database forgets its cluster and the members. It joins the cluster that its next seeds lead to.
+    case detach
+    /// The database founds a cluster. Empty nodes can join it, and the nodes of the old cluster stay apart.
+    case newCluster
+
+    /// Returns the new id. Throws `inUse`, and changes nothing, while a node has the file open.
+    @discardableResult
+    package func apply(to name: String) throws(StoreError) -> NodeID {
+        let file = try StampSurvey.existing(name)
+        let lock = try file.lock()
+        defer { lock.release() }
+        return try change(file.path)
+    }
+
+    /// A function of its own, so that the connection closes before the lock is released.
+    private func change(_ path: String) throws(StoreError) -> NodeID {
+        let connection = try Connection(path: path, mode: .readWrite)
+        _ = try LeftLog.check(connection, path: path, in: SystemFiles())
+        try connection.execute("PRAGMA synchronous = FULL")
+        let defaults = StoreConfiguration(path: path)
+        let nodeID = defaults.newNodeID()
+        try connection.transaction { () throws(StoreError) in
+            _ = try Schema.migrate(connection, path: path) { nodeID }
+            try BackupLabel.remove(connection)
+            let update = try Statement("UPDATE node SET node_id = ?1", on: connection)
+            try update.bind(nodeID.rawValue, at: 1)
+            try update.run()
+            switch self {
+            case .adopt: break
+            case .detach: try connection.execute("DELETE FROM members; DELETE FROM cluster")
+            case .newCluster:
+                try connection.execute("DELETE FROM members")
+                try ClusterRecord.write(defaults.newCluster(WallClock.milliseconds()).founded, connection)
+            }
+        }
+        return nodeID
+    }
+}

@@ -1,0 +1,18 @@
+internal import Runtime
+
+/// The reader of one thread. `FileRecovery` replaces it when the writer moves to a new file.
+final class ReaderSlot {
+    /// Holds the next reader until the slot's thread takes it.
+    typealias Inbox = LockedBox<Handover<Reader>?>
+
+    let inbox = Inbox(nil)
+    private var current: Reader
+
+    init(_ reader: Reader) { current = reader }
+
+    /// A reader that sees all acknowledged writes.
+    var reader: Reader {
+        if let next = inbox.exchange(nil) { current = next.take() }
+        return current
+    }
+}

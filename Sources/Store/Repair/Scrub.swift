@@ -1,0 +1,69 @@
+internal import Replication
+
+/// A pass that compares the hash tree with the tables, some buckets in each step. It finds damage in rows that no client
+/// and no peer asks for. When a pass has ended, the next one begins.
+package struct Scrub: Sendable {
+    /// A step reads whole buckets until it has read this many rows: about 2 ms.
+    static let rowsPerStep = 256
+
+    private var nextBucket = 0
+    /// The buckets that differed in the last step. A commit during the step may be the cause.
+    private(set) var suspects: [UInt16] = []
+    /// Number of passes that have ended.
+    package private(set) var passCount = 0
+
+    /// The beginning of the first pass.
+    package init() {}
+
+    /// Compares the next buckets. A bucket that cannot be read is a suspect, so the pass goes on.
+    mutating func step(_ shared: SharedIndex, _ reader: Reader) throws(StoreError) {
+        suspects = []
+        reader.connection.dropCache()
+        var rowCount = 0
+        while rowCount < Self.rowsPerStep {
+            guard let number = shared.read({ index, _ in index.firstUsedBucket(from: nextBucket) }) else {
+                (nextBucket, passCount) = (0, passCount + 1)
+                return
+            }
+            // Each bucket has its own snapshot, so that a commit seldom comes between the tree and the tables.
+            let bucket = shared.bucket(number)
+            if try reader.snapshot({ try? reader.holds(bucket) }) != true { suspects.append(number) }
+            rowCount += bucket.references.count
+            nextBucket = Int(number) + 1
+        }
+    }
+
+    /// One bucket as the tree has it.
+    struct Bucket {
+        let references: [Int64]
+        let sum: UInt128
+        let hasher: RowHasher
+    }
+}
+
+extension SharedIndex {
+    func bucket(_ number: UInt16) -> Scrub.Bucket {
+        read { index, cluster in
+            Scrub.Bucket(
+                references: index.references(bucket: number), sum: index.tree.sum(bucket: number),
+                hasher: cluster.hasher)
+        }
+    }
+}
+
+extension Reader {
+    /// Whether the tables have the rows of the bucket, and each todo is found by its key.
+    func holds(_ bucket: Scrub.Bucket) throws(StoreError) -> Bool {
+        var sum: UInt128 = 0
+        do throws(StoreError) {
+            for reference in bucket.references {
+                guard let row = try row(reference) else { return false }
+                if reference > 0, try todo(externID: row.key.string)?.id != reference { return false }
+                sum &+= bucket.hasher.digest(row).rowHash
+            }
+        } catch .corrupt {
+            return false
+        }
+        return sum == bucket.sum
+    }
+}

@@ -1,0 +1,55 @@
+internal import Replication
+
+extension Store {
+    /// Makes the next step of `scrub`, which only reads. Returns the time that this took on a reader's thread. Call
+    /// `repair` afterwards, also after an error.
+    package func advance(_ scrub: inout Scrub) async throws(StoreError) -> Duration {
+        let duration: Duration
+        (scrub, duration) = try await readers.read(.walk) { [scrub, rows] (reader) throws(StoreError) in
+            var scrub = scrub
+            let start = ContinuousClock.now
+            try scrub.step(rows.shared, reader)
+            return (scrub, ContinuousClock.now - start)
+        }
+        return duration
+    }
+
+    /// Repairs what the last step of `scrub` has found, if one is given. Also takes over the writes of other programs,
+    /// and recovers removed files. Writes wait meanwhile. `outsideChanges` counts the findings.
+    /// Throws if a fault remains.
+    package func repair(after scrub: Scrub?) async throws(StoreError) {
+        try await chore { (core) throws(StoreError) in try core.repair(buckets: scrub?.suspects ?? []) }
+    }
+
+    /// The database as it is now, with all acknowledged writes. The log cannot be reused while the snapshot lives. Use
+    /// one snapshot at a time.
+    package func snapshot() async throws(StoreError) -> Snapshot {
+        try await chore { [self] (core) throws(StoreError) in
+            try core.takeOutsideChanges()
+            let label = BackupLabel(
+                fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds)
+            return try Snapshot(of: core.database.files, label: label)
+        }
+    }
+
+    /// The todos after `externID`, in the order of their keys' bytes: about `maxBytes` of them. Empty at the end.
+    package func todos(afterExternID externID: String?, maxBytes: Int) async throws(StoreError) -> [Todo] {
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            try reader.todos(afterExternID: externID, maxBytes: maxBytes)
+        }
+    }
+
+    /// Creates the todos in one transaction, as new writes of this node. A todo whose `externID` exists stays as it is.
+    /// Returns the number of created todos.
+    package func create(_ todos: [ImportedTodo]) async throws(StoreError) -> Int { try await write(.create(todos)) }
+
+    /// Runs `body` on the writer's thread, between two transactions.
+    private func chore<Value: Sendable>(
+        _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
+    ) async throws(StoreError) -> Value {
+        let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
+            writer.queue.submit(chore: LocalWrite(bytes: 0, reply: { continuation.resume(returning: $0) }, body))
+        }
+        return try result.get()
+    }
+}

@@ -1,0 +1,56 @@
+internal import Replication
+
+/// The only connection that writes, with the statements of a transaction. For the writer's thread.
+final class WriterConnection {
+    let connection: Connection
+    let files: WatchedFiles
+    let begin: Statement
+    let commit: Statement
+    var clockBound: ClockBound
+    var dataVersion: DataVersion
+    private let logPath: String
+    private var isLogCut = false
+
+    /// `bound`: the durable bound of the clock. `dataVersion`: SQLite's data version when the rows were read.
+    init(
+        _ connection: consuming Connection, files: WatchedFiles, bound: HybridTime, dataVersion: Int64
+    ) throws(StoreError) {
+        begin = try Statement("BEGIN IMMEDIATE", on: connection)
+        commit = try Statement("COMMIT", on: connection)
+        clockBound = try ClockBound(bound, on: connection)
+        self.dataVersion = try DataVersion(dataVersion, on: connection)
+        self.connection = connection
+        self.files = files
+        logPath = files.path + "-wal"
+    }
+
+    /// Throws if another program has truncated the log. SQLite would write behind the gap, and the next start would drop
+    /// all of these commits. Call this within a write transaction.
+    func checkLogLength() throws(StoreError) {
+        // A removed log has no size, but is whole.
+        isLogCut = isLogCut || files.system.size(of: logPath) < connection.committedLogBytes && files.fault == nil
+        guard isLogCut else { return }
+        connection.keepLogOnClose()
+        throw .ioError(
+            path: files.path, reason: "\(logPath) was truncated, and its writes are lost here; restart the node")
+    }
+
+    /// Moves the log into the database and empties it, as far as that is possible now.
+    func checkpoint() { if !isLogCut { try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)") } }
+}
+
+extension Connection {
+    /// Applies the settings of the writer. Throws `cannotOpen` for a file that is read-only.
+    func prepareForWriting(_ configuration: StoreConfiguration, path: String) throws(StoreError) {
+        guard !isReadOnly else { throw .cannotOpen(path: path, reason: "the file is read-only") }
+        try execute(
+            """
+            PRAGMA synchronous = \(configuration.synchronous.rawValue.uppercased());
+            PRAGMA cache_size = -\(OpenedStore.cacheBytes >> 10);
+            PRAGMA temp_store = MEMORY;
+            PRAGMA secure_delete = FAST;
+            PRAGMA wal_autocheckpoint = \(configuration.checkpointPages);
+            PRAGMA journal_size_limit = 67108864;
+            """)
+    }
+}

@@ -1,0 +1,92 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// The files of a running node are damaged or taken away. The node stays a member, and needs no restart.
+@Suite("Files that change under a node", .serialized, .enabled(if: TestDisk.isAvailable, "\(TestDisk.needs)"))
+struct FileFaultTests {
+    private let disk: TestDisk
+    private let text = "the text as it was"
+    private var path: String { disk.path(of: "node-1.db") }
+
+    init() throws { disk = try TestDisk(.tmpfs) }
+
+    /// Two nodes with one todo. The first node has it in its database file, not in the log.
+    private func start(_ transport: String) async throws -> TestCluster {
+        let cluster = try TestCluster(2, transport: transport, disks: [0: disk])
+        try await cluster.startAll()
+        try await cluster[0].create("old", text)
+        try cluster.stop(0)
+        try cluster.start(0)
+        try await cluster.allReady()
+        try await cluster.converged(count: 1, within: .seconds(10))
+        return cluster
+    }
+
+    private func counts(_ metric: String, atLeast count: Int = 1, _ cluster: TestCluster) async throws {
+        try await cluster.eventually(metric) { try await cluster[0].scrape()[metric] ?? 0 >= Double(count) }
+    }
+
+    @Test(
+        "the scrub finds a flipped bit that no request meets, and a peer's copy replaces the row",
+        arguments: Transports.all)
+    func flippedBit(transport: String) async throws {
+        let cluster = try await start(transport)
+        try FileDamage.flip(text, in: path)
+        try await counts(#"acs_store_outside_changes_total{kind="damaged"}"#, cluster)
+        try await cluster.converged(count: 1, within: .seconds(20))
+        #expect(try await cluster[0].todo("old")?.todo == text)
+        #expect(try await cluster[0].scrape()["acs_store_scrub_mismatches_total"] == 1)
+    }
+
+    @Test("a corrupt page makes writes answer 503 until the page is whole again", arguments: Transports.all)
+    func corruptPage(transport: String) async throws {
+        let cluster = try await start(transport)
+        let damage = try FileDamage.destroyPage(with: text, in: path)
+        try await counts("acs_store_scrub_mismatches_total", cluster)
+        #expect(try await cluster[0].client.create("refused").isProblem(503))
+        #expect(try await cluster[0].todo("missing") == nil)
+        try await cluster[1].create("meanwhile", "x")
+        try await cluster.allReady()
+        try damage.undo()
+        try await cluster[0].create("after", "x")
+        try await cluster.converged(count: 3, within: .seconds(20))
+    }
+
+    @Test("removed files are written anew, and a crash afterwards loses nothing", arguments: Transports.all)
+    func removed(transport: String) async throws {
+        let cluster = try await start(transport)
+        try FileManager.default.removeItem(atPath: path + "-wal")
+        try await counts("acs_store_recovered_files_total", cluster)
+        try await cluster[0].create("first", "x")
+
+        for suffix in ["", "-wal", "-shm", "-lock"] { try FileManager.default.removeItem(atPath: path + suffix) }
+        try await cluster[1].create("meanwhile", "x")
+        #expect(try await cluster[0].todo("first") != nil)
+        try await counts("acs_store_recovered_files_total", atLeast: 2, cluster)
+        try await cluster[0].create("second", "x")
+        try await cluster.converged(count: 4, within: .seconds(20))
+
+        for index in 0...1 { cluster.crash(index) }
+        try cluster.start(0)
+        try await cluster.eventually("the file has all todos") { try await cluster[0].info().todo_count == 4 }
+    }
+
+    @Test("a backup does not take the last megabytes of a disk, and an export needs none")
+    func tightDisk() async throws {
+        let cluster = try await start(Transports.all[0])
+        #expect(try await cluster[0].client.send("POST", "/admin/backup").isProblem(507))
+        #expect(try await cluster[0].client.get("/admin/export").text.contains(text))
+    }
+
+    @Test("a renamed database makes writes answer 503 until it is back", arguments: Transports.all)
+    func renamed(transport: String) async throws {
+        let cluster = try await start(transport)
+        try #require(rename(path, path + ".away") == 0)
+        #expect(try await cluster[0].client.create("refused").isProblem(503))
+        #expect(try await cluster[0].todo("old")?.todo == text)
+        try #require(rename(path + ".away", path) == 0)
+        try await cluster[0].create("after", "x")
+        try await cluster.converged(count: 2, within: .seconds(20))
+    }
+}
