@@ -26,8 +26,9 @@ fuzz: install-for-tests
 docs: install-for-tests
 	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 swift test --filter 'AppTests.*(Document|ShippedConfiguration)'
 
+# With Swift's libraries inside, the executable needs no Swift on its machine, and takes less memory and time.
 build: install
-	swift build -c release --product auto-cluster-sync
+	swift build -c release --product auto-cluster-sync --static-swift-stdlib
 
 format: install
 	swift format --in-place --parallel --recursive --configuration .swift-format Package.swift Sources Tests Examples

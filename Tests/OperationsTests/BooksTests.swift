@@ -14,7 +14,7 @@ import Testing
 struct BooksTests {
     private let responder: Responder
 
-    init() throws { responder = Responder(try Books.api(Shelf()).documented()) }
+    init() { responder = Responder(Books.api(Shelf()).documented()) }
 
     private func send(
         _ method: HTTPRequest.Method, _ path: String, _ body: String? = nil

@@ -5,8 +5,4 @@ struct EngineClock: Sendable {
     private let start = ContinuousClock.now
 
     var now: EngineInstant { .zero + (ContinuousClock.now - start) }
-
-    func sleep(until instant: EngineInstant) async throws {
-        try await Task.sleep(until: start.advanced(by: .nanoseconds(Int64(clamping: instant.nanoseconds))))
-    }
 }

@@ -173,7 +173,11 @@ actor NodeDriver {
             case .emit(let event): log.note(event, at: clock.now)
             }
         }
-        if core.nextDeadline < armedDeadline { alarm.touch() }
+        let deadline = core.nextDeadline
+        if deadline < armedDeadline {
+            armedDeadline = deadline
+            alarm.move(to: deadline)
+        }
         return merges
     }
 

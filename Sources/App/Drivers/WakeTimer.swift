@@ -1,27 +1,34 @@
+internal import Dispatch
 internal import Transport
 
 /// Wakes one task at an engine's next deadline, which may come nearer while the task sleeps.
-final class WakeTimer: Sendable {
+///
+/// One timer is set again and again. A cancelled `Task.sleep` would still wake two threads at its old deadline.
+///
+/// `@unchecked Sendable`: any thread may use a dispatch source.
+final class WakeTimer: @unchecked Sendable {
     private let clock: EngineClock
     private let rings = BatchQueue<Void>(maxCount: 1)
+    private let timer = DispatchSource.makeTimerSource()
 
-    init(clock: EngineClock) { self.clock = clock }
+    init(clock: EngineClock) {
+        self.clock = clock
+        timer.setEventHandler { [rings] in rings.append([()]) }
+        timer.activate()
+    }
 
-    /// Call this when the deadline may have come nearer.
-    func touch() { rings.append([()]) }
+    deinit { timer.cancel() }
 
-    /// Returns at `deadline`, or earlier after `touch` or when the task is cancelled. `nil`: there is no deadline.
-    func wait(until deadline: EngineInstant?) async {
-        guard let deadline else {
-            _ = await rings.next()
-            return
-        }
-        if deadline <= clock.now { return }
-        await withTaskGroup(of: Void.self) { group in
-            group.addTask { [clock] in try? await clock.sleep(until: deadline) }
-            group.addTask { [rings] in _ = await rings.next() }
-            await group.next()
-            group.cancelAll()
-        }
+    /// Moves the end of the present wait.
+    func move(to deadline: EngineInstant) {
+        timer.schedule(
+            deadline: .now() + .nanoseconds(Int(clamping: max(.zero, deadline - clock.now).wholeNanoseconds)))
+    }
+
+    /// Returns at `deadline`, or when the task is cancelled. It may return earlier.
+    func wait(until deadline: EngineInstant) async {
+        guard deadline > clock.now else { return }
+        move(to: deadline)
+        _ = await rings.next()
     }
 }

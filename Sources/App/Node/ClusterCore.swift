@@ -90,7 +90,7 @@ struct ClusterCore: Service {
     /// service.
     private func keepPlace(_ watch: AnnouncedAddressWatch, of driver: NodeDriver) async {
         var watch = watch
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        while await SecondTick.next() {
             let others = await driver.look { core, _ in
                 AnnouncedAddressFinder.Others(
                     addresses: core.membership.soughtAddresses, seenHosts: core.membership.seenHosts,
@@ -102,7 +102,7 @@ struct ClusterCore: Service {
     }
 
     private func keepStanding(of driver: NodeDriver) async {
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        while await SecondTick.next() {
             let (unreachable, silence) = await driver.look { core, moment in
                 (
                     core.membership.isUnreachable ? core.membership.local.address : nil,

@@ -23,7 +23,7 @@ struct ScrubService: Service {
     func run() async {
         await cancelWhenGracefulShutdown {
             var (scrub, nextStep, pause) = (Scrub(), ContinuousClock.now, Duration.zero)
-            while (try? await Task.sleep(for: max(.seconds(1), pause))) != nil {
+            while await SecondTick.next(after: pause) {
                 guard let store = parts.store else { continue }
                 var advanced: Scrub?
                 // A step that fails is made again. The repair reports a cause that lasts.

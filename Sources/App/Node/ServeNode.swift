@@ -66,7 +66,7 @@ private func run(
         basePath: settings.http.basePath, isReady: { parts.isServing })
     api.tags.append(AdminEndpoints.tag)
     api.adminTokens = credentials.adminTokens
-    api = try api.documented(limits: limits, wantsToken: wantsToken)
+    api = api.documented(limits: limits, wantsToken: wantsToken)
     let figures = NodeFigures(
         http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
         transportKind: settings.cluster?.transport.kind)
@@ -84,8 +84,10 @@ private func run(
             logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address)])
             listening.announce(port)
         })
+    // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
     var services: [ServiceGroupConfiguration.ServiceConfiguration] = [
-        .init(service: reload), .init(service: ScrubService(parts: parts, passes: figures.scrubPasses, logger: logger)),
+        .init(service: reload, serviceName: "reload"),
+        .init(service: ScrubService(parts: parts, passes: figures.scrubPasses, logger: logger), serviceName: "scrub"),
     ]
     var listeners = [listening]
     if let address = settings.http.adminAddress {
@@ -103,14 +105,16 @@ private func run(
         services.append(
             .init(
                 service: HTTPService(server: admin, limit: .milliseconds(200)),
-                failureTerminationBehavior: .gracefullyShutdownGroup))
+                failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "probes"))
     }
     let node = NodeService(
         settings: settings, parts: parts, listeners: listeners, signals: signals, clock: HeldClock(),
         commits: figures.commits, logger: logger)
     services += [
-        .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup),
-        .init(service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup),
+        .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"),
+        .init(
+            service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup,
+            serviceName: "http"),
     ]
     var configuration = ServiceGroupConfiguration(services: services, logger: quiet(logger))
     configuration.maximumGracefulShutdownDuration = shutdownLimit

@@ -48,6 +48,8 @@ struct LifeBenchmark {
         fourth.stop()
 
         show("a death")
+        // Probes follow a fixed rhythm from the start. Without this pause, the speed of the steps before would decide.
+        usleep(.random(in: 0..<1_000_000))
         let killed = Stopwatch()
         cluster.nodes[1].crash()
         let others = [cluster.nodes[0], cluster.nodes[2]]

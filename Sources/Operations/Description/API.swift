@@ -110,11 +110,9 @@ extension API {
 extension API {
     /// This API with three more endpoints that describe it: `/openapi.json`, `/openapi.yaml`, and `/docs` for people.
     ///
-    /// Throws if the description cannot be written as YAML.
-    ///
     /// - Parameter wantsToken: whether the server asks for a token.
-    package func documented(limits: HTTPLimits = HTTPLimits(), wantsToken: Bool = false) throws -> API {
-        let descriptions = try OpenAPIEndpoints(OpenAPIDocument(self, limits: limits, wantsToken: wantsToken))
+    package func documented(limits: HTTPLimits = HTTPLimits(), wantsToken: Bool = false) -> API {
+        let descriptions = OpenAPIEndpoints(OpenAPIDocument(self, limits: limits, wantsToken: wantsToken))
         var api = self
         api.endpoints += descriptions.all + [DocsEndpoint(openAPI: descriptions.json).endpoint]
         return api

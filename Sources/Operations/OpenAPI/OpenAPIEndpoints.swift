@@ -14,30 +14,37 @@ extension Operation {
     }
 }
 
-/// Serves the OpenAPI document. The text is made once, at the start.
-struct OpenAPIEndpoints {
+/// Serves the OpenAPI document. Each of its two texts is made once.
+actor OpenAPIEndpoints {
     let json: ByteBuffer
-    let yaml: ByteBuffer
+    /// Made at the first request: it would take a fifth of a server's start.
+    private var madeYAML: ByteBuffer?
+    private let document: JSONValue
 
-    init(_ document: OpenAPIDocument) throws {
+    init(_ document: OpenAPIDocument) {
         var json = ByteBuffer()
         json.writeJSON(document.json)
         self.json = json
-        yaml = ByteBuffer(string: try Yams.serialize(node: Node(document.json), width: -1, allowUnicode: true))
+        self.document = document.json
     }
 
-    var all: [Endpoint] {
+    nonisolated var all: [Endpoint] {
         [
-            Self.endpoint(.openAPIJSON, json, type: "application/openapi+json"),
+            Endpoint(.openAPIJSON) { _ in Self.answer(self.json, type: "application/openapi+json") },
             // The media type of RFC 9512.
-            Self.endpoint(.openAPIYAML, yaml, type: "application/openapi+yaml"),
+            Endpoint(.openAPIYAML) { _ in Self.answer(try await self.yaml(), type: "application/openapi+yaml") },
         ]
     }
 
-    private static func endpoint(_ operation: Operation, _ text: ByteBuffer, type: String) -> Endpoint {
-        Endpoint(operation) { _ in
-            Response(status: .ok, headers: [.contentType: type], body: ResponseBody(byteBuffer: text))
-        }
+    private func yaml() throws -> ByteBuffer {
+        let text =
+            try madeYAML ?? ByteBuffer(string: Yams.serialize(node: Node(document), width: -1, allowUnicode: true))
+        madeYAML = text
+        return text
+    }
+
+    private static func answer(_ text: ByteBuffer, type: String) -> Response {
+        Response(status: .ok, headers: [.contentType: type], body: ResponseBody(byteBuffer: text))
     }
 }
 
