@@ -15,7 +15,7 @@ COPY Package.swift Package.resolve[d] ./
 COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
-RUN swift build -c release --product auto-cluster-sync \
+RUN swift build -c release --product auto-cluster-sync --static-swift-stdlib \
     && install -D "$(swift build -c release --show-bin-path)/auto-cluster-sync" /built/auto-cluster-sync
 
 # Debian 12 with Swift's libraries.
