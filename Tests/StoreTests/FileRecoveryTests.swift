@@ -50,6 +50,7 @@ struct FileRecoveryTests {
         try OtherProgram(path).run("PRAGMA wal_checkpoint(TRUNCATE)")
         _ = try await store.created("lost with the log")
         try #require(truncate(path + "-wal", 0) == 0)
+        #expect(await failure { try await store.repair(after: nil) } != nil)
         for key in ["a", "b"] { #expect(await failure { _ = try await store.created(key) } != nil) }
         await store.close()
         let reopened = try Store.open(.test(path))

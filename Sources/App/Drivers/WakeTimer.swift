@@ -25,7 +25,8 @@ final class WakeTimer: @unchecked Sendable {
             deadline: .now() + .nanoseconds(Int(clamping: max(.zero, deadline - clock.now).wholeNanoseconds)))
     }
 
-    /// Returns at `deadline`, or when the task is cancelled. It may return earlier.
+    /// Returns at `deadline`, or when the task is cancelled. It may return earlier. It sets the timer on the caller's
+    /// actor, so no `move` of that actor comes in between.
     func wait(until deadline: EngineInstant) async {
         guard deadline > clock.now else { return }
         move(to: deadline)

@@ -24,11 +24,14 @@ final class WriterConnection {
         logPath = files.path + "-wal"
     }
 
+    /// Outside of a write transaction this is only a hint, since another program may be making a checkpoint.
+    var seemsLogCut: Bool { isLogCut || files.system.size(of: logPath) < connection.committedLogBytes }
+
     /// Throws if another program has truncated the log. SQLite would write behind the gap, and the next start would drop
     /// all of these commits. Call this within a write transaction.
     func checkLogLength() throws(StoreError) {
-        // A removed log has no size, but is whole.
-        isLogCut = isLogCut || files.system.size(of: logPath) < connection.committedLogBytes && files.fault == nil
+        // A log that was moved away has no size, but is whole. It may be back after the first look.
+        isLogCut = isLogCut || seemsLogCut && files.fault == nil && seemsLogCut
         guard isLogCut else { return }
         connection.keepLogOnClose()
         throw .ioError(

@@ -87,7 +87,9 @@ final class WriterCore {
     /// if no other program has touched the files.
     func takeOutsideChanges() throws(StoreError) {
         try recoverFiles()
-        if try database.dataVersion.current() != database.dataVersion.known { news.publish(try transaction([])) }
+        let version = try database.dataVersion.current()
+        guard database.seemsLogCut || version != database.dataVersion.known else { return }
+        news.publish(try transaction([]))
     }
 
     private func recoverFiles() throws(StoreError) {
@@ -167,6 +169,8 @@ final class WriterCore {
         // The time starts only now, since BEGIN waits for other programs that have locked the database.
         let start = ContinuousClock.now
         do throws(StoreError) {
+            // A large transaction writes pages before its commit, which would make a truncated log long again.
+            try database.checkLogLength()
             let version = try database.dataVersion.current()
             // Another program has written while this one runs. It should not, but the tree has to stay right even then.
             isUnreadable = version != database.dataVersion.known
