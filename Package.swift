@@ -199,8 +199,8 @@ let package = Package(
         .testTarget(
             name: "TransportConformanceTests",
             dependencies: [
-                "Keys", "TestSupport", "Transport", "TransportConformance", "TransportInMemory", "TransportUDP",
-                "TransportZMQ",
+                "Keys", "TestSupport", "Transport", "TransportConformance", "TransportInMemory", "TransportKit",
+                "TransportUDP", "TransportZMQ",
             ], swiftSettings: strict),
         .testTarget(
             name: "AppTests",

@@ -20,7 +20,8 @@ public import Transport
 /// Each direction of a sealed stream is a secretstream with its own key. The key is BLAKE2b, keyed with the plugin's
 /// subkey, over both hellos and the direction, so that versions and random bytes cannot be changed on the way. The
 /// first frame of each side proves that the side has the key. The acceptor's frame comes first, so that the dialler
-/// knows after one round trip.
+/// knows after one round trip. The acceptor seals with its first key. The dialler tries each of its keys on that frame,
+/// and goes on with the key that opens it.
 ///
 /// Plugins refuse each other like this: an acceptor that does not understand the first bytes reads the bytes that have
 /// arrived and closes the connection without an answer. A dialler reports `otherTransport` when the first bytes are not
@@ -52,8 +53,9 @@ public struct StreamSession: Sendable {
         case awaitingHello
         case awaitingClearAnswer(opening: [UInt8])
         case awaitingSealedAnswer(hello: [UInt8], opening: [UInt8])
-        case awaitingHeader(Sealing)
-        case awaitingProof(SecretStream, Sealing)
+        /// Both states have one element for each key that the peer may use, and at least one.
+        case awaitingHeader([Sealing])
+        case awaitingProof([(stream: SecretStream, sealing: Sealing)])
         case clearFrames
         case sealedFrames(SecretStream)
         case over
@@ -70,7 +72,7 @@ public struct StreamSession: Sendable {
     private let role: Role
     private let wire: StreamProtocol
     private let cluster: ClusterName
-    private let key: Subkey?
+    private let keys: StreamKeys
     private var state = State.over
     private var buffer: [UInt8] = []
     private var position = 0
@@ -78,10 +80,15 @@ public struct StreamSession: Sendable {
 
     /// `key` is the plugin's subkey for `cluster`; `nil` means in clear.
     public init(role: Role, protocol wire: StreamProtocol, cluster: ClusterName, key: Subkey?) {
+        self.init(role: role, protocol: wire, cluster: cluster, keys: StreamKeys(key))
+    }
+
+    /// A session of a node with a keyring.
+    public init(role: Role, protocol wire: StreamProtocol, cluster: ClusterName, keys: StreamKeys) {
         if case .dialler(let opening) = role {
             precondition(opening.count == wire.openingBytes, "an opening of \(opening.count) bytes")
         }
-        (self.role, self.wire, self.cluster, self.key) = (role, wire, cluster, key)
+        (self.role, self.wire, self.cluster, self.keys) = (role, wire, cluster, keys)
     }
 
     /// Must be called once, when the connection is established.
@@ -91,7 +98,7 @@ public struct StreamSession: Sendable {
             return []
         }
         let sender = [wire.versions.lowerBound, wire.versions.upperBound] + StreamProtocol.bytes(of: cluster)
-        guard key != nil else {
+        guard !keys.dialsClear else {
             state = .awaitingClearAnswer(opening: opening)
             return [.write(wire.clearMark + sender + opening)]
         }
@@ -143,8 +150,8 @@ public struct StreamSession: Sendable {
         case .awaitingHello: return takeHello()
         case .awaitingClearAnswer(let opening): return takeClearAnswer(opening)
         case .awaitingSealedAnswer(let hello, let opening): return takeSealedAnswer(hello, opening)
-        case .awaitingHeader(let sealing): return takeHeader(sealing)
-        case .awaitingProof(let stream, let sealing): return takeProof(stream, sealing)
+        case .awaitingHeader(let sealings): return takeHeader(sealings)
+        case .awaitingProof(let candidates): return takeProof(candidates)
         case .clearFrames: return takeClearFrame()
         case .sealedFrames(let stream): return takeSealedFrame(stream)
         }
@@ -179,10 +186,12 @@ extension StreamSession {
         if rest.isEmpty { return nil }
         switch (start(with: wire.clearMark), start(with: wire.sealedMark)) {
         case (.mark, _):
-            guard key == nil else { return fail(.otherKey, refusal: .clearText, reply: wire.refusal(.otherKey)) }
+            guard keys.acceptsClear else { return fail(.otherKey, refusal: .clearText, reply: wire.refusal(.otherKey)) }
             return takeClearHello()
         case (_, .mark):
-            guard let key else { return fail(.otherKey, refusal: .sealed, reply: wire.refusal(.otherKey)) }
+            guard let key = keys.subkeys.first else {
+                return fail(.otherKey, refusal: .sealed, reply: wire.refusal(.otherKey))
+            }
             return takeSealedHello(key)
         case (.beginning, _), (_, .beginning): return nil
         case (.other, .other): return fail(.otherTransport, refusal: .otherTransport)
@@ -203,7 +212,7 @@ extension StreamSession {
         guard hello.cluster == cluster else { return refuse(hello.cluster) }
         let answer = wire.sealedMark + [version] + SecretStream.random(Self.randomBytes)
         let sealing = sealing(key, hello: hello.bytes, answer: answer)
-        state = .awaitingHeader(sealing)
+        state = .awaitingHeader([sealing])
         return [.write(answer + sealing.sending.header + StreamWriter.sealed(sealing.sending).frame([1]))]
     }
 
@@ -262,14 +271,17 @@ extension StreamSession {
     }
 
     private mutating func takeSealedAnswer(_ hello: [UInt8], _ opening: [UInt8]) -> [Output]? {
-        guard let key, let answer = takeAnswer(mark: wire.sealedMark, bytes: 1 + Self.randomBytes) else { return nil }
+        guard let answer = takeAnswer(mark: wire.sealedMark, bytes: 1 + Self.randomBytes) else { return nil }
         switch answer {
         case .failure(let failure): return fail(failure)
         case .success(let rest):
             guard wire.versions.contains(rest[0]) else { return fail(.otherVersion) }
-            var sealing = sealing(key, hello: hello, answer: wire.sealedMark + rest)
-            sealing.opening = opening
-            state = .awaitingHeader(sealing)
+            let sealings = keys.subkeys.map { key in
+                var sealing = sealing(key, hello: hello, answer: wire.sealedMark + rest)
+                sealing.opening = opening
+                return sealing
+            }
+            state = .awaitingHeader(sealings)
             return []
         }
     }
@@ -297,20 +309,25 @@ extension StreamSession {
             : Sealing(receiving: toDialler, sending: SecretStream(sendingWith: toAcceptor))
     }
 
-    private mutating func takeHeader(_ sealing: Sealing) -> [Output]? {
+    private mutating func takeHeader(_ sealings: [Sealing]) -> [Output]? {
         guard let header = take(SecretStream.headerBytes) else { return nil }
-        guard let stream = SecretStream(receivingWith: sealing.receiving, header: header) else { return fail(.closed) }
-        state = .awaitingProof(stream, sealing)
+        let candidates = sealings.compactMap { sealing in
+            SecretStream(receivingWith: sealing.receiving, header: header).map { (stream: $0, sealing: sealing) }
+        }
+        guard !candidates.isEmpty else { return fail(.closed) }
+        state = .awaitingProof(candidates)
         return []
     }
 
-    private mutating func takeProof(_ stream: SecretStream, _ sealing: Sealing) -> [Output]? {
+    private mutating func takeProof(_ candidates: [(stream: SecretStream, sealing: Sealing)]) -> [Output]? {
         let proofBytes = role == .acceptor ? wire.openingBytes : 1
         let frameBytes = SecretStream.overheadBytes + proofBytes
         guard let frame = take(4 + frameBytes) else { return nil }
         var reader = ByteReader(frame)
         let length = try? reader.integer(UInt32.self)
-        let proof = length == UInt32(frameBytes) ? stream.pull(frame[4...])?.message : nil
+        let proofs = candidates.map { length == UInt32(frameBytes) ? $0.stream.pull(frame[4...])?.message : nil }
+        let chosen = proofs.firstIndex { $0 != nil } ?? 0
+        let (proof, (stream, sealing)) = (proofs[chosen], candidates[chosen])
         let writer = StreamWriter.sealed(sealing.sending)
         guard let opening = sealing.opening else {
             guard let proof, proof.count == proofBytes else { return fail(.otherKey, refusal: .otherKey) }

@@ -13,17 +13,21 @@ public struct TransportPlugin: Sendable {
     /// The name of an older mapping beside `node.transport` that also selects this transport. Its only key is
     /// `bind_addr`.
     public let olderSection: String?
+    /// Whether the transport uses all of `TransportSettings.keyring`, and follows its changes. Otherwise a node has one
+    /// key, which does not change while the node runs.
+    public let followsKeyring: Bool
     /// Binds the transport; no messages move before `Transport.run`. An error ends the program with one sentence.
     public let make: @Sendable (TransportSettings) throws(TransportError) -> any Transport
 
     /// A plugin for the program's entry.
     public init(
-        kind: String, options: [TransportOption] = [], olderSection: String? = nil,
+        kind: String, options: [TransportOption] = [], olderSection: String? = nil, followsKeyring: Bool = false,
         make: @escaping @Sendable (TransportSettings) throws(TransportError) -> any Transport
     ) {
         self.kind = kind
         self.options = options
         self.olderSection = olderSection
+        self.followsKeyring = followsKeyring
         self.make = make
     }
 }
@@ -72,8 +76,10 @@ public struct TransportSettings: Sendable {
     public var advertiseAddress: PeerAddress?
     /// The name of the cluster. Nodes of other clusters are refused.
     public var cluster: ClusterName
-    /// The cluster's key; `nil` means in clear.
-    public var key: ClusterKey?
+    /// The node's keys, for a plugin that declares `followsKeyring`.
+    public var keyring: SharedKeyring
+    /// The cluster's key, for any other plugin; `nil` means in clear.
+    public var key: ClusterKey? { keyring.current.first.key }
     /// The values of the plugin's own settings of the form `address`, by name, if given.
     public var addresses: [String: PeerAddress]
     /// The values of the plugin's own settings of the form `text`, by name, if given.
@@ -91,7 +97,7 @@ public struct TransportSettings: Sendable {
         self.bindAddress = bindAddress
         self.advertiseAddress = advertiseAddress
         self.cluster = cluster
-        self.key = key
+        keyring = SharedKeyring(Keyring(key: key))
         self.addresses = addresses
         self.texts = texts
         self.membershipStreamEnd = membershipStreamEnd

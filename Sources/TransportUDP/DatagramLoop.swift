@@ -22,7 +22,6 @@ final class DatagramLoop {
     private let inlets: Inlets
     /// The cluster's label, which precedes every packet.
     private let labelHeader: [UInt8]
-    private let seal: PacketSeal?
     private var nonce = PacketNonce()
     private var opener: PacketOpener
     private var gossip: Gossip
@@ -53,8 +52,7 @@ final class DatagramLoop {
         self.port = port
         self.inlets = inlets
         labelHeader = ClusterLabel(configuration.cluster).header
-        seal = configuration.key.map { PacketSeal($0, of: configuration.cluster) }
-        opener = PacketOpener(configuration.cluster, key: configuration.key)
+        opener = PacketOpener(configuration.cluster, keyring: configuration.keyring)
         gossip = Gossip(configuration: configuration.gossip, seed: configuration.seed ?? .random(in: 0 ... .max))
         receiveBuffer = .allocate(byteCount: Self.batch * Self.receiveCapacity, alignment: 16)
         sendBuffer = .allocate(byteCount: Self.batch * PacketCodec.maxPacketBytes, alignment: 16)
@@ -124,6 +122,7 @@ final class DatagramLoop {
     }
 
     private func apply(_ orders: DatagramPort.Orders) {
+        if let ring = orders.keyring { opener.setKeyring(ring) }
         if let peers = orders.peers { gossip.setPeers(peers) }
         for command in orders.commands {
             switch command {
@@ -202,7 +201,7 @@ extension DatagramLoop {
             }
             outgoing[unsentEnd].length = 0
             outgoing[unsentEnd].append(labelHeader)
-            if let seal {
+            if let seal = opener.ownSeal {
                 nonce.advance()
                 outgoing[unsentEnd].append(seal.seal(packet.content, nonce: nonce))
             } else {

@@ -1,5 +1,6 @@
 internal import class Foundation.NSLock
 internal import Glibc
+internal import Keys
 import Transport
 import TransportKit
 
@@ -18,6 +19,7 @@ final class DatagramPort: @unchecked Sendable {
     struct Orders: Sendable {
         var commands: [Command]
         var peers: [Peer]?
+        var keyring: Keyring?
         var isStopping: Bool
     }
 
@@ -29,6 +31,7 @@ final class DatagramPort: @unchecked Sendable {
     private let wakeup: Wakeup
     private let lock = NSLock()
     private var peers: [Peer]?
+    private var keyring: Keyring?
     private var published = PerChannel(repeating: TransportStats.OfChannel())
     private var isStopping = false
     private var hasStarted = false
@@ -64,6 +67,11 @@ final class DatagramPort: @unchecked Sendable {
 
     func setPeers(_ list: [Peer]) {
         lock.withLock { peers = list }
+        wakeup.signal()
+    }
+
+    func setKeyring(_ ring: Keyring) {
+        lock.withLock { keyring = ring }
         wakeup.signal()
     }
 
@@ -127,8 +135,8 @@ final class DatagramPort: @unchecked Sendable {
         var commands: [Command] = []
         for queue in outbox.all { commands += queue.takeNow() }
         return lock.withLock {
-            defer { peers = nil }
-            return Orders(commands: commands, peers: peers, isStopping: isStopping)
+            defer { (peers, keyring) = (nil, nil) }
+            return Orders(commands: commands, peers: peers, keyring: keyring, isStopping: isStopping)
         }
     }
 

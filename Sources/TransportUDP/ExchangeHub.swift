@@ -14,9 +14,9 @@ final class ExchangeHub: @unchecked Sendable {
     private static let stopLinger: Duration = .milliseconds(300)
 
     private let configuration: UDPTransportConfiguration
-    private let key: Subkey?
     private let inlets: Inlets
     private let lock = NSLock()
+    private var keyring: Keyring
     private var listener: CInt
     private var group: MultiThreadedEventLoopGroup?
     private var isFinished = false
@@ -35,7 +35,7 @@ final class ExchangeHub: @unchecked Sendable {
         places = Places(
             maxHandshakes: configuration.maxHandshakes, maxMembers: configuration.maxExchanges,
             maxMembersPerSite: configuration.maxExchangesPerHost)
-        key = configuration.key?.subkey(for: .exchanges, of: configuration.cluster)
+        keyring = configuration.keyring
     }
 
     deinit {
@@ -43,11 +43,21 @@ final class ExchangeHub: @unchecked Sendable {
         group?.shutdownGracefully { _ in }
     }
 
+    /// Replaces the keys. The removal of a key breaks all connections, since any of them may rest on that key.
+    func setKeyring(_ ring: Keyring) {
+        lock.withLock {
+            let isKeyRemoved = !keyring.entries.allSatisfy(ring.entries.contains)
+            keyring = ring
+            guard isKeyRemoved, !isFinished else { return }
+            for (channel, connection) in open.values { channel.eventLoop.execute { connection.fail(.closed) } }
+        }
+    }
+
     /// See `Transport.exchange`.
     func dial(_ peer: PeerAddress, on channel: MessageChannel) async throws(ExchangeError) -> any Exchange {
         let group = try admitDial()
         let connection = ExchangeConnection(timeouts: timeouts)
-        let session = session(.dialler(channel))
+        let role = ExchangeSession.Role.dialler(channel)
         let bootstrap = ClientBootstrap(group: group)
             .connectTimeout(.nanoseconds(configuration.connectTimeout.wholeNanoseconds))
             .channelOption(.allowRemoteHalfClosure, value: true)
@@ -55,7 +65,7 @@ final class ExchangeHub: @unchecked Sendable {
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { [self] channel in
                 let callbacks = ExchangeHandler.Callbacks(established: { _, _ in }, refused: { _ in })
-                return add(session, connection, callbacks, to: channel)
+                return add(role, connection, callbacks, to: channel)
             }
         guard let address = SocketAddress(peer) else {
             releaseDial()
@@ -154,7 +164,8 @@ final class ExchangeHub: @unchecked Sendable {
 
     private func session(_ role: ExchangeSession.Role) -> ExchangeSession {
         ExchangeSession(
-            role: role, cluster: configuration.cluster, key: key,
+            role: role, cluster: configuration.cluster,
+            keys: StreamKeys(lock.withLock { keyring }, for: .exchanges, of: configuration.cluster),
             membershipStreamEnd: configuration.membershipStreamEnd)
     }
 }
@@ -215,11 +226,11 @@ extension ExchangeHub {
                 inlets.deliver(PipeExchange(peer: peer, pipe: connection.pipe), on: channel)
             },
             refused: { [inlets] refusal in inlets.events.refused(refusal, peer, isAnyPort: true) })
-        return add(session(.acceptor), ExchangeConnection(timeouts: timeouts), callbacks, to: channel)
+        return add(.acceptor, ExchangeConnection(timeouts: timeouts), callbacks, to: channel)
     }
 
     private func add(
-        _ session: ExchangeSession, _ connection: ExchangeConnection, _ callbacks: ExchangeHandler.Callbacks,
+        _ role: ExchangeSession.Role, _ connection: ExchangeConnection, _ callbacks: ExchangeHandler.Callbacks,
         to channel: any NIOCore.Channel
     ) -> EventLoopFuture<Void> {
         let isLate = lock.withLock {
@@ -233,7 +244,8 @@ extension ExchangeHub {
         }
         connection.attach(channel)
         return channel.eventLoop.makeCompletedFuture {
-            let handler = ExchangeHandler(session: session, connection: connection, callbacks: callbacks)
+            // The keys are read after the connection is listed, so that `setKeyring` cannot miss it.
+            let handler = ExchangeHandler(session: session(role), connection: connection, callbacks: callbacks)
             try channel.pipeline.syncOperations.addHandler(handler)
         }
     }

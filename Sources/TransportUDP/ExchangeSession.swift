@@ -44,15 +44,19 @@ struct ExchangeSession {
 
     private let role: Role
     private let label: ClusterLabel
-    private let key: Subkey?
+    private let keys: StreamKeys
     private let membershipStreamEnd: StreamFraming.Finder
     private var stream = Stream.undecided([])
 
     /// `key` is the subkey for `cluster`; `nil` means in clear.
     init(role: Role, cluster: ClusterName, key: Subkey?, membershipStreamEnd: @escaping StreamFraming.Finder) {
+        self.init(role: role, cluster: cluster, keys: StreamKeys(key), membershipStreamEnd: membershipStreamEnd)
+    }
+
+    init(role: Role, cluster: ClusterName, keys: StreamKeys, membershipStreamEnd: @escaping StreamFraming.Finder) {
         self.role = role
         label = ClusterLabel(cluster)
-        self.key = key
+        self.keys = keys
         self.membershipStreamEnd = membershipStreamEnd
     }
 
@@ -64,7 +68,7 @@ struct ExchangeSession {
     /// Must be called once, when the connection is established.
     mutating func start() -> [Output] {
         guard case .dialler(let channel) = role else { return [] }
-        if key == nil && channel == .membership {
+        if keys.dialsClear && channel == .membership {
             return (label.header.isEmpty ? [] : [.write(label.header)]) + beginBare(isDialler: true)
         }
         return beginFramed(.dialler(opening: [channel.rawValue]))
@@ -124,9 +128,9 @@ struct ExchangeSession {
         switch bytes[0] {
         case 0x0a:
             // This is memberlist's own encryption, which is not supported.
-            return refuse(key == nil ? .sealed : .otherKey, key == nil ? BareStream.encryptionNotConfigured : nil)
+            return keys.subkeys.isEmpty ? refuse(.sealed, BareStream.encryptionNotConfigured) : refuse(.otherKey, nil)
         case 0...0x0d, ClusterLabel.type:
-            guard key == nil else { return refuse(.clearText, BareStream.remoteNotEncrypted) }
+            guard keys.acceptsClear else { return refuse(.clearText, BareStream.remoteNotEncrypted) }
             switch label.read(bytes[...]) {
             case .own(let rest): return beginBare(isDialler: false) + receive(rest)
             case .other(let cluster):
@@ -152,7 +156,7 @@ struct ExchangeSession {
     }
 
     private mutating func beginFramed(_ role: StreamSession.Role) -> [Output] {
-        var session = StreamSession(role: role, protocol: Self.wire, cluster: label.cluster, key: key)
+        var session = StreamSession(role: role, protocol: Self.wire, cluster: label.cluster, keys: keys)
         defer { stream = .framed(session) }
         return Self.outputs(session.start())
     }

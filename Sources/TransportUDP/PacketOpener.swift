@@ -12,13 +12,26 @@ package struct PacketOpener: Sendable {
     }
 
     private let label: ClusterLabel
-    private let seal: PacketSeal?
+    /// The seal of this node's own packets; `nil` means in clear.
+    private(set) var ownSeal: PacketSeal?
+    private var seals: [PacketSeal] = []
+    private var acceptsClear = false
     private var filter = PacketFilter()
 
     /// Without a key the node accepts only clear packets.
-    package init(_ cluster: ClusterName, key: ClusterKey?) {
+    package init(_ cluster: ClusterName, key: ClusterKey?) { self.init(cluster, keyring: Keyring(key: key)) }
+
+    /// Accepts the packets of every entry in `keyring`.
+    package init(_ cluster: ClusterName, keyring: Keyring) {
         label = ClusterLabel(cluster)
-        seal = key.map { PacketSeal($0, of: cluster) }
+        setKeyring(keyring)
+    }
+
+    /// Replaces the keys. The opener still recognises the packets that it has received.
+    package mutating func setKeyring(_ ring: Keyring) {
+        seals = ring.keys.map { PacketSeal($0, of: label.cluster) }
+        ownSeal = ring.first == .clear ? nil : seals.first
+        acceptsClear = ring.acceptsClear
     }
 
     /// Opens a packet. Accepts a sealed packet only once.
@@ -43,12 +56,13 @@ package struct PacketOpener: Sendable {
         // a nonce follows, whose first bit is 0 (see `PacketSeal`).
         let second = packet.dropFirst().first ?? 0
         let looksSealed = first == PacketSeal.version && second < 0x80
-        guard let seal else {
+        if acceptsClear, seals.isEmpty || !looksSealed {
             return looksSealed && packet.count >= PacketSeal.overheadBytes
                 ? .dropped(.otherKey, refusal: .sealed) : .content(packet)
         }
         if first == PacketSeal.version {
-            if let content = seal.open(packet) {
+            for seal in seals {
+                guard let content = seal.open(packet) else { continue }
                 let isNew = filter.take(PacketNonce(from: packet.dropFirst()))
                 return isNew ? .content(content[...]) : .dropped(.replayed, refusal: nil)
             }

@@ -3,12 +3,15 @@ public import TransportKit
 
 extension TransportPlugin {
     /// The UDP plugin.
-    public static let udp = TransportPlugin(kind: "udp", olderSection: "serf") { settings throws(TransportError) in
+    public static let udp = TransportPlugin(kind: "udp", olderSection: "serf", followsKeyring: true) {
+        settings throws(TransportError) in
         var configuration = UDPTransportConfiguration()
         configuration.bindAddress = settings.bindAddress
         configuration.cluster = settings.cluster
-        configuration.key = settings.key
+        configuration.keyring = settings.keyring.current
         configuration.membershipStreamEnd = settings.membershipStreamEnd
-        return try UDPTransport.bind(configuration)
+        let transport = try UDPTransport.bind(configuration)
+        settings.keyring.follow { [weak transport] in transport?.setKeyring($0) }
+        return transport
     }
 }

@@ -1,3 +1,4 @@
+internal import Keys
 package import Transport
 internal import TransportKit
 
@@ -20,7 +21,7 @@ package final class UDPTransport: Transport {
     private init(_ configuration: UDPTransportConfiguration, _ sockets: consuming BoundSockets) throws(TransportError) {
         var configuration = configuration
         configuration.gossip.packetContentBytes -= ClusterLabel(configuration.cluster).header.count
-        if configuration.key != nil { configuration.gossip.packetContentBytes -= PacketSeal.overheadBytes }
+        if !configuration.keyring.keys.isEmpty { configuration.gossip.packetContentBytes -= PacketSeal.overheadBytes }
         inlets = Inlets(
             maxArrivalBytes: PerChannel(
                 membership: configuration.maxMembershipArrivalBytes,
@@ -76,6 +77,12 @@ package final class UDPTransport: Transport {
 
     /// See `Transport`.
     package func setPeers(_ peers: [Peer]) { port.setPeers(peers) }
+
+    /// Replaces the keys by the rules of `SharedKeyring`. Never waits.
+    func setKeyring(_ ring: Keyring) {
+        port.setKeyring(ring)
+        hub.setKeyring(ring)
+    }
 
     /// See `Transport`. May be called only once.
     package func run() async throws(TransportError) {

@@ -7,8 +7,13 @@ package struct UDPTransportConfiguration: Sendable {
     package var bindAddress = PeerAddress(host: .v4(0x7f00_0001), port: 0)
     /// The name of the cluster. Nodes of other clusters are refused. Default `default`.
     package var cluster = ClusterName.standard
-    /// The cluster key; `nil` means in clear.
-    package var key: ClusterKey?
+    /// The keys at the start. Default: in clear.
+    package var keyring = Keyring(key: nil)
+    /// The key that seals; `nil` means in clear. Setting it replaces the whole ring.
+    package var key: ClusterKey? {
+        get { keyring.first.key }
+        set { keyring = Keyring(key: newValue) }
+    }
     /// Finds the end of a message in a clear stream of the membership channel. Such streams are memberlist's and have
     /// no lengths in front of their messages. With the default all membership exchanges in clear fail.
     package var membershipStreamEnd: StreamFraming.Finder = { _ in .invalid }

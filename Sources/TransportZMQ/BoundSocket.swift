@@ -17,7 +17,7 @@ final class BoundSocket {
 
     /// Throws `addressInUse`, `cannotBind` or `failed`, and then leaves nothing open.
     init(_ kind: SocketKind, at wanted: PeerAddress, in reactor: ZMQReactor) throws(TransportError) {
-        let socket = try reactor.makeSocket(kind)
+        let socket = try reactor.makeSocket(kind, with: reactor.ownKeys)
         do throws(TransportError) {
             try socket.set(SocketKind.family(of: wanted))
             address = try socket.bind(wanted)

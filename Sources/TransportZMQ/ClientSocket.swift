@@ -5,14 +5,16 @@ import Transport
 /// renewed. Confined to the owner thread.
 final class ClientSocket {
     let socket: ZMQSocket
+    let keys: SocketKeys
     private let reactor: ZMQReactor
     private var monitor: Monitor?
     private var source: Poller.Source?
 
     /// Throws `failed` when libzmq or the system is out of sockets.
-    init(_ kind: SocketKind, in reactor: ZMQReactor) throws(TransportError) {
+    init(_ kind: SocketKind, with keys: SocketKeys, in reactor: ZMQReactor) throws(TransportError) {
         self.reactor = reactor
-        socket = try reactor.makeSocket(kind)
+        self.keys = keys
+        socket = try reactor.makeSocket(kind, with: keys)
     }
 
     /// Starts to connect. `onEvent` receives the events of the connection. `onReady` is called when there may be

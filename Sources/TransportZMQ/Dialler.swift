@@ -1,3 +1,4 @@
+import Keys
 import Transport
 import TransportKit
 
@@ -47,13 +48,22 @@ final class Dialler {
     /// The welcome of the peer at `address`; `nil` where no link is up.
     func hello(of address: PeerAddress) -> Hello? { dials[address]?.hello }
 
+    /// The keys of the link to `address`; `nil` without a link.
+    func keys(of address: PeerAddress) -> SocketKeys? { dials[address]?.connection.keys }
+
+    /// Ends the links whose key was removed.
+    func keepLinks(of ring: Keyring) {
+        for dial in dials.values where !dial.connection.keys.isIn(ring) { lose(dial, .otherKey) }
+    }
+
     /// The link to an address, dialled if there is none; `nil` when no link can be made now.
     @discardableResult
     func dial(_ address: PeerAddress) -> Dial? {
         if let dial = dials[address] { return dial }
         do throws(TransportError) {
             guard dials.count < shared.configuration.maxLinks else { throw .failed(reason: "too many links") }
-            let dial = try makeDial(address)
+            let dial = try makeDial(
+                address, with: shared.reactor.ownKeys, until: .now + shared.configuration.answerTimeout)
             dials[address] = dial
             deadline.invalidate()
             return dial
@@ -141,13 +151,15 @@ final class Dialler {
 
     // MARK: The start and the end of a link
 
-    private func makeDial(_ address: PeerAddress) throws(TransportError) -> Dial {
-        let connection = try ClientSocket(.dealer, in: shared.reactor)
+    private func makeDial(
+        _ address: PeerAddress, with keys: SocketKeys, until end: ContinuousClock.Instant
+    ) throws(TransportError) -> Dial {
+        let connection = try ClientSocket(.dealer, with: keys, in: shared.reactor)
         let link = Link(address: address, socket: connection.socket, tally: shared.traffic.unicasts) {
             [unowned self] stream in
             exchanges[ObjectIdentifier(stream.pipe)] = nil
         }
-        let dial = Dial(link, over: connection, until: .now + shared.configuration.answerTimeout)
+        let dial = Dial(link, over: connection, until: end)
         do throws(TransportError) {
             try connection.connect(
                 to: address, from: shared.local,
@@ -160,6 +172,22 @@ final class Dialler {
         // The hello waits in libzmq's pipe until there is a connection.
         _ = link.transmit(LinkMessage.hello(shared.local.hello).encoded())
         return dial
+    }
+
+    /// Replaces an attempt whose handshake has failed by one with the next key. Returns `false` if there is none.
+    private func tryNextKey(after failed: Dial) -> Bool {
+        guard failed.isConnecting, let end = failed.deadline,
+            let keys = shared.reactor.keys(after: failed.connection.keys),
+            let dial = try? makeDial(failed.address, with: keys, until: end)
+        else { return false }
+        dial.link.takeUnicasts(of: failed.link)
+        for stream in failed.takeWaiting() {
+            exchanges[ObjectIdentifier(stream.pipe)] = (stream, dial)
+            dial.append(waiting: stream)
+        }
+        failed.close()
+        dials[dial.address] = dial
+        return true
     }
 
     /// Ends a link. Exchanges that wait for it fail with `error`. `isWanted`: the link is no longer needed; otherwise
@@ -194,6 +222,7 @@ final class Dialler {
     /// Ends all links. libzmq may linger to send what it holds.
     func close() {
         for dial in dials.values {
+            shared.events.dropped(.unreachable, count: dial.link.dropUnicasts())
             dial.link.failAll(.closed)
             for stream in dial.takeWaiting() { stream.fail(.closed) }
             dial.close(isLingering: true)
@@ -246,6 +275,7 @@ final class Dialler {
     // MARK: What happens to a link
 
     private func note(_ event: ConnectionEvent, of dial: Dial) {
+        if case .handshakeFailed = event, tryNextKey(after: dial) { return }
         switch event {
         case .connected, .established, .accepted: break
         case .connectFailed:

@@ -55,6 +55,9 @@ final class Link {
     /// Drops the unicasts that wait for a lost connection. Returns their number.
     func dropUnicasts() -> Int { outbox.dropUnicasts() }
 
+    /// Takes the waiting unicasts of an attempt that never came up. This link must be new.
+    func takeUnicasts(of failed: Link) { swap(&outbox, &failed.outbox) }
+
     /// Whether `pump` may have something to send.
     var hasWaiting: Bool { !outbox.isEmpty || streams.hasSending }
 

@@ -35,6 +35,8 @@ final class PeerTable {
 
     var addresses: some Sequence<PeerAddress> { entries.keys }
 
+    var list: [Peer] { entries.map { Peer(address: $0.key, channels: $0.value.channels) } }
+
     func contains(_ address: PeerAddress) -> Bool { entries[address] != nil }
 
     /// Whether the peer takes the channel; `nil` when the address is not a peer's.

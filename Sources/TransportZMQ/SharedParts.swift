@@ -6,7 +6,7 @@ struct SharedParts {
     let reactor: ZMQReactor
     let local: LocalEnd
     let peers = PeerTable()
-    let traffic = Traffic()
+    let traffic: Traffic
 
     var configuration: ZMQTransportConfiguration { reactor.configuration }
     var events: EventSink { reactor.events }

@@ -1,4 +1,5 @@
 internal import CLibZMQ
+import Keys
 import Transport
 import TransportKit
 
@@ -11,6 +12,8 @@ final class Subscriber {
     private struct Entry {
         /// The peer's last welcome.
         var hello: Hello
+        /// The keys of the link that brought the welcome.
+        var keys: SocketKeys
         var subscription: Subscription?
         /// When to subscribe again after a failure.
         var retry: BackOff?
@@ -50,20 +53,22 @@ final class Subscriber {
 
     /// Subscribes to the XPUB that the peer's welcome names. An earlier subscription ends if it was to another XPUB or
     /// to another start of the peer.
-    func subscribe(to address: PeerAddress, _ hello: Hello) {
+    func subscribe(to address: PeerAddress, _ hello: Hello, with keys: SocketKeys) {
         guard hello.publishPort != 0 else { return leave(address) }
         entries[address]?.isLinked = true
         // Without a key the welcome may be forged, and must not direct this node to other hosts.
-        let host = shared.reactor.hasKey ? hello.publishHost : nil
+        let host = keys.isSealed ? hello.publishHost : nil
         let publisher = PeerAddress(host: host ?? address.host, port: hello.publishPort)
         if let old = entries[address]?.subscription {
-            if old.stream == hello.stream, old.publisher == publisher { return }
+            if old.stream == hello.stream, old.publisher == publisher, old.connection.keys.entry == keys.entry {
+                return
+            }
             old.connection.close()
         }
-        var entry = entries[address] ?? Entry(hello: hello)
-        entry.hello = hello
+        var entry = entries[address] ?? Entry(hello: hello, keys: keys)
+        (entry.hello, entry.keys) = (hello, keys)
         do throws(TransportError) {
-            entry.subscription = try makeSubscription(to: publisher, of: address, stream: hello.stream)
+            entry.subscription = try makeSubscription(to: publisher, of: address, stream: hello.stream, with: keys)
         } catch {
             entry.subscription = nil
             entry.retry = BackOff(after: entry.retry)
@@ -83,16 +88,22 @@ final class Subscriber {
         deadline.invalidate()
     }
 
+    /// Ends the subscriptions whose key was removed.
+    func keepSubscriptions(of ring: Keyring) {
+        for (address, entry) in entries where !entry.keys.isIn(ring) { leave(address) }
+    }
+
     func close() {
         for entry in entries.values { entry.subscription?.connection.close() }
         entries = [:]
     }
 
     private func makeSubscription(
-        to publisher: PeerAddress, of peer: PeerAddress, stream: UInt64
+        to publisher: PeerAddress, of peer: PeerAddress, stream: UInt64, with keys: SocketKeys
     ) throws(TransportError) -> Subscription {
         let subscription = Subscription(
-            to: publisher, of: peer, stream: stream, connection: try ClientSocket(.subscriber, in: shared.reactor),
+            to: publisher, of: peer, stream: stream,
+            connection: try ClientSocket(.subscriber, with: keys, in: shared.reactor),
             until: .now + shared.configuration.answerTimeout)
         do throws(TransportError) {
             for topic in [Channel.membership.rawValue, Channel.replication.rawValue, BroadcastFrame.beatChannel] {
@@ -149,7 +160,11 @@ final class Subscriber {
         deadline.invalidate()
         for (address, entry) in entries {
             guard let due = entry.deadline, due <= now else { continue }
-            if let subscription = entry.subscription { lose(subscription) } else { subscribe(to: address, entry.hello) }
+            if let subscription = entry.subscription {
+                lose(subscription)
+            } else {
+                subscribe(to: address, entry.hello, with: entry.keys)
+            }
         }
     }
 

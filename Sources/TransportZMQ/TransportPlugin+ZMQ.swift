@@ -15,7 +15,9 @@ extension TransportPlugin {
             + "port. Without encrypt_key its host must be that of advertise_addr. Default: publish_addr.")
 
     /// The ZeroMQ transport.
-    public static let zmq = TransportPlugin(kind: "zmq", options: [publishAddress, publishAdvertiseAddress]) {
+    public static let zmq = TransportPlugin(
+        kind: "zmq", options: [publishAddress, publishAdvertiseAddress], followsKeyring: true
+    ) {
         settings throws(TransportError) in
         var configuration = ZMQTransportConfiguration()
         configuration.bindAddress = settings.bindAddress
@@ -23,7 +25,9 @@ extension TransportPlugin {
         configuration.advertiseAddress = settings.advertiseAddress
         configuration.publishAdvertiseAddress = settings.addresses[publishAdvertiseAddress.name]
         configuration.cluster = settings.cluster
-        configuration.key = settings.key
-        return try ZMQTransport.bind(configuration)
+        configuration.keyring = settings.keyring.current
+        let transport = try ZMQTransport.bind(configuration)
+        settings.keyring.follow { [weak transport] in transport?.setKeyring($0) }
+        return transport
     }
 }

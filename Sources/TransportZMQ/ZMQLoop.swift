@@ -1,4 +1,5 @@
 import DequeModule
+import Keys
 import Transport
 import TransportKit
 
@@ -11,6 +12,14 @@ final class ZMQLoop {
     static let turnLimit = 256
     /// Bytes after which a socket delivers no more in a turn, so that what has arrived is handed over soon.
     static let turnBytes = 1024 * 1024
+
+    /// The state that the next loop begins with. libzmq cannot change the key of a bound socket, so a new first key
+    /// needs new sockets.
+    struct Succession {
+        var configuration: ZMQTransportConfiguration
+        var peers: [Peer]
+        var traffic: Traffic
+    }
 
     private let port: ZMQPort
     private let shared: SharedParts
@@ -30,8 +39,8 @@ final class ZMQLoop {
 
     /// Makes and binds all sockets, on any thread. From `run` on they belong to the owner thread. Throws
     /// `addressInUse`, `cannotBind` or `failed`, and then leaves nothing open.
-    init(port: ZMQPort) throws(TransportError) {
-        let configuration = port.configuration
+    init(port: ZMQPort, _ configuration: ZMQTransportConfiguration, traffic: Traffic = Traffic()) throws(TransportError)
+    {
         let reactor = try ZMQReactor(configuration, events: port.inlets.events)
         var bound: [BoundSocket] = []
         do throws(TransportError) {
@@ -45,35 +54,37 @@ final class ZMQLoop {
         }
         let addresses = LocalEnd.Addresses(router: bound[0].address, publisher: bound[1].address)
         self.port = port
-        shared = SharedParts(reactor: reactor, local: LocalEnd(configuration, addresses: addresses))
+        shared = SharedParts(reactor: reactor, local: LocalEnd(configuration, addresses: addresses), traffic: traffic)
         acceptor = Acceptor(shared, router: bound[0], exchanges: AcceptedExchanges(port: port))
         publisher = Publisher(shared, publisher: bound[1])
     }
 
     var addresses: LocalEnd.Addresses { shared.local.addresses }
 
-    /// Runs until the port orders a stop, or until a fatal error. Closes everything at the end.
-    func run() -> Result<Void, TransportError> {
+    /// Runs until the port orders a stop or another first key, or until a fatal error. Closes everything at the end.
+    /// Returns `nil` after a stop.
+    func run(peers: [Peer]) throws(TransportError) -> Succession? {
         defer { close() }
         let poller = shared.reactor.poller
-        do throws(TransportError) {
-            _ = try poller.add(port.orders.wakeDescriptor) { [unowned self] in hasOrders = true }
-            try shared.reactor.watch()
-            try acceptor.watch()
-            try publisher.watch()
-            while true {
-                if hasOrders {
-                    hasOrders = false
-                    let orders = port.orders.take()
-                    apply(orders)
-                    if orders.isStopping { return .success(()) }
-                    hasOrders = orders.hasMore
+        _ = try poller.add(port.orders.wakeDescriptor) { [unowned self] in hasOrders = true }
+        try shared.reactor.watch()
+        try acceptor.watch()
+        try publisher.watch()
+        setPeers(peers)
+        while true {
+            if hasOrders {
+                hasOrders = false
+                let orders = port.orders.take()
+                let succession = apply(orders)
+                if orders.isStopping { return nil }
+                if let succession {
+                    shared.traffic.handOverArrivals(to: port)
+                    return succession
                 }
-                finishTurn()
-                try poller.turn(timeout: hasOrders ? .zero : timeout)
+                hasOrders = orders.hasMore
             }
-        } catch {
-            return .failure(error)
+            finishTurn()
+            try poller.turn(timeout: hasOrders ? .zero : timeout)
         }
     }
 
@@ -89,8 +100,9 @@ final class ZMQLoop {
 
     // MARK: Orders
 
-    private func apply(_ orders: ZMQOrders.Batch) {
+    private func apply(_ orders: ZMQOrders.Batch) -> Succession? {
         if let list = orders.peers { setPeers(list) }
+        let succession = orders.keyring.flatMap { setKeyring($0) }
         for channel in Channel.allCases {
             let batch = orders.commands[channel]
             shared.events.dropped(.sendQueueFull, count: batch.lost)
@@ -101,6 +113,22 @@ final class ZMQLoop {
         }
         for pipe in orders.changed where !acceptor.noteChange(of: pipe) { dialler.noteChange(of: pipe) }
         for pipe in orders.dropped { acceptor.noteDropped(pipe) }
+        return succession
+    }
+
+    /// Returns `nil` if this loop can go on with the ring.
+    private func setKeyring(_ ring: Keyring) -> Succession? {
+        dialler.keepLinks(of: ring)
+        subscriber.keepSubscriptions(of: ring)
+        guard ring.first != shared.reactor.ownKeys.entry else {
+            shared.reactor.setKeyring(ring)
+            return nil
+        }
+        var configuration = shared.configuration
+        configuration.keyring = ring
+        configuration.bindAddress = addresses.router
+        configuration.publishAddress = addresses.publisher
+        return Succession(configuration: configuration, peers: shared.peers.list, traffic: shared.traffic)
     }
 
     /// Dials new peers, and disconnects the peers that have left the list.
@@ -163,7 +191,8 @@ final class ZMQLoop {
 
     /// A peer has told where it broadcasts.
     private func note(_ hello: Hello, of address: PeerAddress) {
-        if shared.peers.note(hello, of: address) { subscriber.subscribe(to: address, hello) }
+        guard shared.peers.note(hello, of: address), let keys = dialler.keys(of: address) else { return }
+        subscriber.subscribe(to: address, hello, with: keys)
     }
 
     // MARK: Time

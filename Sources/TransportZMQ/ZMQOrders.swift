@@ -1,4 +1,5 @@
 internal import class Foundation.NSLock
+import Keys
 import Transport
 import TransportKit
 
@@ -16,6 +17,7 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
     /// Requests other than messages.
     fileprivate struct Wishes: Sendable {
         var peers: [Peer]?
+        var keyring: Keyring?
         var openings: [Opening] = []
         /// Exchanges that a task has sent to, read from or closed.
         var changed: [ExchangePipe] = []
@@ -30,6 +32,7 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
         var isStopping: Bool
 
         var peers: [Peer]? { wishes.peers }
+        var keyring: Keyring? { wishes.keyring }
         var openings: [Opening] { wishes.openings }
         var changed: [ExchangePipe] { wishes.changed }
         var dropped: [ExchangePipe] { wishes.dropped }
@@ -61,6 +64,8 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
     }
 
     func setPeers(_ list: [Peer]) { add { $0.peers = list } }
+
+    func setKeyring(_ ring: Keyring) { add { $0.keyring = ring } }
 
     /// Returns `false` when the thread has ended.
     func open(_ pipe: ExchangePipe, on channel: Channel, with peer: PeerAddress) -> Bool {

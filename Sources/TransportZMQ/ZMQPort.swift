@@ -1,8 +1,12 @@
+internal import Glibc
 import Transport
 import TransportKit
 
 /// The owner thread as other tasks see it: their orders, what has arrived, and counts.
 final class ZMQPort: Sendable {
+    /// How long the thread tries to bind its ports again after a change of the first key.
+    private static let rebindLimit: Duration = .seconds(2)
+
     let configuration: ZMQTransportConfiguration
     let inlets: Inlets
     let orders: ZMQOrders
@@ -63,10 +67,37 @@ final class ZMQPort: Sendable {
 
     private func runThread(_ handed: HandedOver) async -> Result<Void, TransportError> {
         do throws(TransportError) {
-            return try await OwnerThread.run { handed.loop.run() }
+            return try await OwnerThread.run { self.runLoops(from: handed.loop) }
         } catch {
             handed.loop.close()
             return .failure(error)
+        }
+    }
+
+    /// Runs one loop for each first key, on the owner thread.
+    private func runLoops(from first: ZMQLoop) -> Result<Void, TransportError> {
+        do throws(TransportError) {
+            var next = try first.run(peers: [])
+            while let succession = next {
+                figures.publish(acceptedExchanges: 0)
+                next = try makeLoop(succession).run(peers: succession.peers)
+            }
+            return .success(())
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    /// The ports were free for a moment, so another socket may hold one of them briefly.
+    private func makeLoop(_ succession: ZMQLoop.Succession) throws(TransportError) -> ZMQLoop {
+        let end = ContinuousClock.now + Self.rebindLimit
+        while true {
+            do throws(TransportError) {
+                return try ZMQLoop(port: self, succession.configuration, traffic: succession.traffic)
+            } catch {
+                guard ContinuousClock.now < end else { throw error }
+                usleep(20_000)
+            }
         }
     }
 

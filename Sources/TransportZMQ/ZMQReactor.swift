@@ -10,8 +10,8 @@ final class ZMQReactor {
     let events: EventSink
     let poller: Poller
     private let context: ZMQContext
-    private let linkKeys: CurveKeys?
-    private let broadcastKeys: CurveKeys?
+    /// One element for each entry of the keyring. The first one never changes.
+    private var keys: [SocketKeys]
     private let authenticator: ZMQSocket
     private var source: Poller.Source?
     private var lastMonitor = 0
@@ -20,8 +20,7 @@ final class ZMQReactor {
     init(_ configuration: ZMQTransportConfiguration, events: EventSink) throws(TransportError) {
         self.configuration = configuration
         self.events = events
-        linkKeys = configuration.key.map { CurveKeys(linksWith: $0) }
-        broadcastKeys = configuration.key.map { CurveKeys(broadcastsWith: $0, of: configuration.cluster) }
+        keys = configuration.keyring.entries.map { SocketKeys($0, of: configuration.cluster) }
         poller = try Poller()
         // A link takes three sockets, its own and a pair for its monitor. So does a subscription.
         let context = try ZMQContext(maxSockets: CInt(clamping: 64 + 6 * configuration.maxLinks))
@@ -40,19 +39,25 @@ final class ZMQReactor {
         self.context = context
     }
 
-    var hasKey: Bool { linkKeys != nil }
+    /// The keys of the bound sockets.
+    var ownKeys: SocketKeys { keys[0] }
+
+    var hasKey: Bool { ownKeys.isSealed }
+
+    /// The keys to try after a peer has refused `tried`; `nil` after the last ones.
+    func keys(after tried: SocketKeys) -> SocketKeys? { keys.drop { $0.entry != tried.entry }.dropFirst().first }
+
+    /// Replaces the keys of new links. The first entry must stay the same.
+    func setKeyring(_ ring: Keyring) {
+        precondition(ring.first == ownKeys.entry, "the sockets are not bound with \(ring.first.name)")
+        keys = ring.entries.map { SocketKeys($0, of: configuration.cluster) }
+    }
 
     /// Makes a socket with the keys for its kind. Throws `failed`. The caller must close the socket.
-    func makeSocket(_ kind: SocketKind) throws(TransportError) -> ZMQSocket {
+    func makeSocket(_ kind: SocketKind, with keys: SocketKeys) throws(TransportError) -> ZMQSocket {
         let socket = try ZMQSocket(kind, in: context)
         do throws(TransportError) {
-            switch kind {
-            case .router: try linkKeys?.secureServer(socket)
-            case .dealer: try linkKeys?.secureClient(socket)
-            case .publisher: try broadcastKeys?.secureServer(socket)
-            case .subscriber: try broadcastKeys?.secureClient(socket)
-            case .authenticator, .monitor: break
-            }
+            try keys.secure(socket, as: kind)
         } catch {
             socket.close()
             throw error
@@ -88,7 +93,7 @@ final class ZMQReactor {
         while let request = authenticator.receiveMessage() {
             // The frames of the request are version, request id, domain, address, identity, mechanism, credentials.
             let isWelcome =
-                request.count == 7 && request[0] == Array("1.0".utf8) && isClient(request[6], in: request[2])
+                request.count == 7 && request[0] == Array("1.0".utf8) && ownKeys.isClient(request[6], in: request[2])
             let id = request.count > 1 ? request[1] : []
             let name = isWelcome ? Self.property("Identity", SecretStream.random(16)) : []
             let answer = [Array("1.0".utf8), id, Array((isWelcome ? "200" : "400").utf8), [], [], name]
@@ -96,10 +101,6 @@ final class ZMQReactor {
                 _ = authenticator.send(frame, hasMore: index < answer.count - 1)
             }
         }
-    }
-
-    private func isClient(_ publicKey: [UInt8], in domain: [UInt8]) -> Bool {
-        [linkKeys, broadcastKeys].contains { $0.map { $0.isClient(publicKey, in: domain) } ?? false }
     }
 
     /// Encodes a property as ZMTP metadata (RFC 23).

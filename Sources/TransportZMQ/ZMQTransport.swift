@@ -1,3 +1,4 @@
+internal import Keys
 package import Transport
 import TransportKit
 
@@ -26,7 +27,7 @@ package final class ZMQTransport: Transport {
     package static func bind(_ configuration: ZMQTransportConfiguration) throws(TransportError) -> ZMQTransport {
         try configuration.validate()
         let port = try ZMQPort(configuration)
-        return ZMQTransport(port, try ZMQLoop(port: port))
+        return ZMQTransport(port, try ZMQLoop(port: port, configuration))
     }
 
     private init(_ port: ZMQPort, _ loop: ZMQLoop) {
@@ -67,6 +68,9 @@ package final class ZMQTransport: Transport {
 
     /// Links and subscriptions follow this list. See `Transport`.
     package func setPeers(_ peers: [Peer]) { port.orders.setPeers(peers) }
+
+    /// Replaces the keys by the rules of `SharedKeyring`. Never waits. A new first key breaks all connections.
+    func setKeyring(_ ring: Keyring) { port.orders.setKeyring(ring) }
 
     /// May be called once. See `Transport`.
     package func run() async throws(TransportError) {

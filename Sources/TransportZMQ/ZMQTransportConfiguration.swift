@@ -17,8 +17,13 @@ package struct ZMQTransportConfiguration: Sendable {
     package var publishAdvertiseAddress: PeerAddress?
     /// The name of the cluster. Nodes of other clusters are refused. Default `default`.
     package var cluster = ClusterName.standard
-    /// The cluster key; `nil`: no encryption and no authentication.
-    package var key: ClusterKey?
+    /// The keys at the start. Default: in clear.
+    package var keyring = Keyring(key: nil)
+    /// The key that seals; `nil` means in clear. Setting it replaces the whole ring.
+    package var key: ClusterKey? {
+        get { keyring.first.key }
+        set { keyring = Keyring(key: newValue) }
+    }
     /// The versions of the protocol that this node speaks. Default: all that this build knows. Tests
     /// of an upgrade set another range.
     package var versions = ZMQTransport.versions
