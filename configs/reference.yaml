@@ -144,3 +144,11 @@ cluster:
   # true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then
   # read and change all todos, and stop nodes. Only for a network of the nodes alone.
   allow_clear: false
+
+  # Up to 8 keys, instead of encrypt_key: the first one seals, and all open. The word clear stands for no key, while a
+  # cluster goes from clear to sealed or back. "auto-cluster-sync keys" changes the keys of a running cluster.
+  encrypt_keys: null
+
+  # The file in which the node keeps its keys once "auto-cluster-sync keys" has changed them. The file then overrides
+  # encrypt_key and encrypt_keys. Default: the path of the database with .keyring appended.
+  keyring_file:

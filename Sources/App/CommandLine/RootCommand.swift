@@ -11,7 +11,7 @@ struct RootCommand: AsyncParsableCommand {
         subcommands: [
             ServeCommand.self, BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self,
             ImportCommand.self, CheckCommand.self, AdoptCommand.self, DetachCommand.self, ClockCommand.self,
-            SimulateCommand.self, BenchCommand.self,
+            KeysCommand.self, SimulateCommand.self, BenchCommand.self,
         ],
         defaultSubcommand: ServeCommand.self,
         helpNames: CommandLineNames.help)

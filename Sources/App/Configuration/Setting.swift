@@ -64,7 +64,7 @@ extension Setting {
         _ path: any WritableKeyPath<SettingsDraft, [Value]?> & Sendable
     ) -> Self {
         Setting(
-            key: key, flag: nil, standard: "", help: help,
+            key: key, flag: nil, standard: rule.isGuard ? "null" : "", help: help,
             form: .list(maximum: maximum, noun: noun) { $0[keyPath: path] = [] }, rule: Rule(rule)
         ) { text, draft in
             guard let value = rule.parse(text) else { return false }

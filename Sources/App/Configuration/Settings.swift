@@ -89,8 +89,11 @@ struct Settings: Sendable, Equatable {
         var syncTimeout: Duration = .seconds(30)
         /// The node is not ready after it has heard no other node for this long; `nil`: there is no such limit.
         var maxStaleness: Duration?
-        /// `nil`: messages are not encrypted.
+        /// At most one of these two is set. `keyring` combines them.
         var encryptKey: ClusterKey?
+        var encryptKeys: [Keyring.Entry]?
+        /// `nil`: beside the database.
+        var keyringFile: String?
         /// Whether a node without a key may have an address that other machines reach.
         var allowsClear = false
 
@@ -99,12 +102,14 @@ struct Settings: Sendable, Equatable {
             let others = transportValues.values.compactMap {
                 if case .address(let address) = $0 { address } else { nil }
             }
-            guard encryptKey == nil, !allowsClear, let open = ([bindAddress] + others).first(where: { !$0.isLoopback })
+            guard keyring.acceptsClear, !allowsClear,
+                let open = ([bindAddress] + others).first(where: { !$0.isLoopback })
             else { return nil }
+            let wanted = encryptKeys == nil ? "a key, such as -keygen makes" : "a list without clear"
             return ConfigurationFault(
-                location: "cluster.encrypt_key",
+                location: encryptKeys == nil ? "cluster.encrypt_key" : "cluster.encrypt_keys",
                 message:
-                    "expected a key, such as -keygen makes, or cluster.allow_clear: true, with which any host that reaches "
+                    "expected \(wanted), or cluster.allow_clear: true, with which any host that reaches "
                     + "\(open) can read and change all todos and stop the node; found neither")
         }
     }
@@ -120,7 +125,7 @@ struct Settings: Sendable, Equatable {
 
     /// Whether this process has keys or tokens.
     var hasSecrets: Bool {
-        cluster?.encryptKey != nil || http.tls != nil || http.tokens != nil || http.adminTokens != nil
+        cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil || http.adminTokens != nil
     }
 }
 

@@ -27,7 +27,7 @@ struct SettingsReader {
             switch setting.form {
             case .single: readValue(node, setting, at: path, into: &draft)
             case .list(let maximum, let noun, let clear):
-                guard !node.isAbsent else { return }
+                guard !node.isAbsent || setting.rule.isGuard && node.isEmpty else { return }
                 lines[path] = node.mark?.line ?? 0
                 let expectation = "a list of up to \(maximum) \(noun)"
                 guard case .sequence(let elements) = node else {

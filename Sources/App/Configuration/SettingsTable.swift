@@ -12,7 +12,7 @@ struct SettingsTable: Sendable {
         self.transports = transports
         settings =
             Self.general + Self.transport(transports) + Self.older(transports) + Self.http + Self.database
-            + Self.cluster
+            + Self.cluster + Self.keys
     }
 
     /// Explanations of whole sections, for the reference file.

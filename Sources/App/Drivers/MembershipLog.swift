@@ -145,7 +145,9 @@ struct MembershipLog {
         let text: Logger.Message
         switch error {
         case .otherCluster(let name): return note(otherCluster: name.text, at: peer, now)
-        case .otherKey: text = "A peer has another cluster.encrypt_key, or only one side has one: not joined"
+        case .otherKey:
+            text =
+                "A peer has another cluster.encrypt_key, or only one side has one: not joined. Compare 'keys list' on both"
         case .otherTransport: text = "The address belongs to no node of this transport: check node.transport.kind"
         case .otherVersion: text = "A peer speaks no version that this node does: not joined"
         case .refused, .noAnswer, .closed, .tooLarge, .busy:

@@ -23,6 +23,8 @@ actor NodeDriver {
 
     private var core: NodeCore
     private let transport: any Transport
+    private let keys: NodeKeys
+    private var stopped = StoppedMembers()
     private let store: Store
     private let clock: EngineClock
     private let heldClock: HeldClock
@@ -40,11 +42,12 @@ actor NodeDriver {
 
     /// - Parameter readiness: set when clients may be served.
     init(
-        core: NodeCore, transport: any Transport, store: Store, clock: HeldClock, readiness: AtomicFlag,
+        core: NodeCore, transport: any Transport, keys: NodeKeys, store: Store, clock: HeldClock, readiness: AtomicFlag,
         logger: Logger
     ) {
         self.core = core
         self.transport = transport
+        self.keys = keys
         self.store = store
         self.clock = clock.engine
         heldClock = clock
@@ -82,6 +85,9 @@ actor NodeDriver {
 
     /// Reads the current state of the core.
     func look<Answer: Sendable>(_ read: @Sendable (NodeCore, Moment) -> Answer) -> Answer { read(core, moment) }
+
+    /// The members that may need a key, this node first.
+    var keyMembers: [KeyMember] { stopped.all(with: core.membership) }
 
     // MARK: - Inputs
 
@@ -170,7 +176,9 @@ actor NodeDriver {
             case .adopt(let cluster): jobs.append([.adopt(cluster)])
             case .saveMembers(let members): saves.append([members])
             case .openAPI: readiness.set()
-            case .emit(let event): log.note(event, at: clock.now)
+            case .emit(let event):
+                if case .membership(let event) = event { stopped.note(event) }
+                log.note(event, at: clock.now)
             }
         }
         let deadline = core.nextDeadline
@@ -253,6 +261,7 @@ actor NodeDriver {
         case .close: return false
         case .receive:
             guard let message = try await exchange.receive() else { return false }
+            if id.channel == .membership, !id.isDialled, await keys.serve(message, over: exchange) { return false }
             await feed(.exchange(id, .received(message)))
         case .ask(let question):
             do {

@@ -12,6 +12,8 @@ enum LogKey: String {
     case publisherAddress = "publisher.address"
     case clientAddress = "client.address"
     case transport
+    case keys
+    case lackedKey = "key.lacked"
     case bindAddress = "bind.address"
     case advertiseAddress = "advertise.address"
     case url

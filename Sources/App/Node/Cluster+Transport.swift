@@ -4,11 +4,12 @@ internal import TransportKit
 
 extension Settings.Cluster {
     /// Binds the transport. This comes early, so a port in use is found before anything else happens.
-    func bindTransport() async throws -> any Transport {
+    func bindTransport(with keyring: SharedKeyring) async throws -> any Transport {
         guard let cluster = ClusterName(name) else { preconditionFailure("the name of the cluster is \(name)") }
         var settings = TransportSettings(
-            bindAddress: try await Self.resolve(bindAddress, key: "bind_addr"), cluster: cluster, key: encryptKey,
+            bindAddress: try await Self.resolve(bindAddress, key: "bind_addr"), cluster: cluster,
             membershipStreamEnd: MemberlistCodec.streamEnd)
+        settings.keyring = keyring
         if let advertiseAddress {
             // A name may get its address later, but its port is known now.
             settings.advertiseAddress =

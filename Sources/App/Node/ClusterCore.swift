@@ -1,4 +1,5 @@
 internal import Cluster
+internal import Keys
 internal import Logging
 internal import Membership
 internal import Replication
@@ -23,31 +24,37 @@ struct ClusterCore: Service {
     private let driverBox = LockedBox<NodeDriver?>(nil)
     private let settings: Settings
     private let cluster: Settings.Cluster
+    private let keys: NodeKeys
     private let store: Store
     private let clock: HeldClock
     private let httpPort: UInt16
     private let logger: Logger
 
     init(
-        _ settings: Settings, _ cluster: Settings.Cluster, transport: any Transport, store: Store, clock: HeldClock,
-        httpPort: UInt16, logger: Logger
+        _ settings: Settings, _ cluster: Settings.Cluster, transport: any Transport, keys: NodeKeys, store: Store,
+        clock: HeldClock, httpPort: UInt16, logger: Logger
     ) {
         self.settings = settings
         self.cluster = cluster
+        self.keys = keys
         self.store = store
         self.clock = clock
         self.httpPort = httpPort
         self.logger = logger
         self.transport = transport
-        if cluster.encryptKey == nil, !transport.boundAddress.isLoopback {
+        if cluster.keyring.acceptsClear, !transport.boundAddress.isLoopback {
             logger.log(
-                .warning, "No cluster.encrypt_key: any host that reaches this address can read and change all todos",
+                .warning,
+                "No cluster.encrypt_key, or clear among the keys: any host that reaches this address can read and change all todos",
                 [.bindAddress: transport.boundAddress])
         }
     }
 
     /// `nil` until the node has begun to look for others.
     var driver: NodeDriver? { driverBox.value }
+
+    /// `nil` as long as `driver` is.
+    var keyDriver: KeyDriver? { driver.map { KeyDriver(keys: keys, transport: transport, node: $0, logger: logger) } }
 
     /// Runs until told to stop. Then the node says farewell before any part ends.
     func run() async throws {
@@ -80,6 +87,7 @@ struct ClusterCore: Service {
             group.addTask { await driver.run(seeds: seeds) }
             group.addTask { await self.keepPlace(watch, of: driver) }
             group.addTask { await self.keepStanding(of: driver) }
+            group.addTask { await self.keyDriver?.watch() }
             try? await gracefulShutdown()
             await driver.leave()
             group.cancelAll()
@@ -133,7 +141,8 @@ struct ClusterCore: Service {
                 .bindAddress: transport.boundAddress, .advertiseAddress: local.address, .todoCount: store.todoCount,
             ])
         return NodeDriver(
-            core: core, transport: transport, store: store, clock: clock, readiness: readiness, logger: logger)
+            core: core, transport: transport, keys: keys, store: store, clock: clock, readiness: readiness,
+            logger: logger)
     }
 
     private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {

@@ -26,13 +26,16 @@ struct NodeService: Service {
         }
         // The transport is bound before the database is opened. The system accepts connections from then on, so other
         // nodes do not take this one for absent while it reads a large database.
-        let transport = try await settings.cluster?.bindTransport()
+        let keys = try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
+        var transport: (any Transport)?
+        if let keys { transport = try await settings.cluster?.bindTransport(with: keys.shared) }
         parts.stage = .opening
         guard let store = try await openStore() else { return }
         logger.note(store.outsideChanges)
-        if let cluster = settings.cluster, let transport {
+        if let cluster = settings.cluster, let transport, let keys {
             let core = ClusterCore(
-                settings, cluster, transport: transport, store: store, clock: clock, httpPort: ports[0], logger: logger)
+                settings, cluster, transport: transport, keys: keys, store: store, clock: clock, httpPort: ports[0],
+                logger: logger)
             parts.stage = .complete(store, core)
             try await core.run()
         } else {

@@ -64,6 +64,7 @@ private func run(
     var api = API.node(
         parts, health: health, further: AdminEndpoints(parts, logger: logger).all, unsent: unsent,
         basePath: settings.http.basePath, isReady: { parts.isServing })
+    api.endpoints += KeyEndpoints(parts).all
     api.tags.append(AdminEndpoints.tag)
     api.adminTokens = credentials.adminTokens
     api = api.documented(limits: limits, wantsToken: wantsToken)

@@ -40,7 +40,7 @@ struct AdminClient {
     }
 
     /// Sends `body`, and returns the object that the node answers with.
-    func call(_ operation: Operation, _ body: JSONValue) async throws -> JSONObject {
+    func call(_ operation: Operation, _ body: JSONValue?) async throws -> JSONObject {
         guard let object = await Self.object(in: try await send(operation, body)) else {
             throw CommandFailure("the answer of \(url) cannot be read")
         }

@@ -1,0 +1,128 @@
+internal import ArgumentParser
+internal import Commands
+internal import Foundation
+internal import Keys
+internal import NIOCore
+internal import Operations
+
+/// Shows and changes the keys of a running cluster, through one of its nodes.
+struct KeysCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "keys", abstract: "Shows and changes the keys of a running cluster.",
+        discussion: "To replace a key: add the new key, use it, and remove the old key.",
+        subcommands: [List.self, Add.self, Use.self, Remove.self], helpNames: CommandLineNames.help)
+
+    struct List: AsyncParsableCommand {
+        static let configuration = described(
+            "list", "Shows the keys of every member.", "The list has short names, and never a key itself.")
+
+        @OptionGroup var call: Call
+
+        func run() async throws { try await call.make(.listKeys, nil, heading: nil) }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = described(
+            "add", "Gives every member one more key.",
+            "The members accept the key, and do not seal with it yet. --url must be https, or on this machine.")
+
+        @Argument(help: "A file with the output of -keygen; - is the standard input.") var file: String
+        @OptionGroup var call: Call
+
+        func validate() throws {
+            guard ClusterKey(base64: file) == nil else {
+                throw ValidationError("expected a file, found a key: other users can see the arguments of a command")
+            }
+            let parts = URLComponents(string: call.node.url)
+            let host = (parts?.host ?? "").filter { $0 != "[" && $0 != "]" }
+            guard parts?.scheme == "https" || HostAndPort(host: host, port: 1).isLoopback else {
+                throw ValidationError("--url: the key would travel in clear; use https, or a loopback address")
+            }
+        }
+
+        func run() async throws {
+            let line = try InputFile(file).nextLine().map { String(buffer: $0) } ?? ""
+            guard let key = ClusterKey(base64: line.trimmingCharacters(in: .whitespacesAndNewlines)) else {
+                throw CommandFailure("\(file): expected base64 of exactly 32 bytes, such as -keygen makes")
+            }
+            try await call.make(.addKey, ["key": .string(key.base64)], heading: "Added the key \(KeyName(of: key))")
+        }
+    }
+
+    struct Use: AsyncParsableCommand {
+        static let configuration = described(
+            "use", "Makes every member seal with a key.",
+            "The node refuses while a running member lacks the key. A member that is down does not hold the change up.")
+
+        @OptionGroup var choice: Choice
+        @OptionGroup var call: Call
+
+        func run() async throws { try await call.make(.useKey, choice.json, heading: "Sealing with \(choice.name)") }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = described(
+            "remove", "Takes a key from every member.",
+            "The node refuses while a member seals with the key, or does not answer.")
+
+        @OptionGroup var choice: Choice
+        @OptionGroup var call: Call
+
+        func run() async throws {
+            try await call.make(.removeKey, choice.json, heading: "Removed the key \(choice.name)")
+        }
+    }
+
+    struct Choice: ParsableArguments {
+        @Argument(help: "The name of the key, as 'keys list' shows it.") var name: String
+        @Flag(name: CommandLineNames.both("force"), help: "Make the change even if it cuts other members off.")
+        var force = false
+
+        var json: JSONValue { ["name": .string(name), "force": .boolean(force)] }
+
+        func validate() throws {
+            // The message does not repeat the argument, which may be the key itself.
+            guard KeyName(digits: name) == nil else { return }
+            throw ValidationError("expected the name of a key: eight hexadecimal digits")
+        }
+    }
+
+    /// Calls an operation, and prints its report.
+    struct Call: ParsableArguments {
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var result: ResultOptions
+
+        func make(_ operation: Operations.Operation, _ body: JSONValue?, heading: String?) async throws {
+            let report = try await AdminClient.with(node) { try await $0.call(operation, body) }
+            let members = report.objects("members")
+            var lines = members.map(Self.line)
+            if let heading {
+                let count = members.count { $0.boolean("followed") == true }
+                lines.insert("\(heading) on \(count) of \(members.count) members.", at: 0)
+            }
+            if let name = report.string("lacks") { lines.append("This node lacks the key \(name).") }
+            result.show(lines.joined(separator: "\n"), .object(report))
+            guard report.boolean("complete") == true else { throw ExitCode(incompleteStatus) }
+        }
+
+        private static func line(of member: JSONObject) -> String {
+            var facts = member.string("problem").map { [$0] } ?? []
+            if case .array(let values) = member["keys"] {
+                let names = values.compactMap { if case .string(let name) = $0 { name } else { nil } }
+                facts += names.prefix(1).map { $0 == KeyName.clear.description ? "sends in clear" : "seals with \($0)" }
+                if names.count > 1 { facts.append("also accepts " + names.dropFirst().joined(separator: ", ")) }
+            }
+            return "\(member.string("name") ?? ""): \(facts.joined(separator: "; "))"
+        }
+    }
+
+    private static let incompleteStatus: Int32 = 3
+
+    private static func described(_ name: String, _ abstract: String, _ discussion: String) -> CommandConfiguration {
+        CommandConfiguration(
+            commandName: name, abstract: abstract,
+            discussion: "\(discussion)\n\nExit status: 0 after success; 1 if the node refuses or does not answer; "
+                + "2 for wrong arguments; \(incompleteStatus) if a member has not answered or not followed.",
+            helpNames: CommandLineNames.help)
+    }
+}

@@ -1,0 +1,53 @@
+internal import Keys
+internal import TransportKit
+
+extension SettingsTable {
+    /// The settings of a keyring.
+    static let keys = [
+        Setting.list(
+            "cluster.encrypt_keys", upTo: Keyring.maxCount, "keys", .keyringEntry,
+            "Up to 8 keys, instead of encrypt_key: the first one seals, and all open. The word clear stands for no key, while a "
+                + "cluster goes from clear to sealed or back. \"auto-cluster-sync keys\" changes the keys of a running cluster.",
+            \.cluster.encryptKeys),
+        Setting(
+            KeyringFile.setting, .path,
+            "The file in which the node keeps its keys once \"auto-cluster-sync keys\" has changed them. The file then overrides "
+                + "encrypt_key and encrypt_keys. Default: the path of the database with .keyring appended."
+        ) { $0.cluster.keyringFile = $1 },
+    ]
+}
+
+extension ValueRule<Keyring.Entry> {
+    fileprivate static var keyringEntry: Self {
+        Self(expectation: "clear, or \(ValueRule<ClusterKey>.clusterKey.expectation)", isSecret: true, isGuard: true) {
+            $0 == KeyName.clear.description ? .clear : ClusterKey(base64: $0).map(Keyring.Entry.sealed)
+        }
+    }
+}
+
+extension Settings.Cluster {
+    /// The keys of the configuration. The settings must have no `keyringFault`.
+    var keyring: Keyring {
+        guard let encryptKeys else { return Keyring(key: encryptKey) }
+        guard let ring = Keyring(encryptKeys) else { preconditionFailure("the keys are \(encryptKeys.map(\.name))") }
+        return ring
+    }
+
+    /// The fault of `encryptKeys` as a whole.
+    var keyringFault: ConfigurationFault? {
+        guard let encryptKeys else { return nil }
+        let message: String? =
+            if encryptKey != nil {
+                "expected either this or cluster.encrypt_key, found both"
+            } else if encryptKeys.isEmpty {
+                "expected at least one key, or null for none, found an empty list"
+            } else if Keyring(encryptKeys) == nil {
+                "expected each key once, found one again"
+            } else if encryptKeys.count > 1, !transport.followsKeyring {
+                "expected one key, since the transport \(transport.kind) has no keyring, found \(encryptKeys.count)"
+            } else {
+                nil
+            }
+        return message.map { ConfigurationFault(location: "cluster.encrypt_keys", message: $0) }
+    }
+}

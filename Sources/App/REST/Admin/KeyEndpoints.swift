@@ -1,0 +1,59 @@
+internal import HTTPTypes
+internal import Hummingbird
+internal import Keys
+internal import Operations
+
+/// Carries out the operations below `/admin/keys`, one at a time.
+struct KeyEndpoints: Sendable {
+    private let parts: NodeParts
+    private let turns = AsyncSemaphore(1, maximumWaiting: 8)
+
+    init(_ parts: NodeParts) { self.parts = parts }
+
+    var all: [Endpoint] {
+        [
+            Endpoint(.listKeys) { _ in try await roll(nil) },
+            Endpoint(.addKey) { try await add($0.body) },
+            Endpoint(.useKey) { try await choose(KeyChange.use, $0.body) },
+            Endpoint(.removeKey) { try await choose(KeyChange.remove, $0.body) },
+        ]
+    }
+
+    private func add(_ body: JSONObject) async throws -> Response {
+        guard let text = body.string("key"), let key = ClusterKey(base64: text) else { throw Problem.unavailable }
+        return try await roll(.add(key))
+    }
+
+    private func choose(_ change: (KeyName) -> KeyChange, _ body: JSONObject) async throws -> Response {
+        guard let text = body.string("name"), let name = KeyName(digits: text) else { throw Problem.unexpected }
+        return try await roll(change(name), isForced: body.boolean("force") ?? false)
+    }
+
+    private func roll(_ change: KeyChange?, isForced: Bool = false) async throws -> Response {
+        if case .complete(_, .none) = parts.stage { throw Problem.noKeys }
+        guard let driver = parts.core?.keyDriver else { throw Problem.notReady }
+        do {
+            let rollout = try await turns.run { try await driver.roll(change, isForced: isForced) }
+            return .json(.ok, Self.report(rollout, lacked: driver.keys.lacked))
+        } catch let refusal as KeyRollout.Refusal {
+            throw Problem.keysRefused(refusal.reason)
+        }
+    }
+
+    private static func report(_ rollout: KeyRollout, lacked: KeyName?) -> JSONValue {
+        let members = rollout.members.map { member in
+            var fields: [(String, JSONValue)] = [
+                ("name", .string(member.name)), ("followed", .boolean(rollout.hasFollowed(member))),
+            ]
+            if let names = member.answer?.names { fields.append(("keys", .array(names.map { .string("\($0)") }))) }
+            if let problem = member.problem { fields.append(("problem", .string(problem))) }
+            return JSONValue.object(JSONObject(fields))
+        }
+        var fields: [(String, JSONValue)] = [
+            ("complete", .boolean(rollout.members.allSatisfy(rollout.hasFollowed))), ("members", .array(members)),
+        ]
+        if let change = rollout.change { fields.append(("name", .string("\(change.name)"))) }
+        if let lacked { fields.append(("lacks", .string("\(lacked)"))) }
+        return .object(JSONObject(fields))
+    }
+}
