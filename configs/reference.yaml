@@ -107,6 +107,9 @@ node:
     # full: acknowledged writes survive a power cut. normal: faster; a power cut may take the last writes of this node.
     # The other nodes still have them, unless the cut took theirs too.
     synchronous: full
+    # Seconds between collections of tombstones, the marks that deleted todos leave. A tombstone stays at least this
+    # long, and until every node of the cluster has it. Give all nodes the same value.
+    collection_interval: 10
 
 cluster:
   # Name of the cluster: 1 to 64 letters, digits, -, _ and . characters. Nodes of different clusters never become
@@ -130,6 +133,10 @@ cluster:
 
   # Seconds that the first sync may stand still. Then the node opens, and says that it is not synced.
   sync_timeout: 30
+
+  # Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 604800 is a week.
+  # More than half of the members must run. null: only the command evict does that.
+  member_retention: null
 
   # Seconds without a word from any other member after which the node says that it is not ready, so that balancers avoid
   # it. null: never. The node cannot tell a cut network from dead members: of a cluster of two, the survivor is not

@@ -5,6 +5,10 @@ static inline int acs_bind_text(sqlite3_stmt *statement, int index, const char *
     return sqlite3_bind_text(statement, index, bytes, length, SQLITE_TRANSIENT);
 }
 
+static inline int acs_bind_blob(sqlite3_stmt *statement, int index, const void *bytes, int count) {
+    return sqlite3_bind_blob(statement, index, bytes, count, SQLITE_TRANSIENT);
+}
+
 /// Closing this connection will neither copy the WAL into the database nor remove it. (Swift cannot call the variadic C
 /// function.)
 static inline int acs_keep_wal_on_close(sqlite3 *connection) {

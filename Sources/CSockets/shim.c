@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
+#include <sys/timerfd.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -308,4 +309,15 @@ int64_t cs_file_size(const char *path) {
     if (statx(AT_FDCWD, path, 0, STATX_SIZE, &found) == 0) return (int64_t)found.stx_size;
     struct stat status;
     return stat(path, &status) == 0 ? status.st_size : 0;
+}
+
+int cs_timer_create(void) {
+    int timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC);
+    return timer < 0 ? -errno : timer;
+}
+
+void cs_timer_set(int timer, int64_t nanoseconds) {
+    struct itimerspec setting = {.it_value = {nanoseconds / 1000000000, nanoseconds % 1000000000}};
+    // This fails only for a wrong descriptor or a wrong time.
+    timerfd_settime(timer, 0, &setting, NULL);
 }

@@ -11,12 +11,21 @@ package struct Moment: Hashable, Sendable {
     package var summary: TreeSummary
     /// The cluster that the store belongs to.
     package var cluster: ClusterIdentity
+    /// The store's roster and floor.
+    package var collection: CollectionState
+    /// Number of tombstones in the store.
+    package var tombstoneCount: Int
 
     /// Creates a moment from its parts.
-    package init(time: EngineInstant, wallMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity) {
+    package init(
+        time: EngineInstant, wallMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
+        collection: CollectionState = CollectionState(), tombstoneCount: Int = 0
+    ) {
         self.time = time
         self.wallMilliseconds = wallMilliseconds
         self.summary = summary
         self.cluster = cluster
+        self.collection = collection
+        self.tombstoneCount = tombstoneCount
     }
 }

@@ -17,6 +17,10 @@ extension NodeCore {
         case merged(ReplicationEngine.MergeToken, MergeOutcome)
         /// The store could not merge the rows of `.merge`.
         case mergeFailed(ReplicationEngine.MergeToken)
+        /// The store has carried out the request of `.collect`; `nil`: it has failed.
+        case collected(CollectionRequest, CollectionAnswer?)
+        /// Stop serving, leave the roster, and hand over, until `replication.isRetired`. `false` takes that back.
+        case retire(Bool)
         /// A peer opened an exchange.
         case accepted(ExchangeID, from: PeerAddress)
         /// A report about an exchange.
@@ -50,6 +54,8 @@ extension NodeCore {
         case holdClock(ClockHold)
         /// Merge the rows, and report `.merged` or `.mergeFailed`.
         case merge(ReplicationEngine.MergeToken, [EncodedRow])
+        /// Let the store carry out the request, and report `.collected`.
+        case collect(CollectionRequest)
         /// Ask the name service, then report `.resolved`.
         case resolve(String)
         /// Let the store take over this cluster identity. A walk may ask for the same. `Moment.cluster` shows when it
@@ -57,7 +63,7 @@ extension NodeCore {
         case adopt(ClusterIdentity)
         /// Save these members for the next start. The core awaits no report.
         case saveMembers([KnownMember])
-        /// Begin to serve clients. Comes once.
+        /// Begin to serve clients. Comes once. `ReplicationEvent.closed` suspends the service.
         case openAPI
         case emit(NodeEvent)
     }

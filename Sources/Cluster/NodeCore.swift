@@ -101,11 +101,14 @@ package struct NodeCore: Sendable {
         var out: [Effect] = []
         changes.noteInput(at: moment.time)
         noteCluster(moment, &out)
+        noteCollection(moment, &out)
         switch input {
         case .begin(let seeds, let known):
             replication.begin(moment.summary)
             let effects = membership.join(
-                seeds: seeds, knownMembers: known, hasData: moment.summary.count > 0, at: moment.time)
+                seeds: seeds, knownMembers: known,
+                hasData: moment.summary.count > 0 || !moment.collection.floor.isEmpty, at: moment.time)
+            tellMembers()
             carryOut(effects, moment, &out)
         case .arrived(let arrivals, on: .membership):
             receive(arrivals, moment, &out)
@@ -121,6 +124,9 @@ package struct NodeCore: Sendable {
         case .committed(let rows): carryOut(replication.committed(rows, at: moment.time), moment, &out)
         case .merged(let token, let outcome): merged(token, outcome, moment, &out)
         case .mergeFailed(let token): merged(token, nil, moment, &out)
+        case .collected(let request, let answer):
+            carryOut(replication.collected(request, answer, at: moment.time), moment, &out)
+        case .retire(let isRetiring): carryOut(replication.setRetiring(isRetiring), moment, &out)
         case .accepted(let id, let peer): accept(id, from: peer, at: moment.time, &out)
         case .exchange(let id, let input): take(input, of: id, moment, &out)
         case .resolved(let seed, let addresses):
@@ -132,6 +138,7 @@ package struct NodeCore: Sendable {
             carryOut(replication.beginHandOver(summary: moment.summary, at: moment.time), moment, &out)
         case .tick: tick(moment, &out)
         }
+        carryOut(replication.judgeClosure(at: moment.time), moment, &out)
         return out
     }
 
@@ -189,7 +196,10 @@ package struct NodeCore: Sendable {
         carryOut(replication.advance(to: moment.time, summary: moment.summary), moment, &out)
         carryOut(replicationExchanges.expire(&replication, moment, &out), moment, &out)
         out += clock.judge(replication, moment)
-        if saving.takeDue(at: moment.time) { out.append(.saveMembers(knownMembers)) }
+        if saving.takeDue(at: moment.time) {
+            carryOut(membership.forgetAbsent(at: moment.time, where: moment.collection.roster.isOut), moment, &out)
+            out.append(.saveMembers(knownMembers))
+        }
         foundCluster(moment, &out)
     }
 
@@ -201,6 +211,22 @@ package struct NodeCore: Sendable {
         replication.enter(moment.cluster, at: moment.time)
         guard let tag = founding.tag else { return }
         carryOut(membership.setCluster(tag, at: moment.time), moment, &out)
+    }
+
+    private mutating func noteCollection(_ moment: Moment, _ out: inout [Effect]) {
+        let effects = replication.noteStore(
+            moment.collection, tombstoneCount: moment.tombstoneCount, wallMilliseconds: moment.wallMilliseconds,
+            at: moment.time)
+        guard !effects.isEmpty else { return }
+        // Replicas have left the roster. The next saving forgets them.
+        saving.noteChange()
+        carryOut(effects, moment, &out)
+    }
+
+    private mutating func tellMembers() {
+        replication.setMembers(
+            knownMembers.compactMap { member in member.nodeID.map { Roster.Replica(nodeID: $0, name: member.name) } },
+            local: Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name))
     }
 
     private mutating func foundCluster(_ moment: Moment, _ out: inout [Effect]) {
@@ -233,6 +259,9 @@ package struct NodeCore: Sendable {
             case .emit(let event):
                 out.append(.emit(.membership(event)))
                 if case .startDecided(let decision) = event { start(decision, moment, &out) }
+                if case .nameConflict(let conflict) = event, conflict.claimant.nodeID == membership.local.nodeID {
+                    replication.suspectCopy(at: conflict.claimant.address)
+                }
                 if case .nobodyCame = event { carryOut(replication.settle(), moment, &out) }
             }
         }
@@ -254,6 +283,7 @@ package struct NodeCore: Sendable {
     }
 
     private mutating func changePeers(_ moment: Moment, _ out: inout [Effect]) {
+        tellMembers()
         let living = membership.livingMembers
         let effects = replication.setPeers(
             living.current.compactMap(\.replicationPeer), areComplete: membership.arePeersComplete,
@@ -308,6 +338,7 @@ package struct NodeCore: Sendable {
             case .push(let message, let peers): replicationExchanges.push(message, to: peers, &out)
             case .merge(let token, let rows): out.append(.merge(token, rows))
             case .adopt(let cluster): out.append(.adopt(cluster))
+            case .collect(let request): out.append(.collect(request))
             case .walk(let peer):
                 carryOut(replicationExchanges.walk(with: peer, &replication, moment, &out), moment, &out)
             case .emit(let event):

@@ -36,7 +36,7 @@ struct ReplicationExchanges: Sendable {
     private var servedWalks: Set<ExchangeID> = []
     /// Exchanges that wait for a merge.
     private var merges: [ReplicationEngine.MergeToken: ExchangeID] = [:]
-    /// When each exchange began whose first message is still awaited. The message may have waited that long.
+    /// When each exchange began. The reading of a clock in it may have waited that long.
     private var began: [ExchangeID: EngineInstant] = [:]
     private(set) var traffic = ExchangeTraffic()
 
@@ -93,12 +93,12 @@ struct ReplicationExchanges: Sendable {
     ) -> [ReplicationEngine.Effect] {
         do throws(WalkError) {
             switch input {
-            case .opened: return open(id, moment, &out)
+            case .opened: return open(id, engine, moment, &out)
             case .sent(let byteCount):
                 traffic.sentBytes += byteCount
                 talks.sent(id, until: moment.time + Self.stepLimit)
             case .received(let message):
-                let isFresh = began.removeValue(forKey: id).map { intake.isFresh(since: $0, at: moment.time) } ?? false
+                let isFresh = began[id].map { intake.isFresh(since: $0, at: moment.time) } ?? false
                 return try receive(message, id, &engine, isFresh: isFresh, moment, &out)
             case .answered(let answer): return try answered(answer, id, &engine, moment, &out)
             case .storeFailed: try storeFailed(id, &engine, at: moment.time, &out)
@@ -151,12 +151,13 @@ struct ReplicationExchanges: Sendable {
     }
 
     private mutating func open(
-        _ id: ExchangeID, _ moment: Moment, _ out: inout [NodeCore.Effect]
+        _ id: ExchangeID, _ engine: ReplicationEngine, _ moment: Moment, _ out: inout [NodeCore.Effect]
     ) -> [ReplicationEngine.Effect] {
         switch talks.take(id) {
         case .leading(let peer, nil):
             let (walking, turn) = Walking.initiator(
-                node: node, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds))
+                node: node, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
+                errand: engine.errand(with: peer))
             guard case .step(let step) = turn else { return [] }
             began[id] = moment.time
             follow(step, id, .leading(peer, walking), at: moment.time, &out)
@@ -196,11 +197,14 @@ struct ReplicationExchanges: Sendable {
                 switch message {
                 case .push(let push): return take(push, talk, id, &engine, moment, &out)
                 case .open, .foreignOpen:
-                    if isFresh, case .open(let open) = message {
-                        engine.noteClock(of: open.node, open.wallMilliseconds, at: moment.time)
+                    if case .open(let open) = message {
+                        if isFresh { engine.noteClock(of: open.node, open.wallMilliseconds, at: moment.time) }
+                        if !open.cluster.isForeign(to: moment.cluster) { engine.noteOpened(open, at: moment.time) }
                     }
                     try serve(message, id, from: peer, &engine, moment, &out)
-                case .sums, .digests, .rows, .wants, .finish, .done, .refusal, .accepted, .cluster: throw .malformed
+                case .sums, .digests, .rows, .wants, .finish, .done, .refusal, .accepted, .cluster, .collection,
+                    .proposal, .refused:
+                    throw .malformed
                 }
             case .served:
                 guard case .push(let push) = try Self.decode(bytes) else { throw .malformed }
@@ -226,6 +230,7 @@ struct ReplicationExchanges: Sendable {
             switch talk {
             case .leading(let donor, .some(var walking)):
                 engine.walkProgressed(with: donor.nodeID, at: moment.time)
+                if case .collect(.done(let removed)) = answer { engine.noteRemoved(removed, after: donor.nodeID) }
                 switch try walking.answered(answer, of: moment.cluster) {
                 case .step(let step): follow(step, id, .leading(donor, walking), at: moment.time, &out)
                 case .finished(let messages, let outcome):
@@ -245,13 +250,16 @@ struct ReplicationExchanges: Sendable {
         }
     }
 
-    /// A served walk may go on without the rows that could not be stored. Any other exchange ends.
+    /// A walk may go on without what could not be stored. Any other exchange ends.
     private mutating func storeFailed(
         _ id: ExchangeID, _ engine: inout ReplicationEngine, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) throws(WalkError) {
         guard let peer = talks.peer(of: id), let talk = talks.take(id) else { return }
         if case .following(var walking, let served) = talk, let turn = walking.storeFailed() {
             return follow(turn, id, walking, served, &engine, from: peer, at: now, &out)
+        }
+        if case .leading(let donor, var walking?) = talk, case .step(let step)? = walking.storeFailed() {
+            return follow(step, id, .leading(donor, walking), at: now, &out)
         }
         talks.put(talk, id)
         throw .store
@@ -270,7 +278,8 @@ struct ReplicationExchanges: Sendable {
             return close(id, sending: [WalkMessage.refusal(.busy).encoded()], at: moment.time, &out)
         }
         let (walking, turn) = try Walking.responder(
-            node: node, isSynced: engine.isSynced, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
+            node: node, isSynced: engine.isSynced && engine.closure == nil,
+            wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
             heads: engine.storedHeads(for: leader, at: moment.time), first: open)
         servedWalks.insert(id)
         let served = ServedWalk(node: leader, began: moment.time)

@@ -19,9 +19,10 @@ package struct Walking: Sendable {
 
     /// The side that opens the walk, with its first turn.
     package static func initiator(
-        node: NodeID, wallMilliseconds: UInt64 = 0, limit: WalkLimit = WalkLimit()
+        node: NodeID, wallMilliseconds: UInt64 = 0, errand: WalkErrand? = WalkErrand(), limit: WalkLimit = WalkLimit()
     ) -> (Self, Turn) {
-        var walking = Self(walk: WalkInitiator(node: node, wallMilliseconds: wallMilliseconds, limit: limit))
+        var walking = Self(
+            walk: WalkInitiator(node: node, wallMilliseconds: wallMilliseconds, errand: errand, limit: limit))
         let turn = walking.walk.begin()
         return (walking, walking.follow(turn))
     }

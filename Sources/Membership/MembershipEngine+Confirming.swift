@@ -1,4 +1,4 @@
-internal import Transport
+package import Transport
 
 /// Pings members that are known by hearsay, to confirm that they exist. These pings have limits of their own, apart
 /// from ordinary probing, and their results change neither local health nor any formula. So a flood of invented names
@@ -103,6 +103,15 @@ extension MembershipEngine {
         table[.live].contains { table[$0].address == table[slot].address || isOneNode(table[$0], table[slot]) }
     }
 
+    /// Forgets the failed members, and those of earlier runs, that are gone for good. This node no longer looks for them.
+    package mutating func forgetAbsent(at now: EngineInstant, where isGone: (NodeID) -> Bool) -> [Effect] {
+        enter(now)
+        let failed = table[.retired].filter { table[$0].status == .failed && table[$0].nodeID.map(isGone) == true }
+        for slot in failed.sorted(by: { table[$0].name < table[$1].name }) { forget(slot) }
+        for member in joiner.missedMembers where member.nodeID.map(isGone) == true { joiner.memberSettled(member.name) }
+        return takeEffects()
+    }
+
     /// Removes a member from the table.
     mutating func forget(_ slot: Int) {
         let record = table.remove(slot)
@@ -142,7 +151,8 @@ extension MembershipEngine {
     }
 
     /// Forgets members that failed or left long enough ago. A failed replica stays: it may hold data that no other node
-    /// has, and no other node may find it again. Only its own farewell or a member that takes its name removes it.
+    /// has, and no other node may find it again. Only its own farewell, an eviction, or a member that takes its name
+    /// removes it.
     mutating func sweep() {
         clock.add(.sweep, in: Self.sweepInterval)
         let expired = table[.retired].filter { slot in

@@ -1,6 +1,6 @@
 internal import Synchronization
 
-/// A flag that is set once, and read from any thread.
+/// A flag that is set and read from any thread.
 package final class AtomicFlag: Sendable {
     private let value = Atomic(false)
 
@@ -10,6 +10,6 @@ package final class AtomicFlag: Sendable {
     /// Whether the flag is set.
     package var isSet: Bool { value.load(ordering: .acquiring) }
 
-    /// Sets the flag. May be called more than once.
-    package func set() { value.store(true, ordering: .releasing) }
+    /// Sets the flag, or clears it. May be called more than once.
+    package func set(_ isSet: Bool = true) { value.store(isSet, ordering: .releasing) }
 }

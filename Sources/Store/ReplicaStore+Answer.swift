@@ -4,7 +4,8 @@ extension ReplicaStore {
     /// Answers a question of a walk. Throws the errors of the store.
     package func answer(_ question: WalkQuestion) async throws -> WalkAnswer {
         switch question {
-        case .merge(let rows): .merge(try await merge(rows))
+        case .merge(let rows, let floor): .merge(try await merge(rows, from: floor))
+        case .collect(let request): .collect(try await collect(request))
         case .adopt(let cluster): try await adopted(cluster)
         case .topSums: .topSums(try await topSums())
         case .bucketSums(let tops): .bucketSums(try await bucketSums(tops: tops))

@@ -35,6 +35,8 @@ package final class SteppedStore {
     package var summary: TreeSummary { opened.rows.shared.read { index, _ in index.tree.summary } }
     /// See `Store.cluster`.
     package var cluster: ClusterIdentity { opened.rows.shared.cluster }
+    /// See `Store.collection`.
+    package var collection: (state: CollectionState, tombstoneCount: Int) { opened.rows.shared.collection }
     /// See `Store.committed`.
     package var committed: BatchQueue<EncodedRow> { opened.committed }
 
@@ -49,11 +51,11 @@ package final class SteppedStore {
     /// A row as the database has it, which may be a tombstone. Not to be called while a transaction is being made.
     package func row(key: ByteString) throws(StoreError) -> Row? { try opened.core.rows.row(key: key) }
 
-    /// Answers a question of a walk that changes nothing. `merge` and `adopt` are requests of their own.
+    /// Answers a question of a walk that changes nothing. The others are requests of their own.
     package func answer(_ question: WalkQuestion) throws(StoreError) -> WalkAnswer {
         switch question {
-        case .merge, .adopt: preconditionFailure("a change was asked of a reader")
-        case .topSums: .topSums(opened.rows.topSums)
+        case .merge, .adopt, .collect: preconditionFailure("a change was asked of a reader")
+        case .topSums: .topSums(opened.rows.shared.topSums)
         case .bucketSums(let tops): .bucketSums(opened.rows.bucketSums(tops: tops))
         case .digests(let buckets, let limit): .digests(try opened.rows.digests(buckets, limit, reader))
         case .compare(let theirs, let limit): .compare(try opened.rows.compare(theirs, limit, reader))
@@ -98,8 +100,19 @@ package final class SteppedStore {
     }
 
     /// See `Store.merge`.
-    package func merge(_ rows: [EncodedRow], then reply: @escaping (Result<MergeOutcome, StoreError>) -> Void) {
-        opened.queue.submit(MergeRequest(rows: rows, reply: reply))
+    package func merge(
+        _ rows: [EncodedRow], from floor: Floor = Floor(),
+        then reply: @escaping (Result<MergeOutcome, StoreError>) -> Void
+    ) {
+        opened.queue.submit(MergeRequest(rows: rows, from: floor, reply: reply))
+    }
+
+    /// See `Store.collect`.
+    package func collect(
+        _ request: CollectionRequest, then reply: @escaping (Result<CollectionAnswer, StoreError>) -> Void
+    ) {
+        opened.queue.submit(
+            LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in try core.rows.collect(request) })
     }
 
     /// See `Store.adopt`.

@@ -43,13 +43,4 @@ extension Store {
     /// Returns the number of created todos.
     package func create(_ todos: [ImportedTodo]) async throws(StoreError) -> Int { try await write(.create(todos)) }
 
-    /// Runs `body` on the writer's thread, between two transactions.
-    private func chore<Value: Sendable>(
-        _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
-    ) async throws(StoreError) -> Value {
-        let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
-            writer.queue.submit(chore: LocalWrite(bytes: 0, reply: { continuation.resume(returning: $0) }, body))
-        }
-        return try result.get()
-    }
 }

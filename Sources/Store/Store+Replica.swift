@@ -3,9 +3,9 @@ package import Replication
 extension Store {
     /// Writes more than 2,000 rows or 4 MiB in several transactions, so that other writes need not wait for all of
     /// them. If it fails, some of these may be committed. Merging the rows again is harmless.
-    package func merge(_ rows: [EncodedRow]) async throws(StoreError) -> MergeOutcome {
+    package func merge(_ rows: [EncodedRow], from floor: Floor = Floor()) async throws(StoreError) -> MergeOutcome {
         let result: Result<MergeOutcome, StoreError> = await withCheckedContinuation { continuation in
-            writer.queue.submit(MergeRequest(rows: rows) { continuation.resume(returning: $0) })
+            writer.queue.submit(MergeRequest(rows: rows, from: floor) { continuation.resume(returning: $0) })
         }
         return try result.get()
     }
@@ -16,7 +16,7 @@ extension Store {
     }
 
     /// See `ReplicaStore`. Answered from memory.
-    package func topSums() -> TopSums { rows.topSums }
+    package func topSums() -> TopSums { rows.shared.topSums }
 
     /// See `ReplicaStore`. Answered from memory.
     package func bucketSums(tops: [UInt8]) -> [[UInt64]] { rows.bucketSums(tops: tops) }

@@ -163,8 +163,22 @@ package final class Store: ReplicaStore, Sendable {
     func write<Value: Sendable>(
         bytes: Int = 0, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
     ) async throws(StoreError) -> Value {
+        try await run(bytes, body) { writer.queue.submit($0) }
+    }
+
+    /// Runs `body` on the writer's thread, between two transactions.
+    func chore<Value: Sendable>(
+        _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
+    ) async throws(StoreError) -> Value {
+        try await run(0, body) { writer.queue.submit(chore: $0) }
+    }
+
+    private func run<Value: Sendable>(
+        _ bytes: Int, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value,
+        submit: (any LocalRequest) -> Void
+    ) async throws(StoreError) -> Value {
         let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
-            writer.queue.submit(LocalWrite(bytes: bytes, reply: { continuation.resume(returning: $0) }, body))
+            submit(LocalWrite(bytes: bytes, reply: { continuation.resume(returning: $0) }, body))
         }
         return try result.get()
     }

@@ -127,7 +127,6 @@ final class ZMQLoop {
         var configuration = shared.configuration
         configuration.keyring = ring
         configuration.bindAddress = addresses.router
-        configuration.publishAddress = addresses.publisher
         return Succession(configuration: configuration, peers: shared.peers.list, traffic: shared.traffic)
     }
 

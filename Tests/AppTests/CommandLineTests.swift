@@ -97,10 +97,10 @@ struct CommandLineTests {
         #expect(exit == RootCommand.Exit(status: 1, text: "cannot listen for HTTP on [::1]:80: permission denied\n"))
     }
 
-    @Test("-keygen explains how to use the key")
+    @Test("-keygen explains how to use the key, and does not repeat it")
     func keygen() throws {
         let key = try ClusterKey.random()
-        #expect(KeyAnnouncement(key: key).explanation.contains("encrypt_key: \"\(key.base64)\"\n"))
+        #expect(!KeyAnnouncement(key: key).explanation.contains(key.base64))
     }
 
     private func values(_ arguments: [String]) async throws -> [String: String] { try await options(arguments).values }

@@ -51,6 +51,8 @@ struct KeyringFileTests {
         for key in [try ClusterKey.random(), nil] {
             #expect(throws: UnusableFile.self) { try KeyringFile.read(path, configured: Keyring(key: key)) }
         }
+        chmod(path, 0o666)
+        #expect(throws: UnusableFile.self) { try KeyringFile.read(path, configured: configured) }
         let bytes = KeyringFile(configured: configured).bytes
         #expect(bytes.indices.allSatisfy { KeyringFile(Array(bytes[..<$0])) == nil })
     }

@@ -29,7 +29,9 @@ struct MemoryDocumentTests {
 
     private static var common: [Bound] {
         let (http, replication) = (HTTPLimits(), ReplicationConfiguration())
-        let walks = replication.maxServedWalks + replication.maxWalks + 1 + Hearsay.maxWalks + HandOver.maxWalks
+        let walks =
+            replication.maxServedWalks + replication.maxWalks + 1 + Hearsay.maxWalks + HandOver.maxWalks
+            + Round.maxWalks + 1
         return [
             Bound("`connections` × 32 KiB", http.maximumConnections * 32 * kibibyte),
             Bound("`connections` × `header_bytes`", http.maximumConnections * http.maximumHeaderBytes),
@@ -49,6 +51,7 @@ struct MemoryDocumentTests {
             Bound("`ReplicationConfiguration.maxRecentBytes`", replication.maxRecentBytes),
             Bound("`PushQueues.maxBytes`", PushQueues.maxBytes),
             Bound("\(walks) × 2 × `WalkLimit.maxBytes`", walks * 2 * WalkLimit().maxBytes),
+            Bound("\(walks) × 8 MiB + 32 MiB", (walks * 8 + 32) << 20),
         ]
     }
 

@@ -140,7 +140,7 @@ struct ReplicationExchangeTests {
         "An exchange ends if its first message opens neither a walk nor a push",
         arguments: [
             ([0xff, 1], WalkError.malformed), ([1, 0xff], .malformed), (WalkMessage.finish.encoded(), .malformed),
-            ([], .malformed), ([2, 9, 1], .refused(.otherVersion)),
+            ([], .malformed), ([3, 9, 1], .refused(.otherVersion)),
         ] as [([UInt8], WalkError)])
     func hostile(message: [UInt8], error: WalkError) throws {
         var node = try open()
@@ -184,14 +184,14 @@ struct ReplicationExchangeTests {
         #expect(node.core.replication.stats.malformedMessages == 1)
     }
 
-    @Test("A refused walk does not count as served", arguments: [(2, NodeID(2)), (1, NodeID(1))] as [(UInt8, NodeID)])
+    @Test("A refused walk does not count as served", arguments: [(3, NodeID(2)), (1, NodeID(1))] as [(UInt8, NodeID)])
     func refusedWalk(version: UInt8, sender: NodeID) throws {
         var node = try open()
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
         let open = WalkMessage.Open(
-            lowestVersion: version, highestVersion: 2, node: sender, cluster: .tested, summary: .empty, topSums: [])
-        let refusal = version == 2 ? WalkMessage.Refusal.otherVersion : .sameNode
+            lowestVersion: version, highestVersion: 3, node: sender, cluster: .tested, summary: .empty, topSums: [])
+        let refusal = version == 3 ? WalkMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
         #expect(
             effects.steps.first?.1 == ExchangeStep(sending: [WalkMessage.refusal(refusal).encoded()], then: .close))

@@ -19,6 +19,14 @@ struct Info: Codable {
         var clock_offset: Double?
     }
 
+    struct Collection: Codable {
+        var tombstones: Int
+        var floor: String?
+        var roster: [String]
+        var held_up_by: [[String: String]]
+        var rescued: Int
+    }
+
     var node_name: String
     var ready: Bool
     var unreachable: String?
@@ -29,6 +37,7 @@ struct Info: Codable {
     var members: [Member]
     var todo_count: Int
     var fingerprint: String
+    var collection: Collection
 
     func status(of name: String) -> String? { members.first { $0.name == name }?.status }
 }

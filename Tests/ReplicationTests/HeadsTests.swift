@@ -143,7 +143,7 @@ struct HeadsTests {
     @Test("a heartbeat with half a head is malformed")
     func torn() {
         let whole = heartbeat(from: 2, telling: [head(3, 1)]).message
-        for length in (whole.count - 23)..<whole.count {
+        for length in (heartbeat(from: 2, telling: []).message.count + 1)..<whole.count {
             #expect(throws: ReplicationMessage.Failure.malformed) {
                 _ = try ReplicationMessage.decode(whole[..<length])
             }

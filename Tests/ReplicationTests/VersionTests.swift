@@ -53,7 +53,7 @@ struct VersionTests {
             default: nil
             }
         }
-        #expect(sent.map { $0.prefix(2) } == [[1, 2], [1, 2], [1, 1]])
+        #expect(sent.map { $0.prefix(2) } == [[2, 2], [2, 2], [1, 1]])
         let stream = StreamID(origin: NodeID(1), start: 1)
         #expect(ReplicationMessage.encode(.init(stream: stream, ranges: [1...1])).prefix(2) == [1, 3])
         let walk: [WalkMessage] = [
@@ -86,7 +86,7 @@ struct VersionTests {
         var engine = TestedEngine(nodeID: NodeID(1))
         _ = engine.setPeers([peer(2, 1...1)], at: .zero)
         var events: [ReplicationEngine.Effect] = []
-        for version: UInt8 in [2, 2, 0, 2, 0] {
+        for version: UInt8 in [3, 3, 0, 3, 0] {
             var message = changes(from: 2, sequence: 1, rows: [row("k")])
             message[0] = version
             events += engine.receive([Arrival(message: message, sender: address(2), delivery: .unicast)], at: .zero)
@@ -95,7 +95,7 @@ struct VersionTests {
         }
         #expect(
             events == [
-                .emit(.unknownVersion(2, from: address(2))), .emit(.unknownVersion(0, from: address(2))),
+                .emit(.unknownVersion(3, from: address(2))), .emit(.unknownVersion(0, from: address(2))),
             ])
         #expect(engine.stats.unknownVersions == 10 && engine.stats.malformedMessages == 10)
         #expect(engine.stats.receivedMessages == 0 && engine.streams.count == 0)
@@ -114,10 +114,22 @@ struct VersionTests {
         #expect(engine.openGapCount == 1)
     }
 
+    @Test("a peer of version 1 is reported if it comes after a collection")
+    func afterCollection() throws {
+        var engine = TestedEngine(nodeID: NodeID(1))
+        let peers = [peer(2, 1...1), peer(3, 1...1), peer(4, 1...2)]
+        #expect(!engine.setPeers([peers[0]], at: .zero).contains(.emit(.cannotEnter(peers[0]))))
+        var state = CollectionState()
+        state.floor = try #require(Floor().collecting([row("a")].encoded, buried: VersionVector(), by: NodeID(1)))
+        _ = engine.engine.noteStore(state, tombstoneCount: 0, wallMilliseconds: 0, at: .zero)
+        let effects = engine.setPeers(peers, at: .zero)
+        #expect(peers.filter { effects.contains(.emit(.cannotEnter($0))) } == [peers[1]])
+    }
+
     @Test("a peer without a common version is left out, and reported once while it is there")
     func leftOut() {
         var engine = TestedEngine(nodeID: NodeID(1))
-        let stranger = peer(3, 2...4)
+        let stranger = peer(3, 3...4)
         func told(_ effects: [ReplicationEngine.Effect]) -> Int {
             effects.count { $0 == .emit(.versionLeftOut(stranger)) }
         }

@@ -263,6 +263,7 @@ struct VirtualDiskTests {
 
     /// Turns a file of this version into one of version 1.
     private let toVersionOne = """
+        DROP TABLE collection; DROP TABLE rescued; DROP TRIGGER stamps_deleted;
         DROP INDEX idx_todos_open_created_at; DROP INDEX idx_todos_completed_created_at;
         CREATE INDEX idx_todos_created_at ON todos(created_at); CREATE INDEX idx_todos_completed ON todos(completed);
         DROP TABLE cluster; DROP TRIGGER todos_inserted; DROP TRIGGER todos_updated; DROP TRIGGER todos_deleted; DROP TABLE removals;

@@ -152,7 +152,7 @@ struct ClusterRecordTests {
         var store = try open()
         _ = try await store.created("a")
         await store.close()
-        try OtherProgram(directory.file()).run("DROP TABLE cluster; PRAGMA user_version = 2")
+        try OtherProgram(directory.file()).run(toVersionFour + "DROP TABLE cluster; PRAGMA user_version = 2")
         store = try open()
         #expect(store.summary.count == 1 && store.cluster.madeAt > 0)
         await store.close()

@@ -41,8 +41,12 @@ final class MemoryReplicaStore: ReplicaStore, @unchecked Sendable {
 
     func delete(_ key: ByteString) -> Bool { write { $0.delete(key, at: $1) } }
 
-    func merge(_ rows: [EncodedRow]) -> MergeOutcome {
-        lock.withLock { replica.merge(rows, at: wallClock()) }
+    func merge(_ rows: [EncodedRow], from floor: Floor = Floor()) -> MergeOutcome {
+        lock.withLock { replica.merge(rows, from: floor, at: wallClock()) }
+    }
+
+    func collect(_ request: CollectionRequest) -> CollectionAnswer {
+        lock.withLock { replica.collect(request, at: wallClock()) }
     }
     func adopt(_ cluster: ClusterIdentity) { lock.withLock { replica.adopt(cluster) } }
     func topSums() -> TopSums { lock.withLock { replica.topSums } }
@@ -70,4 +74,9 @@ final class MemoryReplicaStore: ReplicaStore, @unchecked Sendable {
             return true
         }
     }
+}
+
+extension ReplicaStore {
+    /// Merges rows that came by broadcast.
+    func merge(_ rows: [EncodedRow]) async throws -> MergeOutcome { try await merge(rows, from: Floor()) }
 }

@@ -24,10 +24,10 @@ package struct WalkPair {
     /// replica.
     package static func run(
         _ left: inout MemoryReplica, _ right: inout MemoryReplica, responderNode: NodeID? = nil,
-        at wall: WallReading = reading(.max), limit: WalkLimit = WalkLimit()
+        at wall: WallReading = reading(.max), errand: WalkErrand? = WalkErrand(), limit: WalkLimit = WalkLimit()
     ) throws -> WalkPair {
         var pair = WalkPair()
-        var (leading, turn) = Walking.initiator(node: left.nodeID, limit: limit)
+        var (leading, turn) = Walking.initiator(node: left.nodeID, errand: errand, limit: limit)
         var messages = try pair.carryOut(&turn, &leading, &left, \.initiator, wall)
         pair.toResponder += messages
         var (following, answer) = try Walking.responder(
@@ -83,7 +83,7 @@ package struct WalkPair {
             switch answer {
             case .compare(let comparison): comparison.ours.rows
             case .rows(let batch), .rest(let batch): batch.rows
-            case .merge, .adopted, .topSums, .bucketSums, .digests, .page: [EncodedRow]()
+            case .merge, .collect, .adopted, .topSums, .bucketSums, .digests, .page: [EncodedRow]()
             }
         let bytes = rows.reduce(0) { $0 + $1.bytes.count }
         largestAnswer = max(largestAnswer, bytes)

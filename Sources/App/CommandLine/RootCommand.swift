@@ -10,8 +10,10 @@ struct RootCommand: AsyncParsableCommand {
         version: BuildInfo.version,
         subcommands: [
             ServeCommand.self, BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self,
-            ImportCommand.self, CheckCommand.self, AdoptCommand.self, DetachCommand.self, ClockCommand.self,
-            KeysCommand.self, SimulateCommand.self, BenchCommand.self,
+            ImportCommand.self, LeaveCommand.self, EvictCommand.self, RescuedCommand.self, KeysCommand.self,
+            CheckCommand.self,
+            AdoptCommand.self, DetachCommand.self, ClockCommand.self,
+            SimulateCommand.self, BenchCommand.self,
         ],
         defaultSubcommand: ServeCommand.self,
         helpNames: CommandLineNames.help)

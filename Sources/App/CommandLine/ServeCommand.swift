@@ -76,7 +76,7 @@ struct KeyAnnouncement {
         This is a new key for a cluster: 32 random bytes in base64. Put it into the configuration file of every node:
 
             cluster:
-              encrypt_key: "\(key.base64)"
+              encrypt_key: "THE KEY"
 
         Nodes with another key, or none, cannot join. Keep it secret.
 

@@ -62,6 +62,8 @@ struct Settings: Sendable, Equatable {
     struct Database: Sendable, Equatable {
         var path = "./todos.db"
         var synchronous = StoreConfiguration.Synchronous.full
+        /// Time between rounds of collection, and the least age of a collected tombstone.
+        var collectionInterval: Duration = .seconds(10)
     }
 
     struct Cluster: Sendable, Equatable {
@@ -85,6 +87,8 @@ struct Settings: Sendable, Equatable {
         /// How long a start waits for nodes that do not answer. A node without data also waits for nodes that refuse
         /// connections.
         var joinTimeout: Duration = .seconds(10)
+        /// A replica that is down for this long is evicted; `nil`: never.
+        var memberRetention: Duration?
         /// How long the first sync may make no progress. After that the node opens without it.
         var syncTimeout: Duration = .seconds(30)
         /// The node is not ready after it has heard no other node for this long; `nil`: there is no such limit.

@@ -93,6 +93,11 @@ struct SettingsTable: Sendable {
             "full: acknowledged writes survive a power cut. normal: faster; a power cut may take the last writes of this node. The other "
                 + "nodes still have them, unless the cut took theirs too."
         ) { $0.settings.database.synchronous = $1 },
+        Setting(
+            "node.database.collection_interval", .longSeconds, default: "10",
+            "Seconds between collections of tombstones, the marks that deleted todos leave. A tombstone stays at least this long, and "
+                + "until every node of the cluster has it. Give all nodes the same value."
+        ) { $0.settings.database.collectionInterval = $1 },
     ]
 
     private static let cluster = [
@@ -121,6 +126,11 @@ struct SettingsTable: Sendable {
             "cluster.sync_timeout", .seconds, default: "30",
             "Seconds that the first sync may stand still. Then the node opens, and says that it is not synced."
         ) { $0.cluster.syncTimeout = $1 },
+        Setting(
+            "cluster.member_retention", .longSeconds, default: "null",
+            "Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 604800 is a week. More than "
+                + "half of the members must run. null: only the command evict does that."
+        ) { $0.cluster.memberRetention = $1 },
         Setting(
             "cluster.max_staleness", .seconds, default: "null",
             "Seconds without a word from any other member after which the node says that it is not ready, so that balancers avoid it. null: "

@@ -167,10 +167,15 @@ extension ValueRule<Duration> {
     }
 
     /// Above zero, and up to an hour.
-    static var seconds: Self {
-        Self(expectation: "a number of seconds above 0 and up to 3600", isNumber: true) { text in
+    static var seconds: Self { seconds(upTo: 3_600) }
+
+    /// Above zero, and up to a year.
+    static var longSeconds: Self { seconds(upTo: 365 * 86_400) }
+
+    private static func seconds(upTo limit: Int) -> Self {
+        Self(expectation: "a number of seconds above 0 and up to \(limit)", isNumber: true) { text in
             guard text.utf8.first.map({ $0 != UInt8(ascii: "0") || !text.hasPrefix("0x") }) == true,
-                let seconds = Double(text), seconds > 0, seconds <= 3600
+                let seconds = Double(text), seconds > 0, seconds <= Double(limit)
             else { return nil }
             // No timer waits for less than a millisecond, and an accepted value must stay above zero.
             return max(.seconds(seconds), .milliseconds(1))

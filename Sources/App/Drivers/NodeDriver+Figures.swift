@@ -26,7 +26,8 @@ extension NodeDriver {
                 stats: core.replication.stats, isReady: core.isReady, isSynced: core.replication.isSynced,
                 openGaps: core.replication.openGapCount, traffic: core.traffic,
                 peers: core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time),
-                clock: core.clockState, obstacles: core.replication.obstacles)
+                clock: core.clockState, obstacles: core.replication.obstacles,
+                holdups: core.replication.holdups(at: moment.time))
         }
     }
 }
@@ -59,4 +60,5 @@ struct ReplicationFigures: Sendable {
     var clock = ClockState.alone
     /// Peers that this node cannot sync with, by cause.
     var obstacles: [Obstacle: Int] = [:]
+    var holdups: [Holdup] = []
 }

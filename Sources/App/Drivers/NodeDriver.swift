@@ -19,6 +19,7 @@ actor NodeDriver {
         case serve(ExchangeID, any Exchange)
         case resolve(String)
         case adopt(ClusterIdentity)
+        case collect(CollectionRequest)
     }
 
     private var core: NodeCore
@@ -29,7 +30,7 @@ actor NodeDriver {
     private let clock: EngineClock
     private let heldClock: HeldClock
     private let alarm: WakeTimer
-    private let readiness: AtomicFlag
+    private let gate: ServingGate
     private var log: NodeLog
     /// The exchanges that the core has at a time, and the seeds, bound the number of jobs.
     private let jobs = BatchQueue<Job>(maxCount: 8_192)
@@ -40,19 +41,18 @@ actor NodeDriver {
     /// The deadline until which the timer sleeps.
     private var armedDeadline = EngineInstant.zero
 
-    /// - Parameter readiness: set when clients may be served.
     init(
-        core: NodeCore, transport: any Transport, keys: NodeKeys, store: Store, clock: HeldClock, readiness: AtomicFlag,
+        core: NodeCore, transport: any Transport, keys: NodeKeys, store: Store, clock: HeldClock, gate: ServingGate,
         logger: Logger
-    ) {
+    ) throws {
         self.core = core
         self.transport = transport
         self.keys = keys
         self.store = store
         self.clock = clock.engine
         heldClock = clock
-        self.readiness = readiness
-        alarm = WakeTimer(clock: clock.engine)
+        self.gate = gate
+        alarm = try WakeTimer(clock: clock.engine)
         log = NodeLog(logger: logger, cluster: core.membership.local.cluster?.name ?? "")
     }
 
@@ -80,6 +80,21 @@ actor NodeDriver {
         try? await Task.sleep(for: NodeCore.farewell)
     }
 
+    /// Stops serving, leaves the roster, and waits until another node has everything. If that takes longer than `limit`, or
+    /// the task is cancelled, the node returns to the roster and the result is `false`.
+    func retire(within limit: Duration) async -> Bool {
+        await feed(.retire(true))
+        let end = clock.now + limit
+        // Rescued todos are not handed over.
+        while !core.replication.isRetired || store.rescuedCount > 0 {
+            guard clock.now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil else {
+                await feed(.retire(false))
+                return false
+            }
+        }
+        return true
+    }
+
     /// Announces another address of this node from now on.
     func move(to place: LocalMember) async { await feed(.moved(place)) }
 
@@ -87,13 +102,15 @@ actor NodeDriver {
     func look<Answer: Sendable>(_ read: @Sendable (NodeCore, Moment) -> Answer) -> Answer { read(core, moment) }
 
     /// The members that may need a key, this node first.
-    var keyMembers: [KeyMember] { stopped.all(with: core.membership) }
+    var keyMembers: [KeyMember] { stopped.all(with: core.membership, store.collection.state.roster) }
 
     // MARK: - Inputs
 
     private var moment: Moment {
-        Moment(
-            time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster)
+        let (collection, tombstoneCount) = store.collection
+        return Moment(
+            time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
+            collection: collection, tombstoneCount: tombstoneCount)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.
@@ -174,9 +191,11 @@ actor NodeDriver {
             case .merge(let token, let rows): merges.append((token, rows))
             case .resolve(let seed): jobs.append([.resolve(seed)])
             case .adopt(let cluster): jobs.append([.adopt(cluster)])
+            case .collect(let request): jobs.append([.collect(request)])
             case .saveMembers(let members): saves.append([members])
-            case .openAPI: readiness.set()
+            case .openAPI: gate.set(isReady: true, core.replication.closure)
             case .emit(let event):
+                if case .replication(.closed(let closure)) = event { gate.set(isReady: core.isReady, closure) }
                 if case .membership(let event) = event { stopped.note(event) }
                 log.note(event, at: clock.now)
             }
@@ -205,6 +224,10 @@ actor NodeDriver {
         case .adopt(let cluster):
             // The core asks again if this fails.
             do { try await store.adopt(cluster) } catch { log.noteStoreFailure(error, at: clock.now) }
+        case .collect(let request):
+            var answer: CollectionAnswer?
+            do { answer = try await store.collect(request) } catch { log.noteStoreFailure(error, at: clock.now) }
+            await feed(.collected(request, answer))
         case .dial(let id, let peer):
             do throws(ExchangeError) {
                 let exchange = try await transport.exchange(on: id.channel, with: peer)

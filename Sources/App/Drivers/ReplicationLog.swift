@@ -1,6 +1,7 @@
 internal import Logging
 internal import Replication
 internal import Runtime
+internal import Store
 internal import Transport
 
 /// Logs replication for the operator: the first sync, repairs, and faults.
@@ -8,6 +9,7 @@ struct ReplicationLog {
     private let logger: Logger
     private var repeated = RepeatedLog()
     private var isReady = false
+    private var isRetiring = false
     /// Peers with an obstacle that the log has reported.
     private var obstructed: Set<NodeID> = []
 
@@ -28,6 +30,12 @@ struct ReplicationLog {
             }
         case .becameSynced: logger.info("Node is synced")
         case .walkFinished(let peer, let outcome):
+            if outcome.rescuedCount > 0 {
+                logger.log(
+                    .warning,
+                    "Todos that the cluster no longer has were set aside: see 'auto-cluster-sync rescued list'",
+                    [.peerAddress: peer.address, .count: outcome.rescuedCount])
+            }
             // Small repairs are common under load. Each peer gets one line for them in ten minutes.
             let isNews = !isReady || (outcome.isProductive && repeated.note("repair \(peer.nodeID)", at: now) != nil)
             logger.log(
@@ -69,6 +77,26 @@ struct ReplicationLog {
                     .aheadMilliseconds: furthest.time.milliseconds - WallClock.milliseconds(),
                     .repeats: repeats,
                 ])
+        case .closed(let closure): note(closure)
+        case .heldUp(let holdup):
+            logger.log(
+                .warning, "Tombstones wait for a member: bring it back, or run 'auto-cluster-sync evict' with its name",
+                [
+                    .peerName: holdup.replica.name, .cause: holdup.cause.rawValue,
+                    .since: Timestamp.format(holdup.sinceMilliseconds),
+                ])
+        case .cannotEnter(let peer):
+            logger.log(
+                .error, "A peer is too old to learn of collected deletes, and may serve deleted todos: upgrade it",
+                [.peerAddress: peer.address, .peerID: peer.nodeID])
+        case .rosterFull:
+            logger.error(
+                "This cluster has had too many nodes to collect tombstones: move its todos to a new one by export and import"
+            )
+        case .leftRoster(let replica):
+            logger.log(
+                .info, "A member is out of the roster: tombstones no longer wait for it",
+                [.peerName: replica.name, .peerID: replica.nodeID])
         case .handedOver(.safe): logger.debug("Another node has everything that was acknowledged here")
         case .handedOver(.alone): break
         case .handedOver(.unsure):
@@ -84,6 +112,21 @@ struct ReplicationLog {
                 .warning,
                 "A peer does not speak the version that most of the others do: it gets no changes as they are made, only by its own comparisons",
                 [.peerAddress: peer.address, .peerID: peer.nodeID, .reason: "versions \(peer.versions)"])
+        }
+    }
+
+    private mutating func note(_ closure: Closure?) {
+        defer { isRetiring = closure == .retiring }
+        switch closure {
+        case .guest where isRetiring: logger.warning("Leaving has failed: this node returns to the roster")
+        case nil where isRetiring: logger.warning("Leaving has failed: this node serves todos again")
+        case nil: if isReady { logger.info("Node serves todos again") }
+        case .guest: logger.warning("This node was evicted or has old data: it serves no todos until it has caught up")
+        case .retiring: logger.info("Leaving for good: this node serves no more todos, and hands its data over")
+        case .copy:
+            logger.error(
+                "A node with a copy of this database has started earlier, so this node stops serving: stop it, and run 'auto-cluster-sync adopt' on its file"
+            )
         }
     }
 

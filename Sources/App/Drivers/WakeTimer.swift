@@ -1,29 +1,23 @@
-internal import Dispatch
+internal import Runtime
 internal import Transport
 
 /// Wakes one task at an engine's next deadline, which may come nearer while the task sleeps.
 ///
 /// One timer is set again and again. A cancelled `Task.sleep` would still wake two threads at its old deadline.
-///
-/// `@unchecked Sendable`: any thread may use a dispatch source.
-final class WakeTimer: @unchecked Sendable {
+struct WakeTimer: Sendable {
     private let clock: EngineClock
-    private let rings = BatchQueue<Void>(maxCount: 1)
-    private let timer = DispatchSource.makeTimerSource()
+    private let rings: BatchQueue<Void>
+    private let timer: SystemTimer
 
-    init(clock: EngineClock) {
+    init(clock: EngineClock) throws(SystemThread.Refused) {
+        let rings = BatchQueue<Void>(maxCount: 1)
         self.clock = clock
-        timer.setEventHandler { [rings] in rings.append([()]) }
-        timer.activate()
+        self.rings = rings
+        timer = try SystemTimer { rings.append([()]) }
     }
-
-    deinit { timer.cancel() }
 
     /// Moves the end of the present wait.
-    func move(to deadline: EngineInstant) {
-        timer.schedule(
-            deadline: .now() + .nanoseconds(Int(clamping: max(.zero, deadline - clock.now).wholeNanoseconds)))
-    }
+    func move(to deadline: EngineInstant) { timer.set(nanoseconds: (deadline - clock.now).wholeNanoseconds) }
 
     /// Returns at `deadline`, or when the task is cancelled. It may return earlier. It sets the timer on the caller's
     /// actor, so no `move` of that actor comes in between.

@@ -1,4 +1,5 @@
 internal import Membership
+internal import Replication
 internal import Transport
 
 /// A member that a change of keys concerns, and its last answer.
@@ -55,18 +56,22 @@ struct StoppedMembers: Sendable {
     }
 
     /// All members that may need a key: this node first, then the others by name.
-    func all(with engine: MembershipEngine) -> [KeyMember] {
+    func all(with engine: MembershipEngine, _ roster: Roster) -> [KeyMember] {
         let living = engine.members.filter { $0.status.isLiving && !$0.isReplaced }
         let failed = engine.failedMembers.map { KnownMember(name: $0.name, nodeID: $0.nodeID, address: $0.address) }
         // A node with a new name, or a successor at the same address, stands for the old member.
         let (nodes, addresses) = (Set(living.compactMap(\.nodeID)), Set(living.map(\.address)))
         let down = (failed + engine.missedMembers + stopped).filter {
             !addresses.contains($0.address) && $0.nodeID.map(nodes.contains) != true
+                && $0.nodeID.map(roster.isOut) != true
         }
+        // The roster also has the members that stopped before this run.
+        let unmet = roster.replicas.filter { !nodes.contains($0.nodeID) && $0.nodeID != engine.local.nodeID }
         var names: Set = [engine.local.name]
         let others =
             living.map { KeyMember(name: $0.name, address: $0.address, isLiving: true) }
             + down.map { KeyMember(name: $0.name, address: $0.address, isLiving: false) }
+            + unmet.map { KeyMember(name: $0.name, address: nil, isLiving: false) }
         return [KeyMember(name: engine.local.name, address: engine.local.address, isLiving: true)]
             + others.filter { names.insert($0.name).inserted }.sorted { $0.name < $1.name }
     }

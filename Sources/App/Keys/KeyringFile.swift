@@ -58,6 +58,9 @@ struct KeyringFile: Equatable, Sendable {
     static func read(_ path: String, configured: Keyring) throws(UnusableFile) -> Self? {
         var status = stat()
         if lstat(path, &status) != 0, [ENOENT, ENOTDIR, ENAMETOOLONG].contains(errno) { return nil }
+        if stat(path, &status) == 0, ![0, geteuid()].contains(status.st_uid) || status.st_mode & S_IWOTH != 0 {
+            throw UnusableFile(key: setting, path: path, reason: "another user owns it, or every user may write to it")
+        }
         let advice = "remove the file to start with the keys of the configuration"
         guard let file = Self(try UnusableFile.read(path, key: setting, maximumBytes: maxBytes).bytes) else {
             throw UnusableFile(key: setting, path: path, reason: "it is damaged; \(advice)")

@@ -38,6 +38,10 @@ final class NodeKeys: Sendable {
         let (path, configured) = (cluster.keyringFile ?? settings.database.path + ".keyring", cluster.keyring)
         let saved = try KeyringFile.read(path, configured: configured)
         let file = saved ?? KeyringFile(configured: configured)
+        guard file.ring.entries.count == 1 || cluster.transport.followsKeyring else {
+            throw UnusableFile(
+                key: KeyringFile.setting, path: path, reason: "it has several keys, and this transport has no keyring")
+        }
         let holder = KeyHolder(
             file.ring, ticket: .random(in: .min ... .max), isFixed: !cluster.transport.followsKeyring)
         shared = SharedKeyring(file.ring)
@@ -47,7 +51,7 @@ final class NodeKeys: Sendable {
         if file.ring != configured {
             logger.log(
                 .warning,
-                "The keyring file overrides the keys of the configuration: bring the configuration up to date",
+                "The keyring file overrides the keys of the configuration, and all its keys open: update the configuration, or remove the file",
                 [.path: path, .keys: file.ring.names.text])
         }
         if saved != nil, SmallFile.isReadableByAll(path) {

@@ -23,6 +23,7 @@ enum LogKey: String {
     case count
     case seconds
     case date
+    case since
     case repeats
     case path
     case reloaded

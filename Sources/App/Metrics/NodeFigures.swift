@@ -11,6 +11,8 @@ struct NodeFigures: Sendable {
         var rows: UInt64 = 0
         var waitingWrites = 0
         var outsideChanges = OutsideChanges()
+        var tombstones = 0
+        var rescued = 0
     }
 
     let http: HTTPMetrics
@@ -40,8 +42,10 @@ extension NodeFigures {
         if let store {
             figures.store = OfStore(
                 todos: store.todoCount, rows: store.summary.count, waitingWrites: store.waitingWriteCount,
-                outsideChanges: store.outsideChanges)
+                outsideChanges: store.outsideChanges, tombstones: store.collection.tombstoneCount,
+                rescued: store.rescuedCount)
         }
+        figures.replication.holdups = store?.holdupsAlone ?? []
         figures.isReady = parts.isServing
         figures.isSynced = figures.isReady
         if let core {

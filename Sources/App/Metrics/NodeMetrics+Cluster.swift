@@ -122,6 +122,19 @@ extension NodeMetrics {
             "acs_replication_lag_seconds", .gauge, by: ["peer"],
             "Age of the oldest change of the peer that is missing here; 0 when none is missing, as far as the peer's heartbeats and message numbers show. After 10 s without a heartbeat (with up to 30 peers), the time since the last one. No value before the peer's first heartbeat, and for a peer that is gone."
         ) { $0.lags },
+        .metric(
+            "acs_replication_holdup_start_time_seconds", .gauge, by: ["peer", "id", "cause"],
+            "Since when the collection of tombstones has to wait for this member, in seconds since 1970. cause is down, or behind for a running member whose comparisons fail. No value for other members."
+        ) { figures in
+            figures.replication.holdups.map {
+                Sample(
+                    [$0.replica.name, "\($0.replica.nodeID)", $0.cause.rawValue], Double($0.sinceMilliseconds) / 1_000)
+            }
+        },
+        .counter(
+            "acs_replication_fenced_rows_total",
+            "Rows in messages of changes that were dropped, since their tombstones were collected."
+        ) { $0.replication.stats.fencedRows },
     ]
 
     static let membership: [Metric<NodeFigures>] = [

@@ -56,6 +56,13 @@ enum NodeMetrics {
         .gauge("acs_store_rows", "Rows in this node's hash tree: todos, and tombstones of deleted todos.") {
             Int(clamping: $0.store.rows)
         },
+        .gauge("acs_store_tombstones", "Tombstones of deleted todos that are not collected yet.") {
+            $0.store.tombstones
+        },
+        .gauge(
+            "acs_store_rescued_todos",
+            "Todos that this node has set aside as a guest. An operator restores or drops them."
+        ) { $0.store.rescued },
         .metric(
             "acs_store_commit_rows", .histogram,
             "Rows per transaction, for transactions that changed a row: how many writes shared a commit. A row counts as often as it was written."

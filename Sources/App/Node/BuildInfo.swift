@@ -1,4 +1,4 @@
 /// The version of this program.
 enum BuildInfo {
-    static let version = "0.1.0"
+    static let version = "0.2.0"
 }

@@ -11,8 +11,7 @@ internal import Transport
 /// The parts of a node that make it a member: transport, membership and replication.
 struct ClusterCore: Service {
     let transport: any Transport
-    /// Set when clients may be served.
-    let readiness = AtomicFlag()
+    let gate = ServingGate()
     /// Updated once a second.
     let standing = LockedBox(ClusterContact())
 
@@ -129,6 +128,8 @@ struct ClusterCore: Service {
         var replication = ReplicationConfiguration()
         replication.syncTimeout = cluster.syncTimeout
         replication.emptyWait = cluster.isBootstrap ? .zero : cluster.joinTimeout
+        replication.collectionInterval = settings.database.collectionInterval
+        replication.memberRetention = cluster.memberRetention
         replication.maxMessageBytes = transport.maxMessageBytes
         let core = NodeCore(
             local, start: store.streamStart, membership: membership, replication: replication,
@@ -140,9 +141,8 @@ struct ClusterCore: Service {
                 .transport: transport.kind,
                 .bindAddress: transport.boundAddress, .advertiseAddress: local.address, .todoCount: store.todoCount,
             ])
-        return NodeDriver(
-            core: core, transport: transport, keys: keys, store: store, clock: clock, readiness: readiness,
-            logger: logger)
+        return try NodeDriver(
+            core: core, transport: transport, keys: keys, store: store, clock: clock, gate: gate, logger: logger)
     }
 
     private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {

@@ -11,22 +11,30 @@ extension NodeParts: TodoService {
         }
     }
 
+    /// The store, for a write. The node may have stopped serving while the body of the request arrived.
+    var writable: Store {
+        get throws(StoreError) {
+            guard case .complete(let store, let core) = stage, core?.gate.isOpen != false else { throw .closed }
+            return store
+        }
+    }
+
     func todo(id: Int64) async throws -> Todo? { try await opened.todo(id: id) }
 
     func todo(externID: String) async throws -> Todo? { try await opened.todo(externID: externID) }
 
     func create(externID: String, text: String) async throws -> CreateOutcome {
-        try await opened.create(externID: externID, text: text)
+        try await writable.create(externID: externID, text: text)
     }
 
     func update(
         _ address: TodoAddress, text: String?, isCompleted: Bool?, if condition: TodoCondition?
     ) async throws -> Todo? {
-        try await opened.update(address, text: text, isCompleted: isCompleted, if: condition)
+        try await writable.update(address, text: text, isCompleted: isCompleted, if: condition)
     }
 
     func delete(_ address: TodoAddress, if condition: TodoCondition?) async throws -> Bool {
-        try await opened.delete(address, if: condition)
+        try await writable.delete(address, if: condition)
     }
 
     func page(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?) async throws -> [Todo] {

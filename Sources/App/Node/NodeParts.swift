@@ -35,11 +35,14 @@ final class NodeParts: Sendable {
     /// Whether the node serves todos. It still does while it drains.
     var isServing: Bool {
         guard case .complete(_, let core) = stage else { return false }
-        return core?.readiness.isSet ?? true
+        return core?.gate.isOpen ?? true
     }
 
     /// Whether the node ends its requests. It does not while it drains.
     var isStopping: Bool { signals.isStopping }
+
+    /// Stops the node as SIGTERM does.
+    func stop() { signals.ask() }
 
     var readiness: Readiness {
         if signals.isAsked { return .stopping }
@@ -47,7 +50,7 @@ final class NodeParts: Sendable {
         case .starting: return .starting
         case .opening: return .opening
         case .complete(_, let core):
-            guard isServing else { return .syncing }
+            if let reason = core?.gate.readiness, reason != .ready { return reason }
             return core.map { $0.standing.value.readiness(maxStaleness: $0.maxStaleness) } ?? .ready
         }
     }

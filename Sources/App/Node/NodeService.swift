@@ -26,7 +26,9 @@ struct NodeService: Service {
         }
         // The transport is bound before the database is opened. The system accepts connections from then on, so other
         // nodes do not take this one for absent while it reads a large database.
-        let keys = try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
+        let keys = try await Blocking.run { [settings, logger] in
+            try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
+        }
         var transport: (any Transport)?
         if let keys { transport = try await settings.cluster?.bindTransport(with: keys.shared) }
         parts.stage = .opening

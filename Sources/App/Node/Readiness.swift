@@ -7,6 +7,12 @@ enum Readiness: Sendable, Equatable, CaseIterable {
     case opening
     /// The node looks for other nodes, or receives their data.
     case syncing
+    /// The node was evicted, or has old data, and compares with another node first.
+    case guest
+    /// A node with the same id has started earlier.
+    case copy
+    /// The node hands its data over, to leave for good.
+    case retiring
     /// Other nodes cannot reach this one, so it may lack their changes. It still serves todos.
     case unreachable
     /// The node has heard no other node for longer than `cluster.max_staleness`. It still serves todos.
@@ -21,6 +27,10 @@ enum Readiness: Sendable, Equatable, CaseIterable {
         case .starting: "the node is starting"
         case .opening: "the node is reading its database"
         case .syncing: "the node is still syncing"
+        case .guest: "the node was evicted or has old data, and catches up first"
+        case .copy:
+            "another node runs on a copy of this database; stop one, and run 'auto-cluster-sync adopt' on its file"
+        case .retiring: "the node is leaving the cluster for good"
         case .unreachable:
             "other nodes cannot reach this one at the address that it tells them; its log and /health/info name it"
         case .stale: "the node has heard nothing of the others for longer than cluster.max_staleness"

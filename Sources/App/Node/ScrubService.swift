@@ -3,17 +3,20 @@ internal import Runtime
 internal import ServiceLifecycle
 internal import Store
 
-/// Drives the scrub of the store. Once a second it also lets the store notice what other programs have done to the files.
+/// Drives the scrub of the store. Once a second it also lets the store notice what other programs have done to the files,
+/// and tidies up.
 struct ScrubService: Service {
     /// For a process that was suspended during a step.
     private static let longestPause = Duration.seconds(120)
 
     private let parts: NodeParts
+    private let tidying: Tidying
     private let passes: AtomicCount
     private let failures: FailureLog
 
     /// - Parameter passes: counts the passes that have ended.
-    init(parts: NodeParts, passes: AtomicCount, logger: Logger) {
+    init(parts: NodeParts, tidying: Tidying, passes: AtomicCount, logger: Logger) {
+        self.tidying = tidying
         self.parts = parts
         self.passes = passes
         failures = FailureLog(logger: logger)
@@ -23,6 +26,7 @@ struct ScrubService: Service {
     func run() async {
         await cancelWhenGracefulShutdown {
             var (scrub, nextStep, pause) = (Scrub(), ContinuousClock.now, Duration.zero)
+            var tidying = tidying
             while await SecondTick.next(after: pause) {
                 guard let store = parts.store else { continue }
                 var advanced: Scrub?
@@ -36,6 +40,9 @@ struct ScrubService: Service {
                 await repair(store, after: advanced)
                 // Repairs that repeat hold up writes for at most a tenth of the time.
                 pause = min(start.duration(to: .now) * 9, Self.longestPause)
+                do throws(StoreError) { try await tidying.tick(store) } catch {
+                    failures.note("The room of deleted todos could not be freed", reason: "\(error)")
+                }
             }
         }
         do throws(StoreError) { try await parts.store?.repair(after: nil) } catch {

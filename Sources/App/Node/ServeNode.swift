@@ -88,7 +88,10 @@ private func run(
     // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
     var services: [ServiceGroupConfiguration.ServiceConfiguration] = [
         .init(service: reload, serviceName: "reload"),
-        .init(service: ScrubService(parts: parts, passes: figures.scrubPasses, logger: logger), serviceName: "scrub"),
+        .init(
+            service: ScrubService(
+                parts: parts, tidying: Tidying(settings), passes: figures.scrubPasses, logger: logger),
+            serviceName: "scrub"),
     ]
     var listeners = [listening]
     if let address = settings.http.adminAddress {

@@ -13,11 +13,13 @@ struct StatusReporter: Sendable {
 
     func report() async -> NodeStatus {
         let (store, core, readiness) = (parts.store, parts.core, parts.readiness)
+        let holdups = await core?.driver?.look { core, moment in core.replication.holdups(at: moment.time) }
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
             unreachableAddress: core?.standing.value.unreachableAddress.map { "\($0)" }, isSynced: await isSynced(core),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
-            members: await members(core), todoCount: store?.todoCount, fingerprint: store?.summary.fingerprint)
+            members: await members(core), todoCount: store?.todoCount, fingerprint: store?.summary.fingerprint,
+            collection: store.map { CollectionStatus($0, holdups: holdups ?? $0.holdupsAlone) })
     }
 
     private func isSynced(_ core: ClusterCore?) async -> Bool {

@@ -64,6 +64,9 @@ final class StopSignals: @unchecked Sendable {
         }
     }
 
+    /// Acts like a signal.
+    func ask() { queue.async { [self] in signalled() } }
+
     private func signalled() {
         asked.set()
         switch state {

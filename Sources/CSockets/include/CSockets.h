@@ -114,4 +114,10 @@ int64_t cs_file_size(const char *path);
 /// Opens a file with O_PATH. Closing such a descriptor releases no record lock of the process. Returns -1 on failure.
 int cs_open_path(const char *path);
 
+/// Makes a timer whose descriptor becomes readable when it expires. Returns the descriptor or -errno.
+int cs_timer_create(void);
+
+/// Lets the timer expire once, after this time, in place of any earlier setting. `nanoseconds` must be above 0.
+void cs_timer_set(int timer, int64_t nanoseconds);
+
 #endif

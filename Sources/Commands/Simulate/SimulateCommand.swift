@@ -31,7 +31,7 @@ package struct SimulateCommand: AsyncParsableCommand {
         commandName: "simulate", abstract: "Run clusters in virtual time, with faults, and check every promise.",
         discussion: examples,
         subcommands: [
-            SimulateRunCommand.self, SimulatePlanCommand.self, SimulatePausesCommand.self,
+            SimulateRunCommand.self, SimulatePlanCommand.self, SimulatePausesCommand.self, SimulateChurnCommand.self,
             SimulateMutationsCommand.self, SimulateTransportsCommand.self,
         ],
         defaultSubcommand: SimulateRunCommand.self, helpNames: CommandLineNames.help)

@@ -109,7 +109,10 @@ struct SimulateRunCommand: AsyncParsableCommand {
             throw ValidationError(
                 "--rate: \(setting) is not a fault and its rate, such as crashes=6; a fault can be \(all)")
         }
-        let highest = Faults.shares.contains(parts[0]) ? 0.9 : 10_000
+        // Some packets must arrive, and some donors must live.
+        let highest =
+            ["loss", "corruption", "donor-deaths"].contains(parts[0])
+            ? 0.9 : Faults.shares.contains(parts[0]) ? 1 : 10_000.0
         guard (0...highest) ~= rate else { throw ValidationError("--rate: \(parts[0]) must be 0 to \(highest.short)") }
         faults[keyPath: path] = rate
     }
@@ -155,7 +158,8 @@ struct SimulateRunCommand: AsyncParsableCommand {
         let trace = String(result.fingerprint, radix: 16)
         return "seed \(result.seed): \(result.violations.count) violations, \(result.acknowledgedCount) acknowledged, "
             + "\(result.exemptedCount) exempt, \(result.stats.faults) faults, \(result.stats.crashes) crashes, "
-            + "\(result.stats.packets) packets, \(result.stats.walks) walks, healed after \(healed), "
+            + "\(result.stats.packets) packets, \(result.stats.walks) walks, "
+            + "\(result.stats.rounds) rounds, \(result.stats.entries) entries, \(result.stats.rescued) rescued, healed after \(healed), "
             + spread(result) + "trace " + String(repeating: "0", count: 16 - trace.count) + trace
     }
 

@@ -102,7 +102,7 @@ extension Operation {
 
     /// An example of a fault in a request; `nil` if a request cannot have one.
     var sampleFault: RequestFault? {
-        var faults = RequestFaults()
+        var faults = RequestFaults(showsValues: !isAdmin)
         if let body, case .object(let properties) = body.kind, let property = properties.last {
             property.schema.check(.number("1"), at: "body.\(property.name)", &faults)
         } else if let parameter = parameters.first(where: { $0.place != .header }) {

@@ -47,6 +47,12 @@ package struct JSONObject: Sendable, Equatable {
         return values.compactMap { if case .object(let object) = $0 { object } else { nil } }
     }
 
+    /// The strings in the array of this name; none if there is no such array.
+    package func strings(_ name: String) -> [String] {
+        guard case .array(let values)? = self[name] else { return [] }
+        return values.compactMap { if case .string(let text) = $0 { text } else { nil } }
+    }
+
     /// Adds a member. The object must not have the name yet.
     mutating func append(_ name: String, _ value: JSONValue) { members.append(Member(name: name, value: value)) }
 

@@ -21,12 +21,17 @@ package struct RequestFaults: Sendable {
     /// In the order in which they were found.
     package private(set) var list: [RequestFault]
 
-    /// Starts with `list`.
-    package init(list: [RequestFault] = []) { self.list = list }
+    private let showsValues: Bool
+
+    /// Starts with `list`. `showsValues`: `false` for a request that may hold a secret, since clients log their errors.
+    package init(list: [RequestFault] = [], showsValues: Bool = true) {
+        self.list = list
+        self.showsValues = showsValues
+    }
 
     /// Adds a fault, unless the list is full. The parameters are those of `RequestFault`.
     package mutating func add(_ message: String, at location: String, _ value: JSONValue?) {
         guard list.count < Self.maximumCount else { return }
-        list.append(RequestFault(message: message, location: location, value: value))
+        list.append(RequestFault(message: message, location: location, value: showsValues ? value : nil))
     }
 }

@@ -98,7 +98,7 @@ struct Responder: Sendable {
         }
         if !endpoint.operation.isAlwaysServed, let refusal = api.refusal() { throw refusal }
 
-        var faults = RequestFaults()
+        var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
         var arguments = Arguments(client: client)
         var reader = ParameterReader(request: request, pathSegments: segments)
         for parameter in endpoint.operation.parameters {

@@ -21,6 +21,8 @@ struct FirstSync: Hashable, Sendable {
     private var hasMissedRows = false
     /// This node has no row, so every peer may have rows that it lacks.
     private var isEmpty: Bool
+    /// How often a walk is repeated that has not brought the donor's floor.
+    private var entryRetries = 3
     /// Donors that failed or were busy, and when to try each one again.
     private var retryAt: [NodeID: EngineInstant] = [:]
 
@@ -91,15 +93,19 @@ struct FirstSync: Hashable, Sendable {
     enum WalkEnd: Hashable {
         /// The walk was not with the donor.
         case nothing
-        /// The donor was not synced, so `advance` chooses another one.
+        /// The donor was not synced, or its floor is not here yet, so `advance` chooses another one.
         case goesOn
         case open(isSynced: Bool)
     }
 
     mutating func walkFinished(with node: NodeID, _ outcome: WalkOutcome, at now: EngineInstant) -> WalkEnd {
         guard donor == node else { return .nothing }
+        if outcome.isBehind, entryRetries > 0 {
+            (donor, entryRetries) = (nil, entryRetries - 1)
+            return .goesOn
+        }
         // Rows that were passed over are still missing here.
-        if outcome.isPeerSynced { return .open(isSynced: outcome.isWhole) }
+        if outcome.isPeerSynced { return .open(isSynced: outcome.isWhole && !outcome.isBehind) }
         donor = nil
         lastProgress = now
         unsyncedDonors.insert(node)
@@ -125,7 +131,9 @@ struct FirstSync: Hashable, Sendable {
         table.peers.filter { peer in
             guard !unsyncedDonors.contains(peer.nodeID) else { return false }
             let report = table.state(peer.nodeID).report
-            return isEmpty || !(report.isBlank || report.summary?.count == 0)
+            // A peer without rows may have collected the tombstones of this node's todos.
+            return isEmpty || (report.mark != 0 && report.summary?.count == 0)
+                || !(report.isBlank || report.summary?.count == 0)
         }
     }
 

@@ -41,12 +41,13 @@ package struct HandOver: Hashable, Sendable {
 
     /// Chooses the next peer to walk with, or notes the end.
     mutating func advance(
-        _ table: PeerTable, own: TreeSummary, using generator: inout SeededGenerator, at now: EngineInstant
+        _ table: PeerTable, own: TreeSummary, mark: UInt32, using generator: inout SeededGenerator,
+        at now: EngineInstant
     ) -> ReplicationPeer? {
         guard end == nil else { return nil }
         if table.isEmpty {
             end = .alone
-        } else if table.peers.contains(where: { Self.hasAll(table.state($0.nodeID).report, own) }) {
+        } else if table.peers.contains(where: { Self.hasAll(table.state($0.nodeID).report, own, mark) }) {
             end = .safe
         } else if now >= deadline {
             end = .unsure
@@ -81,7 +82,7 @@ package struct HandOver: Hashable, Sendable {
         lastBegin = nil
     }
 
-    private static func hasAll(_ report: PeerReport, _ own: TreeSummary) -> Bool {
-        report.isReady && report.summary == own
+    private static func hasAll(_ report: PeerReport, _ own: TreeSummary, _ mark: UInt32) -> Bool {
+        report.isReady && report.summary == own && report.mark == mark
     }
 }

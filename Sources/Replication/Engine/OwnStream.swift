@@ -54,7 +54,7 @@ struct OwnStream: Sendable {
 
     /// Packs the rows into messages with the next numbers, each as full as the transport allows. A larger row gets a
     /// message of its own.
-    mutating func number(_ rows: [EncodedRow], version: UInt8) -> [[UInt8]] {
+    mutating func number(_ rows: [EncodedRow]) -> [[UInt8]] {
         var messages: [[UInt8]] = []
         var message: [UInt8] = []
         for row in rows {
@@ -62,14 +62,18 @@ struct OwnStream: Sendable {
                 if !message.isEmpty { messages.append(message) }
                 head += 1
                 message = ReplicationMessage.changesHeader(
-                    stream: id, sequence: head, cluster: cluster, version: version)
+                    stream: id, sequence: head, cluster: cluster)
             }
             message += row.bytes
         }
         if !message.isEmpty { messages.append(message) }
-        for message in messages { recent.append(message) }
+        let time = rows.lazy.map(\.row.latestStamp.time).min() ?? .zero
+        for message in messages { recent.append(message, time: time) }
         return messages
     }
+
+    /// Forgets the messages that may have a collected todo. A peer without this floor would pull and show that todo.
+    mutating func forget(under floor: Floor) { recent.remove(upTo: floor.time) }
 
     /// The messages that a peer asks for, as far as they are kept and the budget of this second allows.
     mutating func messages(for pull: ReplicationMessage.Pull, at now: EngineInstant) -> [[UInt8]] {

@@ -10,6 +10,8 @@ struct PeerReport: Hashable, Sendable {
     /// When the last heartbeat came, or when the node became a peer.
     private var lastSign: EngineInstant?
     private(set) var summary: TreeSummary?
+    /// See `CollectionState.mark`.
+    private(set) var mark: UInt32 = 0
     private(set) var isReady = false
     private(set) var isSynced = false
     /// All its data came from other nodes.
@@ -37,7 +39,7 @@ struct PeerReport: Hashable, Sendable {
     ) {
         isHeard = true
         lastSign = now
-        summary = heartbeat.summary
+        (summary, mark) = (heartbeat.summary, heartbeat.mark ?? 0)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness

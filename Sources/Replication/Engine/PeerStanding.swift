@@ -29,6 +29,8 @@ struct PeerStanding: Hashable, Sendable {
 
     /// A walk with the peer has failed since the last proof.
     var isFailing: Bool { failures > 0 }
+    /// Walks with the peer fail again and again, and this node's store is a cause.
+    var blamesStore: Bool { hasStoreFailed && failures >= Self.failuresThatCount }
     /// A walk is needed to show whether a failure or an obstacle is over.
     var needsProof: Bool { isFailing || obstacle != nil }
 
@@ -60,7 +62,7 @@ struct PeerStanding: Hashable, Sendable {
     /// Takes over the failures of a peer that has left, if this node's store caused them: the store keeps out the data
     /// of the remaining peers too.
     mutating func inherit(_ gone: PeerStanding) {
-        guard gone.hasStoreFailed, gone.failures >= Self.failuresThatCount else { return }
+        guard gone.blamesStore else { return }
         failingSince = failures == 0 ? gone.failingSince : min(failingSince, gone.failingSince)
         failures = max(failures, gone.failures)
         (lastFailure, hasStoreFailed) = (.store, true)
@@ -71,19 +73,23 @@ struct PeerStanding: Hashable, Sendable {
 
     /// Looks for an obstacle; `true`: one has appeared or ended. `gapSince`: since when the peer's stream has had a
     /// hole. `isSilent`: the last heartbeat is so old that it matters. `patience`: how long data may be missing.
+    /// `isStoreFailing`: some peer's standing blames the store, so one failed walk is enough.
     mutating func look(
-        gapSince: EngineInstant?, isSilent: Bool, patience: Duration, at now: EngineInstant
+        gapSince: EngineInstant?, isSilent: Bool, isStoreFailing: Bool = false, patience: Duration,
+        at now: EngineInstant
     ) -> Bool {
         let before = obstacle
-        obstacle = current(gapSince, isSilent, patience, at: now)
+        obstacle = current(gapSince, isSilent, isStoreFailing, patience, at: now)
         return (before == nil) != (obstacle == nil)
     }
 
     private func current(
-        _ gapSince: EngineInstant?, _ isSilent: Bool, _ patience: Duration, at now: EngineInstant
+        _ gapSince: EngineInstant?, _ isSilent: Bool, _ isStoreFailing: Bool, _ patience: Duration,
+        at now: EngineInstant
     ) -> Obstacle? {
         guard let knownUntil, now - knownUntil > patience else { return nil }
         if failures >= Self.failuresThatCount, now - failingSince > patience { return lastFailure }
+        if isStoreFailing, isFailing { return .store }
         let isOpen = gapSince.map { now - $0 > patience } == true
         // Only proof ends an obstacle.
         guard isOpen || isSilent else { return obstacle }

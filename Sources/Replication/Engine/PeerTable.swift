@@ -137,6 +137,8 @@ struct PeerTable: Sendable {
 
     func isWalking(_ node: NodeID) -> Bool { entries[node]?.walk != nil }
 
+    func purpose(with node: NodeID) -> WalkPurpose { entries[node]?.walk?.purpose ?? .repair }
+
     mutating func walkBegan(with node: NodeID, _ walk: WalkUnderWay) {
         walkCount += isWalking(node) ? 0 : 1
         entries[node, default: Entry()].walk = walk

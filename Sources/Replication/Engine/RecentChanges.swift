@@ -7,26 +7,34 @@ struct RecentChanges: Sendable {
     private static let entryBytes = 64
 
     private let maxBytes: Int
-    private var messages = Deque<[UInt8]>()
+    private var messages = Deque<(bytes: [UInt8], time: HybridTime)>()
     private(set) var bytes = 0
     /// The number of the oldest kept message, or of the next one if none is kept.
     private var first: UInt64 = 1
 
     init(maxBytes: Int) { self.maxBytes = maxBytes }
 
-    /// Keeps the message with the next number. The oldest ones make room for it.
-    mutating func append(_ message: [UInt8]) {
-        messages.append(message)
+    /// Keeps the message with the next number. The oldest ones make room for it. `time`: that of its earliest write.
+    mutating func append(_ message: [UInt8], time: HybridTime) {
+        messages.append((message, time))
         bytes += message.count + Self.entryBytes
-        while bytes > maxBytes, let oldest = messages.popFirst() {
-            bytes -= oldest.count + Self.entryBytes
-            first += 1
-        }
+        while bytes > maxBytes, !messages.isEmpty { removeFirst() }
+    }
+
+    /// Keeps no message with a write up to this time.
+    mutating func remove(upTo time: HybridTime) {
+        guard let last = messages.lastIndex(where: { $0.time <= time }) else { return }
+        for _ in 0...last { removeFirst() }
+    }
+
+    private mutating func removeFirst() {
+        bytes -= messages.removeFirst().bytes.count + Self.entryBytes
+        first += 1
     }
 
     /// The message with this number; `nil`: it does not exist yet, or is no longer kept.
     subscript(sequence: UInt64) -> [UInt8]? {
         guard sequence >= first, sequence - first < UInt64(messages.count) else { return nil }
-        return messages[Int(sequence - first)]
+        return messages[Int(sequence - first)].bytes
     }
 }

@@ -59,6 +59,11 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Origins whose streams are followed at the same time.
     package var maxStreams = 4_096
 
+    /// Time between rounds of collection, and the least age of a tombstone that is collected.
+    package var collectionInterval: Duration = .seconds(10)
+    /// A replica that is down for this long is evicted; `nil`: only an operator evicts.
+    package var memberRetention: Duration?
+
     /// The defaults.
     package init() {}
 }

@@ -8,7 +8,7 @@ extension ReplicationEngine {
     /// Clients have committed these rows here: sends them to all peers.
     package mutating func committed(_ rows: [EncodedRow], at now: EngineInstant) -> [Effect] {
         guard !rows.isEmpty else { return [] }
-        let effects = own.number(rows, version: table.versions.spoken).flatMap { send($0, skipping: []) }
+        let effects = own.number(rows).flatMap { send($0, skipping: []) }
         stats.sentRows += rows.count
         // A heartbeat tells the head soon, in case the last message of a burst is lost.
         own.hastenHeartbeat(to: now + configuration.tailHeartbeatDelay)
@@ -73,6 +73,7 @@ extension ReplicationEngine {
         var effects: [Effect] = []
         let messages = merges.end(token)
         guard !messages.isEmpty else { return [] }
+        stats.fencedRows += outcome.refused.count
         for message in messages where message.rows.upperBound <= outcome.isNews.count {
             let newsCount = outcome.isNews[message.rows].count { $0 }
             stats.mergedRows += newsCount

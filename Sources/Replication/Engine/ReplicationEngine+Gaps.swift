@@ -63,7 +63,7 @@ extension ReplicationEngine {
         stats.sentPulls += 1
         let stream = StreamID(origin: peer.nodeID, start: followed.start)
         return .send(
-            ReplicationMessage.encode(.init(stream: stream, ranges: ranges), version: table.versions.spoken),
+            ReplicationMessage.encode(.init(stream: stream, ranges: ranges)),
             to: peer.address)
     }
 

@@ -16,7 +16,8 @@ extension ReplicationEngine {
         return .init(
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
             isSynced: isSynced && !isLeaving, isBlank: readiness.isBlank,
-            witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others)
+            witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others,
+            mark: collection.state.mark)
     }
 
     /// Asks for a walk with each live member whose heartbeats do not arrive. Messages may be lost on a way that
@@ -61,7 +62,7 @@ extension ReplicationEngine {
             $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
             if heartbeat.summary == summary { $0.standing.noteCovered(until: now) }
         }
-        if let witness = heartbeat.witness, witness == membersSum { hear(witness: node) }
+        if isOfMembers(heartbeat.witness) { hear(witness: node) }
         let state = table.state(node)
         // When two nodes differ, the one with the lower id walks first. The other one
         // walks only if that does not help.
@@ -73,7 +74,7 @@ extension ReplicationEngine {
         // The first sync may have waited for this heartbeat.
         let isComplete = heartbeat.summary == summary && (heartbeat.isSynced || haveAllMatched)
         effects += lookAgain(at: node, at: now) + (isComplete ? noteSynced() : [])
-        effects += advanceSync(summary, at: now)
+        effects += advanceSync(summary, at: now) + reconcile(with: heartbeat, at: now)
         return effects + advanceHandOver(summary, at: now)
     }
 

@@ -19,12 +19,14 @@ extension ReplicationEngine {
     /// Looks for obstacles of all peers that have begun or ended. Runs with each heartbeat.
     mutating func lookForObstacles(at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
+        let isStoreFailing = peers.contains { table.state($0.nodeID).standing.blamesStore }
         for peer in peers {
             let gapSince = streams[peer.nodeID]?.gapSince
             let isSilent = isSilent(peer.nodeID, at: now)
             let patience = configuration.obstaclePatience
             let isNews = table.update(peer.nodeID) {
-                $0.standing.look(gapSince: gapSince, isSilent: isSilent, patience: patience, at: now)
+                $0.standing.look(
+                    gapSince: gapSince, isSilent: isSilent, isStoreFailing: isStoreFailing, patience: patience, at: now)
             }
             guard isNews == true else { continue }
             let obstacle = table.state(peer.nodeID).standing.obstacle

@@ -3,7 +3,9 @@ package import Transport
 /// The start of a node, until it is open.
 extension ReplicationEngine {
     /// `own`: what the database held at this start, before any data came from other nodes.
-    package mutating func begin(_ own: TreeSummary) { readiness.noteStart(isEmpty: own.count == 0) }
+    package mutating func begin(_ own: TreeSummary) {
+        readiness.noteStart(isEmpty: own.count == 0 && collection.state.floor.isEmpty)
+    }
 
     /// Opens without a first sync. `isSynced`: `true` if there is no other node, so that this node's data is the
     /// cluster's; `false` if no node answered in time, since others may have more. Only the first call of this or

@@ -36,6 +36,7 @@ extension ReplicationEngine {
     package mutating func walkFinished(
         with node: NodeID, _ outcome: WalkOutcome, summary: TreeSummary, at now: EngineInstant
     ) -> [Effect] {
+        if node == own.id.origin { copies.tried(isCopy: false, at: now) }
         guard let walk = table.walkEnded(with: node) else { return [] }
         if outcome.isProductive { stats.productiveWalks += 1 }
         stats.walkRoundTrips += outcome.roundTrips
@@ -57,9 +58,9 @@ extension ReplicationEngine {
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
         }
         effects += syncWalkFinished(with: node, outcome, summary, at: now)
-        effects += handOverWalkEnded(with: node, isDone: outcome.hasPeerAll, at: now)
+        effects += handOverWalkEnded(with: node, isDone: outcome.isHandedOver, at: now)
         noteGap(node, at: now)
-        return effects
+        return effects + collectionWalkEnded(with: node, outcome, began: walk.began, at: now)
     }
 
     /// A walk that a peer led with this node has ended well. `began`: when it began.
@@ -73,7 +74,8 @@ extension ReplicationEngine {
 
     /// The walk that `.walk` asked for could not begin, or broke off. Rows that it merged stay.
     package mutating func walkFailed(with node: NodeID, _ error: WalkError, at now: EngineInstant) -> [Effect] {
-        guard table.walkEnded(with: node) != nil else { return [] }
+        if node == own.id.origin { copies.tried(isCopy: error == .refused(.sameNode), at: now) }
+        guard let walk = table.walkEnded(with: node) else { return [] }
         stats.failedWalks += 1
         if error == .unknownRecord { stats.unknownRecords += 1 }
         table.update(node) { $0.plan.noteEnd(isProductive: false, configuration, at: now) }
@@ -82,7 +84,9 @@ extension ReplicationEngine {
         hearsay.walkEnded(with: node, isDone: false, at: now)
         noteObstacle(error, with: node, at: now)
         noteGap(node, at: now)
-        let effects = handOverWalkEnded(with: node, isDone: false, at: now)
+        let effects =
+            handOverWalkEnded(with: node, isDone: false, at: now)
+            + collectionWalkEnded(with: node, nil, began: walk.began, at: now)
         return (table[node].map { [.emit(.walkFailed($0, error))] } ?? []) + effects
     }
 
@@ -121,7 +125,7 @@ extension ReplicationEngine {
     private mutating func beginDueWalk(
         with node: NodeID, _ summary: TreeSummary, at now: EngineInstant
     ) -> Effect? {
-        guard table.walkCount < configuration.maxWalks else {
+        guard table.walkCount < configuration.maxWalks, !table.isWalking(node) else {
             let later = now + configuration.walkJitter.upperBound
             table.update(node) { $0.plan.want(at: later) }
             table.setTimer(node, at: later)
@@ -135,9 +139,11 @@ extension ReplicationEngine {
         return beginWalk(with: peer, at: now)
     }
 
-    mutating func beginWalk(with peer: ReplicationPeer, at now: EngineInstant) -> Effect {
+    mutating func beginWalk(with peer: ReplicationPeer, for purpose: WalkPurpose = .repair, at now: EngineInstant)
+        -> Effect
+    {
         stats.startedWalks += 1
-        table.walkBegan(with: peer.nodeID, WalkUnderWay(of: streams[peer.nodeID], at: now))
+        table.walkBegan(with: peer.nodeID, WalkUnderWay(of: streams[peer.nodeID], for: purpose, at: now))
         return .walk(peer)
     }
 }

@@ -20,6 +20,11 @@ extension ReplicationEngine {
     /// The exclusive or of the ids of this node and all of its peers.
     var membersSum: UInt64 { peers.reduce(own.id.origin.rawValue) { $0 ^ $1.nodeID.rawValue } }
 
+    /// Whether a heartbeat's witness is for this node's members. Version 2 carries only the lower half of the sum.
+    func isOfMembers(_ witness: UInt64?) -> Bool {
+        witness.map { UInt32(truncatingIfNeeded: $0 ^ membersSum) == 0 } ?? false
+    }
+
     /// Whether this node is a witness.
     func hearsAll(at now: EngineInstant) -> Bool {
         guard isReady, !isLeaving, isSynced, table.count <= Self.maxHeardPeers else { return false }
@@ -49,8 +54,7 @@ extension ReplicationEngine {
     /// If a peer is silent, asks for a walk with a witness, unless equal roots or a walk have lately compared with one.
     mutating func askWitness(at now: EngineInstant) {
         guard peers.contains(where: { isQuiet($0.nodeID, at: now) }) else { return }
-        let members = membersSum
-        let witnesses = peers.filter { table.state($0.nodeID).report.witness == members }
+        let witnesses = peers.filter { isOfMembers(table.state($0.nodeID).report.witness) }
         let isRecent = witnesses.contains { witness in
             table.state(witness.nodeID).standing.coveredUntil.map { now - $0 < Self.recent } ?? false
         }

@@ -22,6 +22,8 @@ package struct ReplicationEngine: Sendable {
         case walk(ReplicationPeer)
         /// Have the store take over this identity, then call `enter`.
         case adopt(ClusterIdentity)
+        /// Have the store carry out this request, then call `collected`.
+        case collect(CollectionRequest)
         case emit(ReplicationEvent)
     }
 
@@ -32,6 +34,9 @@ package struct ReplicationEngine: Sendable {
     package internal(set) var stats = ReplicationStats()
     /// When the last heartbeat of a peer came; zero before the first.
     package internal(set) var heardAt = EngineInstant.zero
+    /// Why the node serves no clients although it may be ready; `nil`: there is no such reason.
+    package internal(set) var closure: Closure?
+
     let configuration: ReplicationConfiguration
     var generator: SeededGenerator
     var own: OwnStream
@@ -42,6 +47,8 @@ package struct ReplicationEngine: Sendable {
     var clocks = PeerClocks()
     var handOver: HandOver?
     var hearsay = Hearsay()
+    var collection: Collecting
+    var copies: CopyWatch
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
     package init(configuration: ReplicationConfiguration, nodeID: NodeID, start: UInt64, seed: UInt64) {
@@ -49,6 +56,10 @@ package struct ReplicationEngine: Sendable {
         generator = SeededGenerator(seed: seed)
         own = OwnStream(StreamID(origin: nodeID, start: start), configuration)
         streams = Streams(limit: configuration.maxStreams)
+        collection = Collecting(
+            keeper: RosterKeeper(retention: configuration.memberRetention),
+            collector: Collector(node: nodeID, interval: configuration.collectionInterval))
+        copies = CopyWatch(start: start, seed: seed)
     }
 
     /// Sorted by node id.
@@ -80,8 +91,8 @@ package struct ReplicationEngine: Sendable {
     }
 
     /// The most walks that this node leads at the same time: those for differing roots and holes, one for the first
-    /// sync, those for hearsay, and those of the hand-over.
-    private var maxWalks: Int { configuration.maxWalks + 1 + Hearsay.maxWalks + HandOver.maxWalks }
+    /// sync, those for hearsay, those of the hand-over, those of a round, and one for differing marks.
+    private var maxWalks: Int { configuration.maxWalks + 1 + Hearsay.maxWalks + HandOver.maxWalks + Round.maxWalks + 1 }
 
     /// The earliest instant at which `advance(to:)` has work.
     package var nextDeadline: EngineInstant {
@@ -99,6 +110,7 @@ package struct ReplicationEngine: Sendable {
         if now >= own.nextHeartbeat {
             effects += lookForObstacles(at: now)
             effects.append(heartbeat(summary, at: now))
+            effects += advanceCollection(at: now) + askCopy(at: now)
         }
         effects += advanceSync(summary, at: now)
         effects += advancePeers(summary, at: now)
@@ -115,8 +127,10 @@ package struct ReplicationEngine: Sendable {
         if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
         let change = table.replace(with: newPeers, own: own.id.origin, areComplete: areComplete, at: now)
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
+        for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
         readiness.update { $0.lost(change.gone) }
+        collection.admission.forget(change.gone)
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers {
             table.update(node) {
@@ -124,6 +138,9 @@ package struct ReplicationEngine: Sendable {
                 $0.standing.began(at: now)
             }
             noteGap(node, at: now)
+            if !collection.state.floor.isEmpty, let peer = table[node], errand(with: peer) == nil {
+                effects.append(.emit(.cannotEnter(peer)))
+            }
         }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.
         if !change.newcomers.isEmpty { effects.append(heartbeat(summary, at: now)) }

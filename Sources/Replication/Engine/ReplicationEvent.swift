@@ -20,6 +20,16 @@ package enum ReplicationEvent: Hashable, Sendable {
     case clockAhead(count: Int, furthest: Stamp)
     /// A peer has the id of this node or of another peer, since a database was copied. Nothing is exchanged with it.
     case sameNode(ReplicationPeer)
+    /// The node stops serving clients for this reason; `nil`: the reason is over.
+    case closed(Closure?)
+    /// Tombstones have waited for this replica for three rounds. Reported once, until it is over.
+    case heldUp(Holdup)
+    /// The cluster has had so many node ids that tombstones are no longer collected.
+    case rosterFull
+    /// This node has collected tombstones, and the program of a new peer is too old to enter as a guest.
+    case cannotEnter(ReplicationPeer)
+    /// A replica has left for good, or was evicted. It may be this node.
+    case leftRoster(Roster.Replica)
     /// This node leaves. The value tells whether another node has its data.
     case handedOver(HandOver.End)
     /// A message has come in a version of the replication channel that this node does not

@@ -26,6 +26,8 @@ package struct ReplicationStats: Hashable, Sendable {
     package var mergedRows = 0
     /// Merged rows whose writer's clock was further ahead than the allowed skew.
     package var aheadRows = 0
+    /// Rows in changes messages that the fence has kept out.
+    package var fencedRows = 0
     /// Merges that the store could not carry out.
     package var failedMerges = 0
     /// Holes that opened in the streams of other nodes.

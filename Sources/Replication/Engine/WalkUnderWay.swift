@@ -10,10 +10,12 @@ struct WalkUnderWay: Hashable, Sendable {
     let lossCount: Int
 
     let began: EngineInstant
+    let purpose: WalkPurpose
     /// The heads of all streams that the peer's answer covers.
     var heads: [ReplicationMessage.StreamHead] = []
 
-    init(of followed: FollowedStream?, at now: EngineInstant) {
+    init(of followed: FollowedStream?, for purpose: WalkPurpose, at now: EngineInstant) {
+        self.purpose = purpose
         began = now
         start = followed?.start
         end = followed?.window.end

@@ -3,8 +3,11 @@
 package protocol ReplicaStore: Sendable {
     /// Merges these rows, durable before the answer. Many rows may take several transactions. The store's clock does
     /// not follow stamps that are ahead of the wall. A failure leaves the store as it was, except for rows of a large
-    /// merge that are already committed; merging them again does no harm.
-    func merge(_ rows: [EncodedRow]) async throws -> MergeOutcome
+    /// merge that are already committed; merging them again does no harm. `floor`: see `Fence.trust(in:)`.
+    func merge(_ rows: [EncodedRow], from floor: Floor) async throws -> MergeOutcome
+
+    /// Carries out a request of collection in one transaction, durable before the answer.
+    func collect(_ request: CollectionRequest) async throws -> CollectionAnswer
     /// Takes over the identity of another cluster if this one gives way to it, durable before the answer. With another
     /// key the store hashes all rows anew, which takes a second per million.
     func adopt(_ cluster: ClusterIdentity) async throws

@@ -6,9 +6,14 @@ package struct TopSums: Hashable, Sendable {
     package let sums: [UInt64]
     /// The cluster whose key the sums were made with.
     package let cluster: ClusterIdentity
+    /// Roster and floor.
+    package let collection: CollectionState
+    /// The ticket of the fence.
+    package let ticket: Fence.Ticket
 
-    /// Creates the top of a tree. All three must be of one moment.
-    package init(summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity) {
+    /// Creates the top of a tree. All parts must be of one moment.
+    package init(summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity, fence: Fence = Fence()) {
+        (collection, ticket) = (fence.state, fence.ticket)
         self.summary = summary
         self.sums = sums
         self.cluster = cluster

@@ -7,7 +7,7 @@ package struct WalkInitiator: Walk {
     /// Buckets whose digests go in one message, at most.
     package static let maxBatchBuckets = 256
 
-    private enum State {
+    private indirect enum State: Sendable {
         case summing
         /// The store takes over the donor's cluster. Then it is asked for the sums again.
         case adopting
@@ -24,6 +24,12 @@ package struct WalkInitiator: Walk {
         /// answer, then those of these buckets.
         case loadingWanted(ArraySlice<BucketWant>)
         case finishing
+        /// The store notes the donor's collection state. Then it is asked for the sums again.
+        case meeting
+        /// The store forgets refused rows.
+        case forgetting(then: State)
+        /// The store takes over the donor's buried creates, or its floor.
+        case entering
         case over
     }
 
@@ -39,11 +45,15 @@ package struct WalkInitiator: Walk {
     private var unsent: ArraySlice<BucketDigests> = []
     private var sentEntries = 0
     private var hasAdopted = false
+    private var visit: WalkVisit
     private var outcome = WalkOutcome()
 
     /// `node`: this node's id, by which the donor notices a copied database. `wallMilliseconds`: the
-    /// reading of this node's wall clock.
-    package init(node: NodeID, wallMilliseconds: UInt64 = 0, limit: WalkLimit = WalkLimit()) {
+    /// reading of this node's wall clock. `errand`: `nil` for a walk of version 1.
+    package init(
+        node: NodeID, wallMilliseconds: UInt64 = 0, errand: WalkErrand? = WalkErrand(), limit: WalkLimit = WalkLimit()
+    ) {
+        visit = WalkVisit(errand)
         self.node = node
         self.wallMilliseconds = wallMilliseconds
         self.limit = limit
@@ -52,8 +62,13 @@ package struct WalkInitiator: Walk {
     /// Asks the store for the top of its tree, with which the walk opens.
     package mutating func begin() -> WalkTurn { WalkTurn(then: .ask(.topSums)) }
 
-    /// Ends the walk. Rows that were merged stay, and another donor may be tried.
-    package mutating func storeFailed() -> WalkTurn? { nil }
+    /// Ends the walk. Rows that were merged stay, and another donor may be tried. Only a failed meeting is passed over, so
+    /// that a node with a full disk can still send its rows.
+    package mutating func storeFailed() -> WalkTurn? {
+        guard case .meeting = state else { return nil }
+        state = .summing
+        return WalkTurn(then: .ask(.topSums))
+    }
 
     /// Goes on with an answer of the store.
     package mutating func answered(_ answer: WalkAnswer) throws(WalkFailure) -> WalkTurn {
@@ -61,11 +76,21 @@ package struct WalkInitiator: Walk {
         case (.summing, .topSums(let top)):
             let summary = top.summary
             state = .calling(isEmpty: summary.count == 0)
-            let open = WalkMessage.Open(
-                node: node, wallMilliseconds: wallMilliseconds, cluster: top.cluster, summary: summary,
+            let (terms, messages) = visit.open(top)
+            var open = WalkMessage.Open(
+                lowestVersion: terms == nil ? 1 : 2, node: node, wallMilliseconds: wallMilliseconds,
+                cluster: top.cluster, summary: summary,
                 topSums: summary.count == 0 ? [] : top.sums)
-            return WalkTurn(sending: [WalkMessage.open(open).encoded()], then: .receive)
-        case (.adopting, .adopted):
+            open.terms = terms
+            return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
+        case (.forgetting(let next), .collect(let answer)):
+            if case .done(let removed) = answer { outcome.rescuedCount += removed.count { !$0.isDeleted } }
+            state = next
+            return WalkTurn(then: .receive)
+        case (.entering, .collect(let answer)):
+            outcome.isBehind = visit.isGuest || answer == .outdated
+            return enter()
+        case (.adopting, .adopted), (.meeting, .collect):
             state = .summing
             return WalkTurn(then: .ask(.topSums))
         case (.comparingSums(let theirs), .bucketSums(let ours)):
@@ -107,14 +132,20 @@ package struct WalkInitiator: Walk {
             hasAdopted = true
             state = .adopting
             return WalkTurn(then: .ask(.adopt(cluster)))
-        case (.opened, .done(let done)), (.finishing, .done(let done)):
-            state = .over
-            outcome.isPeerSynced = done.isSynced
-            outcome.hasPeerAll = done.hasAll
-            return WalkTurn(then: .finished(outcome))
+        case (.calling, .collection(let theirs)):
+            state = .meeting
+            return WalkTurn(then: .ask(.collect(try visit.meet(theirs))))
+        case (.opened, .collection(let theirs)), (.finishing, .collection(let theirs)):
+            visit.noteReport(theirs)
+            return WalkTurn(then: .receive)
+        case (.batchSent, .refused(let rows)), (.finishing, .refused(let rows)):
+            guard visit.isGuest else { throw .unexpectedMessage }
+            state = .forgetting(then: state)
+            return WalkTurn(then: .ask(.collect(.forget(rows))))
+        case (.opened, .done(let done)), (.finishing, .done(let done)): return end(done)
         case (.opened(isEmpty: true), .rows(let rows)):
             state = .merging(then: .filling)
-            return WalkTurn(then: .ask(.merge(rows)))
+            return WalkTurn(then: .ask(.merge(rows, from: visit.donorFloor)))
         case (.opened(isEmpty: false), .sums(let tops)):
             // Each top may come once. With more, a peer could make the list of buckets grow without end.
             guard differing.count + tops.count * HashTree.fanOut <= 2 * HashTree.bucketCount else {
@@ -127,7 +158,7 @@ package struct WalkInitiator: Walk {
             // The donor has found no difference so far, and goes on.
             guard !rows.isEmpty else { return WalkTurn(then: .receive) }
             state = .merging(then: .batch)
-            return WalkTurn(then: .ask(.merge(rows)))
+            return WalkTurn(then: .ask(.merge(rows, from: visit.donorFloor)))
         case (.batchSent, .wants(let wants)):
             // The donor may want only rows whose digests it has got.
             guard wants.count <= Self.maxBatchBuckets,
@@ -137,6 +168,22 @@ package struct WalkInitiator: Walk {
             return wants.isEmpty ? endBatch([]) : loadWanted(wants[...])
         default: throw .unexpectedMessage
         }
+    }
+
+    private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {
+        (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
+        (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
+        outcome.isBehind = visit.isGuest
+        return enter()
+    }
+
+    private mutating func enter() -> WalkTurn {
+        guard outcome.isWhole, let request = visit.nextEnding(mayEnter: outcome.hasPeerAll) else {
+            state = .over
+            return WalkTurn(then: .finished(outcome))
+        }
+        state = .entering
+        return WalkTurn(then: .ask(.collect(request)))
     }
 
     // MARK: - Batches

@@ -18,9 +18,18 @@ package import Transport
 ///               head u64 each
 ///     cluster  11, cluster (33 bytes)
 ///
-/// The version of `open` is the lowest that its sender speaks. `refusal`, and `open` up to its highest version, have
-/// this layout in every version. The acceptor chooses the highest version that both speak, and answers in it. A push
-/// has the version that is spoken among all peers (`VersionChoice`).
+/// Version 2 adds `WalkTerms` at the end of `open`, two flags to `done` (bit 2: the donor lacks the initiator's floor,
+/// bit 3: it has stored the initiator's roster), and these messages:
+///
+///     collection 12, the parts of a `CollectionState`
+///     proposal   13, a `Floor`, then tombstones to the end
+///     refused    14, tombstones to the end, each with the key and the stamp of presence of a refused row
+///
+/// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
+/// every version. A node opens in version 2 if the peer's tags name that version.
+///
+/// If the digests in the terms differ, the donor sends `collection` in place of `accepted`. The initiator sends its own,
+/// then its proposal if it has one, and opens again.
 ///
 /// Sums compare only where both sides hash with one key. So the side whose cluster gives way first takes over the other
 /// one's. A donor does so before it accepts. An initiator gets a `cluster` message in place
@@ -50,6 +59,10 @@ package enum WalkMessage: Hashable, Sendable {
     case push(Push)
     /// The donor's cluster. The initiator takes it over before it opens again.
     case cluster(ClusterIdentity)
+    case collection(CollectionState)
+    case proposal(Proposal)
+    /// Rows of a guest that the donor's fence keeps out.
+    case refused([EncodedRow])
 
     /// Opens a walk.
     package struct Open: Hashable, Sendable {
@@ -67,6 +80,8 @@ package enum WalkMessage: Hashable, Sendable {
         package var summary: TreeSummary
         /// The 256 sums below the root; empty for an empty replica.
         package var topSums: [UInt64]
+        /// Present exactly if `lowestVersion` is 2.
+        package var terms: WalkTerms?
 
         /// By default for a sender that speaks the versions of this program.
         package init(
@@ -90,6 +105,10 @@ package enum WalkMessage: Hashable, Sendable {
         package var isSynced: Bool
         /// The donor has stored all rows that it was sent.
         package var hasAll: Bool
+        /// The donor lacks the initiator's floor.
+        package var isBehind = false
+        /// The donor has stored the initiator's roster.
+        package var hasRoster = false
 
         /// Creates the message.
         package init(isSynced: Bool, hasAll: Bool) {
@@ -134,7 +153,7 @@ package enum WalkMessage: Hashable, Sendable {
 
     /// Why a peer refuses a walk.
     package enum Refusal: UInt8, Hashable, Sendable {
-        /// Too many walks at once: try again soon, or another donor.
+        /// Too many walks at once, or another node was meant: try again soon, or another donor.
         case busy = 1
         /// The two nodes speak no common version.
         case otherVersion = 2
@@ -188,10 +207,13 @@ package enum WalkMessage: Hashable, Sendable {
                 }
             }
             return bytes
-        case .rows(let rows):
-            var bytes = Self.header(4)
-            for row in rows { bytes += row.bytes }
-            return bytes
+        case .rows(let rows): return Self.header(4) + rows.flatMap(\.bytes)
+        case .refused(let rows): return Self.header(14) + rows.flatMap(\.bytes)
+        case .collection(let state): return Self.header(12) + CollectionState.Part.allCases.flatMap(state.encoded)
+        case .proposal(let proposal):
+            var bytes = Self.header(13)
+            proposal.floor.append(to: &bytes)
+            return bytes + proposal.tombstones.flatMap(\.bytes)
         case .wants(let wants):
             var bytes = Self.header(5)
             for want in wants {
@@ -201,7 +223,8 @@ package enum WalkMessage: Hashable, Sendable {
             }
             return bytes
         case .finish: return Self.header(6)
-        case .done(let done): return Self.header(7) + [(done.isSynced ? 1 : 0) | (done.hasAll ? 0 : 2)]
+        case .done(let done):
+            return Self.header(7) + [UInt8(bits: done.isSynced, !done.hasAll, done.isBehind, done.hasRoster)]
         case .accepted(let wallMilliseconds, let heads):
             var bytes = Self.header(10)
             bytes.append(bigEndian: wallMilliseconds)
@@ -224,13 +247,14 @@ package enum WalkMessage: Hashable, Sendable {
     }
 
     /// Packs rows into messages of about `targetBytes` each; none for no rows.
-    package static func rowMessages(_ rows: [EncodedRow]) -> [[UInt8]] {
+    package static func rowMessages(_ rows: [EncodedRow], as kind: ([EncodedRow]) -> Self = Self.rows) -> [[UInt8]] {
+        let header = kind([]).encoded()
         var messages: [[UInt8]] = []
-        var current = header(4)
+        var current = header
         for row in rows {
             if current.count > headerBytes && current.count + row.bytes.count > targetBytes {
                 messages.append(current)
-                current = header(4)
+                current = header
             }
             current += row.bytes
         }
@@ -239,10 +263,9 @@ package enum WalkMessage: Hashable, Sendable {
     }
 
     private static let headerBytes = 2
-    private static let partFlag: UInt32 = 1 << 31
+    static let partFlag: UInt32 = 1 << 31
 
-    /// There is only one version so far.
-    private static func header(_ kind: UInt8) -> [UInt8] { [versions.upperBound, kind] }
+    private static func header(_ kind: UInt8) -> [UInt8] { [kind < 12 ? 1 : 2, kind] }
 
     private static func openHeader(_ lowest: UInt8, _ highest: UInt8) -> [UInt8] { [lowest, 1, lowest, highest] }
 
@@ -254,145 +277,7 @@ package enum WalkMessage: Hashable, Sendable {
         bytes.append(bigEndian: open.summary.root)
         bytes.append(bigEndian: open.summary.count)
         for sum in open.topSums { bytes.append(bigEndian: sum) }
+        open.terms?.append(to: &bytes)
         return bytes
-    }
-}
-
-extension WalkMessage {
-    /// Decodes one message of an exchange.
-    package static func decode(_ bytes: [UInt8]) throws(Failure) -> Self {
-        do {
-            return try read(ByteReader(bytes))
-        } catch RowCodec.Failure.unknownKind {
-            throw .unknownRecord
-        } catch let failure as Failure {
-            throw failure
-        } catch {
-            throw .malformed
-        }
-    }
-
-    private static func read(_ initial: ByteReader) throws -> Self {
-        var reader = initial
-        let version = try reader.integer(UInt8.self)
-        let kind = try reader.integer(UInt8.self)
-        // The layout of `open` (1) and `refusal` (8) is the same in every version.
-        guard versions.contains(version) || kind == 1 || kind == 8 else { throw Failure.unknownVersion(version) }
-        if kind == 1 { return try readOpen(version: version, &reader) }
-        if kind == 9 {
-            let flags = try reader.integer(UInt8.self)
-            let sender = NodeID(try reader.integer())
-            return .push(Push(reachedEveryone: flags & 1 != 0, sender: sender, changes: Array(reader.rest)))
-        }
-        let message: Self
-        switch kind {
-        case 2:
-            var tops: [TopSums] = []
-            while !reader.isAtEnd {
-                let top = try reader.integer(UInt8.self)
-                tops.append(TopSums(top: top, sums: try readSums(&reader)))
-            }
-            message = .sums(tops)
-        case 3:
-            var buckets: [BucketDigests] = []
-            while !reader.isAtEnd {
-                let (bucket, count, span) = try readDigestsHeader(&reader)
-                var entries: [BucketDigests.Entry] = []
-                entries.reserveCapacity(count)
-                for _ in 0..<count {
-                    entries.append(.init(keyHash: try reader.integer(), rowHash: try reader.integer()))
-                }
-                buckets.append(BucketDigests(bucket: bucket, entries: entries, span: span))
-            }
-            message = .digests(buckets)
-        case 4: message = .rows(try RowCodec.decodeAll(from: &reader))
-        case 5:
-            var wants: [BucketWant] = []
-            while !reader.isAtEnd {
-                let (bucket, count) = try readBucketHeader(&reader, entryBytes: 8)
-                var hashes: [UInt64] = []
-                hashes.reserveCapacity(count)
-                for _ in 0..<count { hashes.append(try reader.integer()) }
-                wants.append(BucketWant(bucket: bucket, keyHashes: hashes))
-            }
-            message = .wants(wants)
-        case 6: message = .finish
-        case 7:
-            let flags = try reader.integer(UInt8.self)
-            message = .done(Done(isSynced: flags & 1 != 0, hasAll: flags & 2 == 0))
-        case 10:
-            let wallMilliseconds = try reader.integer(UInt64.self)
-            var heads: [ReplicationMessage.StreamHead] = []
-            while !reader.isAtEnd {
-                guard heads.count < maxHeads else { throw Failure.malformed }
-                heads.append(.init(stream: try StreamID(from: &reader), head: try reader.integer()))
-            }
-            message = .accepted(wallMilliseconds: wallMilliseconds, heads: heads)
-        case 8:
-            guard let refusal = Refusal(rawValue: try reader.integer()) else { throw Failure.malformed }
-            message = .refusal(refusal)
-        case 11: message = .cluster(try ClusterIdentity(from: &reader))
-        default: throw Failure.malformed
-        }
-        guard reader.isAtEnd else { throw Failure.malformed }
-        return message
-    }
-
-    private static func readOpen(version: UInt8, _ reader: inout ByteReader) throws -> Self {
-        let lowest = try reader.integer(UInt8.self)
-        let highest = try reader.integer(UInt8.self)
-        guard lowest <= highest, version == lowest else { throw Failure.malformed }
-        // Other versions may lay out the rest in another way.
-        guard versions.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
-        let node = NodeID(try reader.integer())
-        let wallMilliseconds = try reader.integer(UInt64.self)
-        let cluster = try ClusterIdentity(from: &reader)
-        let root = try reader.integer(UInt128.self)
-        let count = try reader.integer(UInt64.self)
-        let sums = count > 0 ? try readSums(&reader) : []
-        guard reader.isAtEnd else { throw Failure.malformed }
-        return .open(
-            Open(
-                lowestVersion: lowest, highestVersion: highest, node: node, wallMilliseconds: wallMilliseconds,
-                cluster: cluster, summary: TreeSummary(root: root, count: count), topSums: sums))
-    }
-
-    private static func readSums(_ reader: inout ByteReader) throws -> [UInt64] {
-        guard reader.remaining >= HashTree.fanOut * 8 else { throw Failure.malformed }
-        var sums: [UInt64] = []
-        sums.reserveCapacity(HashTree.fanOut)
-        for _ in 0..<HashTree.fanOut { sums.append(try reader.integer()) }
-        return sums
-    }
-
-    /// The header of the digests of one bucket. `span`: the part of the bucket that they cover; `nil`: all of it.
-    private static func readDigestsHeader(
-        _ reader: inout ByteReader
-    ) throws -> (bucket: UInt16, count: Int, span: ClosedRange<UInt64>?) {
-        let bucket = try reader.integer(UInt16.self)
-        let number = try reader.integer(UInt32.self)
-        var span: ClosedRange<UInt64>?
-        if number & partFlag != 0 {
-            let (first, last) = (try reader.integer(UInt64.self), try reader.integer(UInt64.self))
-            let whole = BucketDigests.whole(bucket)
-            guard whole.contains(first), whole.contains(last), first <= last, first...last != whole else {
-                throw Failure.malformed
-            }
-            span = first...last
-        }
-        let count = Int(number & ~partFlag)
-        guard count <= reader.remaining / 16 else { throw Failure.malformed }
-        return (bucket, count, span)
-    }
-
-    /// A bucket and the number of entries that follow. The number is checked against the remaining
-    /// bytes before memory is reserved.
-    private static func readBucketHeader(
-        _ reader: inout ByteReader, entryBytes: Int
-    ) throws -> (bucket: UInt16, count: Int) {
-        let bucket = try reader.integer(UInt16.self)
-        let count = Int(try reader.integer(UInt32.self))
-        guard count <= reader.remaining / entryBytes else { throw Failure.malformed }
-        return (bucket, count)
     }
 }

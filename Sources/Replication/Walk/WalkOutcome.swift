@@ -4,6 +4,14 @@ package struct WalkOutcome: Hashable, Sendable {
     package var isPeerSynced = false
     /// The donor has stored all rows that it was sent. Set for the initiator only.
     package var hasPeerAll = true
+    /// This side still lacks the donor's floor. Set for the initiator only, like the next three.
+    package var isBehind = false
+    /// The donor lacks this side's floor.
+    package var isPeerBehind = false
+    /// The donor has stored this side's roster.
+    package var hasPeerRoster = false
+    /// Todos that the donor refused, and that are among the rescued ones now.
+    package var rescuedCount = 0
     /// Why this side has refused the walk; `nil`: it has not.
     package var refusal: WalkMessage.Refusal?
     /// Rows that were news here.
@@ -28,6 +36,12 @@ package struct WalkOutcome: Hashable, Sendable {
 
     /// Whether all rows that came are stored here.
     package var isWhole: Bool { passedOverCount == 0 && failedMergeCount == 0 }
+
+    /// Whether the donor has all rows of this side, and all deletes that this side has collected.
+    var isHandedOver: Bool { hasPeerAll && !isPeerBehind }
+
+    /// Whether each side has all that the other one had.
+    var isProof: Bool { isWhole && !isBehind && isHandedOver && hasPeerRoster }
 
     /// Whether the walk repaired a difference. The peer has later versions of the rows that were passed over here, so
     /// what is sent for them is in vain and not counted.

@@ -1,7 +1,9 @@
 /// What a walk asks the store of its node. A walk is without I/O, so the calls of `ReplicaStore` are data here. The
 /// driver of the walk makes the call (`ReplicaStore.answer` in `Store`).
 package enum WalkQuestion: Hashable, Sendable {
-    case merge([EncodedRow])
+    /// Rows, and the floor of their sender.
+    case merge([EncodedRow], from: Floor)
+    case collect(CollectionRequest)
     case adopt(ClusterIdentity)
     case topSums
     case bucketSums(tops: [UInt8])
@@ -15,6 +17,7 @@ package enum WalkQuestion: Hashable, Sendable {
 /// The answer to the question of the same name.
 package enum WalkAnswer: Hashable, Sendable {
     case merge(MergeOutcome)
+    case collect(CollectionAnswer)
     case adopted
     case topSums(TopSums)
     case bucketSums([[UInt64]])

@@ -19,6 +19,10 @@ package struct WalkResponder: Walk {
         /// The store compares these buckets, after the rows that did not fit into its last answer.
         case comparing(ArraySlice<BucketDigests>)
         case merging
+        /// The store notes the initiator's collection state.
+        case meeting
+        /// The store tells its collection state, or keeps what the initiator has told.
+        case ending
         case over
     }
 
@@ -34,6 +38,7 @@ package struct WalkResponder: Walk {
     private var wanted: [BucketWant] = []
     /// One of the two sides was already asked to take over the other's cluster.
     private var hasAgreed = false
+    private var hosting = WalkHosting()
     private var outcome = WalkOutcome()
 
     /// `isSynced`: whether this node is synced, by which a joiner judges the answer. `wallMilliseconds`: the reading of
@@ -57,9 +62,16 @@ package struct WalkResponder: Walk {
         switch (state, message) {
         case (.waiting, .open(let open)):
             guard open.node != node else { return refuse(.sameNode) }
+            guard open.terms?.donor ?? node == node else { return refuse(.busy) }
             state = .summing(open)
             return WalkTurn(then: .ask(.topSums))
         case (.waiting, .foreignOpen): return refuse(.otherVersion)
+        case (.waiting, .collection(let theirs)):
+            state = .meeting
+            return WalkTurn(then: .ask(.collect(try hosting.meet(theirs))))
+        case (.waiting, .proposal(let proposal)):
+            try hosting.keep(proposal)
+            return WalkTurn(then: .receive)
         case (.serving, .digests(let buckets)):
             // Digests come in ascending order and few at a time. So no peer can make this node read everything at once,
             // or the same rows again and again.
@@ -73,7 +85,7 @@ package struct WalkResponder: Walk {
         case (.serving, .rows(let rows)):
             guard !rows.isEmpty else { return WalkTurn(then: .receive) }
             state = .merging
-            return WalkTurn(then: .ask(.merge(rows)))
+            return WalkTurn(then: .ask(.merge(rows, from: hosting.peerFloor)))
         case (.serving, .finish): return done()
         default: throw .unexpectedMessage
         }
@@ -87,7 +99,16 @@ package struct WalkResponder: Walk {
         case (.adopting(let open), .adopted):
             state = .summing(open)
             return WalkTurn(then: .ask(.topSums))
+        case (.meeting, .collect):
+            state = .waiting
+            return WalkTurn(then: .receive)
+        case (.ending, .topSums(let top)): return finish(after: [WalkMessage.collection(top.collection).encoded()])
+        case (.ending, .collect): return done()
         case (.summing(let open), .topSums(let top)):
+            guard try hosting.accepts(open.terms, top) else {
+                state = .waiting
+                return WalkTurn(sending: [WalkMessage.collection(top.collection).encoded()], then: .receive)
+            }
             var turn = begin(open, top)
             turn.messages.insert(
                 WalkMessage.accepted(wallMilliseconds: wallMilliseconds, heads: heads).encoded(), at: 0)
@@ -114,6 +135,7 @@ package struct WalkResponder: Walk {
         case (.merging, .merge(let merge)):
             state = .serving
             outcome.note(merge)
+            hosting.note(merge)
             return WalkTurn(then: .receive)
         default: throw .unexpectedMessage
         }
@@ -122,6 +144,15 @@ package struct WalkResponder: Walk {
     /// The rows of the failed merge are missing here, and the last message tells the peer so. The peer still gets all
     /// rows that it lacks.
     package mutating func storeFailed() -> WalkTurn? {
+        if case .ending = state {
+            hosting.meetingFailed()
+            return finish(after: [])
+        }
+        if case .meeting = state {
+            state = .waiting
+            hosting.meetingFailed()
+            return WalkTurn(then: .receive)
+        }
         guard case .merging = state else { return nil }
         state = .serving
         outcome.failedMergeCount += 1
@@ -177,7 +208,8 @@ package struct WalkResponder: Walk {
         state = .serving
         // A full disk cannot take the remaining rows either. They would come in vain, now and with the next walk.
         let wants = outcome.failedMergeCount < Self.failuresThatCount ? wanted : []
-        return WalkTurn(sending: messages + [WalkMessage.wants(wants).encoded()], then: .receive)
+        return WalkTurn(
+            sending: messages + hosting.takeRefusals() + [WalkMessage.wants(wants).encoded()], then: .receive)
     }
 
     private mutating func nextSums(_ tops: [UInt8]) -> WalkTurn {
@@ -190,9 +222,17 @@ package struct WalkResponder: Walk {
     }
 
     private mutating func done() -> WalkTurn {
+        let refusals = hosting.takeRefusals()
+        guard outcome.isWhole, let question = hosting.nextEnding() else { return finish(after: refusals) }
+        state = .ending
+        return WalkTurn(sending: refusals, then: .ask(question))
+    }
+
+    private mutating func finish(after messages: [[UInt8]]) -> WalkTurn {
         state = .over
-        let done = WalkMessage.Done(isSynced: isSynced, hasAll: outcome.isWhole)
-        return WalkTurn(sending: [WalkMessage.done(done).encoded()], then: .finished(outcome))
+        var done = WalkMessage.Done(isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasOverflowed)
+        (done.isBehind, done.hasRoster) = (hosting.isBehind, hosting.hasRoster)
+        return WalkTurn(sending: messages + [WalkMessage.done(done).encoded()], then: .finished(outcome))
     }
 
     private mutating func refuse(_ refusal: WalkMessage.Refusal) -> WalkTurn {

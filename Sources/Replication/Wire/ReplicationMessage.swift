@@ -1,13 +1,10 @@
 internal import Transport
 
 /// Messages of replication outside of walks. Integers are big-endian. Each message begins
-/// with the version u8, always 1.
+/// with a version u8: the first version that has its layout.
 ///
 ///     changes    kind u8 1, origin u64, start u64, sequence u64, cluster u64, rows (see `RowCodec`) to the end
-///     heartbeat  kind u8 2, origin u64, start u64, head u64, root u128, count u64, wall clock u64 in ms since 1970,
-///                flags u8 (bit 0: ready, bit 1: synced, bit 2: blank, bit 3: a witness, bit 4: not founded), witness
-///                u64 with bit 3 only, identity of the cluster (see `ClusterIdentity`) with bit 4 only, then heads of
-///                others: origin u64, start u64, head u64 each
+///     heartbeat  kind u8 2, see `Heartbeat+Encoding`
 ///     pull       kind u8 3, origin u64, start u64, then per range of numbers: first u64, count u8
 ///
 /// If a message has an unknown version, only the version is read.
@@ -58,6 +55,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var cluster: ClusterIdentity?
         /// How far other nodes' streams that moved lately have come.
         package var others: [StreamHead] = []
+        /// See `CollectionState.mark`; `nil` in version 1.
+        package var mark: UInt32? = 0
     }
 
     /// The last number of a stream that a node knows of.
@@ -98,13 +97,13 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The versions of the replication channel that this node speaks.
-    package static let versions: ClosedRange<UInt8> = 1...1
+    package static let versions: ClosedRange<UInt8> = 1...2
 
     /// The beginning of a changes message. The encoded rows follow it.
     package static func changesHeader(
-        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), version: UInt8 = versions.upperBound
+        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark()
     ) -> [UInt8] {
-        var bytes = [version, Kind.changes.rawValue]
+        var bytes = [1, Kind.changes.rawValue]
         bytes.append(bigEndian: stream.origin.rawValue)
         bytes.append(bigEndian: stream.start)
         bytes.append(bigEndian: sequence)
@@ -115,31 +114,13 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// The bytes of a heartbeat.
     package static func encode(_ heartbeat: Heartbeat, version: UInt8 = versions.upperBound) -> [UInt8] {
         var bytes = [version, Kind.heartbeat.rawValue]
-        bytes.append(bigEndian: heartbeat.stream.origin.rawValue)
-        bytes.append(bigEndian: heartbeat.stream.start)
-        bytes.append(bigEndian: heartbeat.head)
-        bytes.append(bigEndian: heartbeat.summary.root)
-        bytes.append(bigEndian: heartbeat.summary.count)
-        bytes.append(bigEndian: heartbeat.wallMilliseconds)
-        var flags: UInt8 = heartbeat.isReady ? 1 : 0
-        if heartbeat.isSynced { flags |= 2 }
-        if heartbeat.isBlank { flags |= 4 }
-        if heartbeat.witness != nil { flags |= 8 }
-        if heartbeat.cluster != nil { flags |= 16 }
-        bytes.append(flags)
-        if let witness = heartbeat.witness { bytes.append(bigEndian: witness) }
-        heartbeat.cluster?.append(to: &bytes)
-        for other in heartbeat.others {
-            bytes.append(bigEndian: other.stream.origin.rawValue)
-            bytes.append(bigEndian: other.stream.start)
-            bytes.append(bigEndian: other.head)
-        }
+        heartbeat.append(to: &bytes, version: version)
         return bytes
     }
 
     /// The bytes of a pull.
-    package static func encode(_ pull: Pull, version: UInt8 = versions.upperBound) -> [UInt8] {
-        var bytes = [version, Kind.pull.rawValue]
+    package static func encode(_ pull: Pull) -> [UInt8] {
+        var bytes = [1, Kind.pull.rawValue]
         bytes.append(bigEndian: pull.stream.origin.rawValue)
         bytes.append(bigEndian: pull.stream.start)
         for range in pull.ranges {
@@ -184,24 +165,7 @@ package enum ReplicationMessage: Hashable, Sendable {
             let cluster = try ClusterMark(from: &reader)
             let rows = try RowCodec.decodeAll(from: &reader)
             return .changes(Changes(stream: stream, sequence: sequence, cluster: cluster, rows: rows))
-        case .heartbeat:
-            let stream = try StreamID(from: &reader)
-            let head = try reader.integer(UInt64.self)
-            let root = try reader.integer(UInt128.self)
-            let count = try reader.integer(UInt64.self)
-            let wallMilliseconds = try reader.integer(UInt64.self)
-            let flags = try reader.integer(UInt8.self)
-            let witness = flags & 8 != 0 ? try reader.integer(UInt64.self) : nil
-            let cluster = flags & 16 != 0 ? try ClusterIdentity(from: &reader) : nil
-            var others: [StreamHead] = []
-            while !reader.isAtEnd {
-                others.append(StreamHead(stream: try StreamID(from: &reader), head: try reader.integer()))
-            }
-            return .heartbeat(
-                Heartbeat(
-                    stream: stream, head: head, summary: TreeSummary(root: root, count: count),
-                    wallMilliseconds: wallMilliseconds, isReady: flags & 1 != 0, isSynced: flags & 2 != 0,
-                    isBlank: flags & 4 != 0, witness: witness, cluster: cluster, others: others))
+        case .heartbeat: return .heartbeat(try Heartbeat(from: &reader, version: version))
         case .pull: return .pull(try readPull(&reader))
         case nil: throw Failure.unknownKind
         }

@@ -110,14 +110,22 @@ package struct ClientLedger: Sendable {
 // What a replica must hold in the end.
 extension ClientLedger {
     /// What is wrong with a replica: the first fault of each kind.
-    func faults(of replica: any Replica) -> [(checker: Violation.Checker, detail: String)] {
+    func faults(of replica: any Replica, _ graveyard: Graveyard = Graveyard()) -> [(
+        checker: Violation.Checker, detail: String
+    )] {
         var faults: [(checker: Violation.Checker, detail: String)] = []
         func report(_ checker: Violation.Checker, _ detail: String) {
             if !faults.contains(where: { $0.checker == checker }) { faults.append((checker, detail)) }
         }
         let rows = replica.rows
         for key in todos.keys.sorted() {
-            guard let todo = todos[key] else { continue }
+            guard let todo = todos[key], !graveyard.isContested(key, Self.latest(todo.presence)?.stamp ?? .least) else {
+                continue
+            }
+            // A collected delete that stands has taken the later registers of its row along.
+            if rows[key]?.row.isDeleted != false, graveyard.hasEnded(key, Self.latest(todo.presence)?.stamp ?? .least) {
+                continue
+            }
             if let fault = Self.loss(todo, rows[key]?.row) { report(fault, "\(key)") }
         }
         for row in replica.sortedRows {

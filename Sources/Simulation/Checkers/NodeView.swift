@@ -29,28 +29,37 @@ struct NodeView {
     }
 
     /// A client reads this row now; `nil` for no row.
-    mutating func show(_ key: ByteString, _ encoded: EncodedRow?) -> Fault? {
+    mutating func show(_ key: ByteString, _ encoded: EncodedRow?, _ graveyard: Graveyard = Graveyard()) -> Fault? {
         defer {
             if let encoded, encoded != shown[key] {
                 shown[key] = encoded
                 hasNews = true
             }
         }
-        return fault(key, encoded)
+        return fault(key, encoded, graveyard)
     }
 
+    /// The node has given up this row as a guest.
+    mutating func forget(_ key: ByteString) { shown[key] = nil }
+
     /// A client lists all todos now. Gives those that fall behind what was shown before, in key order.
-    mutating func showAll(_ sample: Sample) -> [(key: ByteString, fault: Fault)] {
+    mutating func showAll(_ sample: Sample, _ graveyard: Graveyard = Graveyard()) -> [(key: ByteString, fault: Fault)] {
         let isKnown = !hasNews && samples.last?.summary == sample.summary
         hasNews = false
-        let faults = isKnown ? [] : shown.keys.compactMap { key in fault(key, sample.rows[key]).map { (key, $0) } }
+        let faults =
+            isKnown ? [] : shown.keys.compactMap { key in fault(key, sample.rows[key], graveyard).map { (key, $0) } }
         shown = sample.rows
         samples.append(sample)
         return faults.sorted { $0.0 < $1.0 }
     }
 
-    private func fault(_ key: ByteString, _ encoded: EncodedRow?) -> Fault? {
+    private func fault(_ key: ByteString, _ encoded: EncodedRow?, _ graveyard: Graveyard) -> Fault? {
         guard let last = shown[key], last != encoded else { return nil }
+        // A collected row may be gone. The todo that it ended must not take its place.
+        let isOlderTodo = encoded.map { !$0.row.isDeleted && $0.row.presence.stamp < last.row.presence.stamp } ?? false
+        if isOlderTodo ? graveyard.isContested(key, last.row.presence.stamp) : graveyard.excuses(last.row) {
+            return nil
+        }
         guard let row = encoded?.row else { return .isGone }
         guard last.row.merged(with: row) != row else { return nil }
         return last.row.isDeleted && !row.isDeleted ? .isBack : .isOlder

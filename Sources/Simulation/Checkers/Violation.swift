@@ -6,6 +6,10 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case lostWrite = "lost write"
         /// A deleted todo is back, although no client created it again.
         case resurrection
+        /// A node had to enter as a guest, or gave up a todo, although the cluster had to wait for it.
+        case guest = "needless guest"
+        /// Tombstones stay although all replicas are well.
+        case tombstones
         /// A replica holds something that no client wrote.
         case inventedWrite = "invented write"
         /// Replicas still differ although everything has been well for long enough.

@@ -44,6 +44,7 @@ extension World {
         }
         guard stamp.origin == node.nodeID else { return }
         guard !(before.map { wall.isAhead($0.latestStamp.time) } ?? false) else { return }
+        guard !wall.isAhead(stamp.time) || !isFloorAhead(of: wall) else { return }
         if let last = lastTimes[node.index], last.origin == stamp.origin, stamp.time <= last.time {
             violate(.clock, "\(node.name) went from \(last.time) to \(stamp.time)")
         }
@@ -63,6 +64,9 @@ extension World {
     /// stamp of a write over a row from the future cannot be.
     func isTimely(_ row: Row, after before: Row?, on node: SimulatedNode) -> Bool {
         if let before, error(of: before) > Self.longestError + Self.longestLead { return false }
+        if error(of: row) > Self.longestError, isFloorAhead(of: WallReading(milliseconds: trueMilliseconds)) {
+            return false
+        }
         return abs(error(of: row)) <= Self.longestError + Self.longestLead || hearsMost(node)
     }
 
@@ -99,21 +103,26 @@ extension World {
 
     // MARK: Data
 
-    /// All nodes have the same root.
+    /// All nodes have the same root and the same floor.
     package var areEqual: Bool {
-        present.allSatisfy { $0.replica.summary == present[0].replica.summary }
+        let first = present[0].replica
+        return present.allSatisfy {
+            $0.replica.summary == first.summary && $0.replica.collection.state.floor == first.collection.state.floor
+        }
     }
 
     /// All nodes are open.
     package var areReady: Bool { present.allSatisfy { $0.process?.core.replication.isReady == true } }
 
-    var areSynced: Bool { present.allSatisfy { $0.process?.core.replication.isSynced == true } }
+    var areSynced: Bool { present.allSatisfy { $0.process?.core.replication.isSynced == true && isServing($0.index) } }
 
     /// After the healing: no write is lost or invented, and all replicas are equal field by field.
     func checkData() {
         for disorder in ledger.disorders { violate(.disorder, disorder) }
         for node in present {
-            for fault in ledger.faults(of: node.replica) { violate(fault.checker, "\(node.name): \(fault.detail)") }
+            for fault in ledger.faults(of: node.replica, graveyard) {
+                violate(fault.checker, "\(node.name): \(fault.detail)")
+            }
             let isEqual = node.replica.rows == present[0].replica.rows
             let hasEqualRoot = node.replica.summary == present[0].replica.summary
             if !isEqual { violate(.notEqual, "\(node.name) and \(present[0].name)") }
@@ -161,7 +170,7 @@ extension World {
             // The row that the others will agree on once they have exchanged theirs.
             let theirs = others.compactMap { $0.replica.rows[row.key]?.row }
             let joined = theirs.dropFirst().reduce(theirs.first) { $0?.merged(with: $1) }
-            if ledger.isLacking(row.row, in: joined) {
+            if ledger.isLacking(row.row, in: joined), !graveyard.excuses(row.row) {
                 return violate(.leaving, "\(node.name) leaves, and nobody has its \(row.key)")
             }
         }
@@ -226,7 +235,7 @@ extension World {
             process.promisers.contains(where: { nodes[$0].hasBeenWell(since: process.startedAt) })
         else { return }
         let lacking = process.promised.filter { key, stamp in
-            !((node.replica.rows[key]?.row).map(stamp.isHeld) ?? false)
+            !((node.replica.rows[key]?.row).map(stamp.isHeld) ?? false) && !graveyard.excuses(key, stamp.presence)
         }
         guard let key = lacking.keys.min() else { return }
         violate(.staleStart, "\(node.name) serves without \(lacking.count) todos, such as \(key)")

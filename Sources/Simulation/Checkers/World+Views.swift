@@ -18,7 +18,7 @@ extension World {
     func checkRead(_ key: ByteString, on index: Int) {
         let node = nodes[index]
         guard isServing(index), node.isViewed, let found = node.replica.read(key) else { return }
-        if let fault = node.view.show(key, found.row) { violate(fault, key, on: node) }
+        if let fault = node.view.show(key, found.row, graveyard) { violate(fault, key, on: node) }
     }
 
     private func violate(_ fault: NodeView.Fault, _ key: ByteString, on node: SimulatedNode) {
@@ -35,7 +35,7 @@ extension World {
     func checkViews() {
         for node in nodes where isServing(node.index) && node.isViewed {
             let sample = NodeView.Sample(at: now, rows: node.replica.rows, summary: node.replica.summary)
-            for (key, fault) in node.view.showAll(sample) { violate(fault, key, on: node) }
+            for (key, fault) in node.view.showAll(sample, graveyard) { violate(fault, key, on: node) }
         }
         for node in nodes where isServing(node.index) && node.isViewed {
             for other in nodes where other.index != node.index && isServing(other.index) && other.isViewed {
@@ -60,7 +60,8 @@ extension World {
         else { return }
         let rows = node.replica.rows
         let lacking = old.rows.filter { key, old in
-            rows[key].map { $0 != old && $0.row.merged(with: old.row) != $0.row } ?? true
+            (rows[key].map { $0 != old && $0.row.merged(with: old.row) != $0.row } ?? true)
+                && !graveyard.excuses(old.row)
         }
         guard let key = lacking.keys.min() else { return }
         let claim = isSynced ? "is synced" : "lags by nothing"

@@ -23,8 +23,8 @@ struct DatabaseContents {
     mutating func refresh(_ store: SteppedStore?) {
         guard isRead, isKept else { return read(store) }
         for key in changed.sorted() {
-            guard let found = try? store?.row(key: key) else { continue }
-            rows[key] = EncodedRow(found)
+            guard let store, case .success(let found) = Result(catching: { try store.row(key: key) }) else { continue }
+            rows[key] = found.map { EncodedRow($0) }
         }
         changed = []
     }

@@ -24,6 +24,7 @@ final class MemoryDatabase: NodeDatabase {
 
     var nodeID: NodeID { replica.nodeID }
     var cluster: ClusterIdentity { replica.cluster }
+    var collection: (state: CollectionState, tombstoneCount: Int) { (replica.fence.state, replica.tombstoneKeys.count) }
     var rows: [ByteString: EncodedRow] { replica.rows }
     var summary: TreeSummary { replica.summary }
 
@@ -46,7 +47,7 @@ final class MemoryDatabase: NodeDatabase {
             }
             locals.append(work)
         case .save(let members): self.members = members
-        case .merge, .walkMerge, .adopt: merges.append(work)
+        case .merge, .walkMerge, .adopt, .collect: merges.append(work)
         }
         return nil
     }
@@ -100,7 +101,9 @@ final class MemoryDatabase: NodeDatabase {
             let before = replica.rows[write.key]?.row
             guard let row = apply(write, wall) else { return .refused }
             return .written(row, before: before)
-        case .merge(_, let rows), .walkMerge(_, let rows): return .merged(replica.merge(rows, at: wall))
+        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
+            return .merged(replica.merge(rows, from: floor, at: wall))
+        case .collect(let request, _): return .collected(replica.collect(request, at: wall))
         case .save: return .saved
         case .adopt(let cluster, _):
             replica.adopt(cluster)

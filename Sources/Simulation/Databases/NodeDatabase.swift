@@ -49,6 +49,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var nodeID: NodeID { get }
     /// The identity that the current process works with.
     var cluster: ClusterIdentity { get }
+    /// Roster and floor, and the number of tombstones, as the last process had them.
+    var collection: (state: CollectionState, tombstoneCount: Int) { get }
     /// The faults of the disk under the database.
     var faults: DiskFaults { get set }
 
@@ -96,9 +98,11 @@ struct FoundRow {
 /// One piece of work for a transaction.
 enum DatabaseWork {
     case write(ClientWrite)
-    case merge(ReplicationEngine.MergeToken, [EncodedRow])
+    case merge(ReplicationEngine.MergeToken, [EncodedRow], from: Floor)
     /// Rows from a walk of the process.
-    case walkMerge(ExchangeID, [EncodedRow])
+    case walkMerge(ExchangeID, [EncodedRow], from: Floor)
+    /// A request of a walk, or of the process itself.
+    case collect(CollectionRequest, for: ExchangeID?)
     case save([KnownMember])
     /// Another identity, which a walk or the process itself has asked for.
     case adopt(ClusterIdentity, for: ExchangeID?)
@@ -112,6 +116,7 @@ struct DatabaseResult {
         /// There was nothing to write, or the condition of the write did not hold.
         case refused
         case merged(MergeOutcome)
+        case collected(CollectionAnswer)
         case saved
         case adopted
         case failed(StoreError)

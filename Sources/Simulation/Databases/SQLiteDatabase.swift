@@ -19,6 +19,7 @@ final class SQLiteDatabase: NodeDatabase {
     private var store: SteppedStore?
     /// Results of work, in the order in which the store gave them.
     private var results: [DatabaseResult] = []
+    private var lastCollection = (state: CollectionState(), tombstoneCount: 0)
     private var contents = DatabaseContents()
     private let none = BatchQueue<EncodedRow>(maxCount: 1)
 
@@ -92,7 +93,7 @@ final class SQLiteDatabase: NodeDatabase {
         }
         // The connections must not close first: SQLite would tidy up the files.
         if end == .powerCut { disk.cutPower() } else { disk.endProcess() }
-        store = nil
+        (lastCollection, store) = (collection, nil)
         return takeResults()
     }
 
@@ -106,6 +107,8 @@ final class SQLiteDatabase: NodeDatabase {
     // MARK: Reading
 
     var cluster: ClusterIdentity { store?.cluster ?? firstCluster }
+
+    var collection: (state: CollectionState, tombstoneCount: Int) { store?.collection ?? lastCollection }
 
     func knownMembers() -> [KnownMember] { (try? store?.knownMembers()) ?? [] }
 
@@ -187,8 +190,18 @@ final class SQLiteDatabase: NodeDatabase {
         guard let store else { return DatabaseResult(work: work, outcome: .failed(.closed)) }
         switch work {
         case .write(let write): submit(write, to: store)
-        case .merge(_, let rows), .walkMerge(_, let rows):
-            store.merge(rows) { [unowned self] result in
+        case .collect(let request, _):
+            store.collect(request) { [unowned self] result in
+                if case .success(.done(let removed)) = result {
+                    for row in removed { contents.noteChange(of: row.key) }
+                }
+                switch result {
+                case .success(let answer): note(work, .collected(answer))
+                case .failure(let error): note(work, .failed(error))
+                }
+            }
+        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
+            store.merge(rows, from: floor) { [unowned self] result in
                 for row in rows { contents.noteChange(of: row.row.key) }
                 switch result {
                 case .success(let outcome): note(work, .merged(outcome))

@@ -118,7 +118,7 @@ extension World {
 
     /// Whether a seed is left besides these nodes. Without one the nodes only have the members and addresses that their
     /// databases remember, which a fault must not take away.
-    fileprivate func hasSeed(besides indices: [Int]) -> Bool {
+    func hasSeed(besides indices: [Int]) -> Bool {
         present.contains { isSeed($0.index) && !indices.contains($0.index) }
     }
 

@@ -93,6 +93,8 @@ struct Chaos {
             Fault(name: "lost disk", perMinute: faults.lostDisks, strike: loseDisk),
             Fault(name: "loss for good", perMinute: faults.goneNodes, strike: goForGood),
             Fault(name: "lonely start", perMinute: faults.lonelyStarts, strike: startAlone),
+            Fault(name: "eviction", perMinute: faults.evictions, strike: evict),
+            Fault(name: "retirement", perMinute: faults.retirements, strike: retire),
             Fault(name: "burst", perMinute: faults.bursts, strike: burst),
             Fault(name: "overload", perMinute: faults.overloads, strike: overload),
         ]
@@ -292,6 +294,7 @@ extension World {
         kill(index)
         let node = nodes[index]
         node.discardedAt = now
+        graveyard.expectsGuests = true
         if isExempt { exempt(node.replica, of: index, replacement: replacement) }
         // A damaged file may lack rows that its process still had.
         if let lost = node.disk.lastContents { exempt(lost, of: index, replacement: replacement) }

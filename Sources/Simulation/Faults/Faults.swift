@@ -101,6 +101,17 @@ package struct Faults: Hashable, Sendable {
     /// A node starts while it can reach no other, until it stops waiting for others.
     package var lonelyStarts = 0.0
 
+    /// Probability for each run that rounds of collection are 1 s apart. Clients then also delete todos for good.
+    package var quickCollection = 0.0
+    /// Probability for each run that nodes evict a replica that is down for 2 s.
+    package var shortRetention = 0.0
+    /// A node is down or cut off, is evicted, and comes back with its database.
+    package var evictions = 0.0
+    /// A node leaves the roster, stops, and comes back with its database.
+    package var retirements = 0.0
+    /// Share of changes that arrive once more, up to 20 s late.
+    package var lateChanges = 0.0
+
     /// A client writes `burstWrites` todos to one node at once.
     package var bursts = 0.0
     /// Writes of one burst.
@@ -133,11 +144,14 @@ package struct Faults: Hashable, Sendable {
         return others == Faults()
     }
 
+    /// Whether rounds of collection are frequent, and nothing goes wrong.
+    var onlyCollect: Bool { self == Faults { $0.quickCollection = 1 } }
+
     /// Sets of faults, by their names on the command line.
     package static let presets: [String: Faults] = [
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
-        "disks": disks, "names": names, "farewells": farewells, "moves": moves, "chaos": chaos,
+        "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests, "chaos": chaos,
     ]
 
     /// Faults whose rate can be set by name.
@@ -156,14 +170,15 @@ package struct Faults: Hashable, Sendable {
         "address-changes": \.addressChanges, "lost-disks": \.lostDisks, "gone-nodes": \.goneNodes,
         "gone-seeds": \.goneSeeds,
         "lonely-starts": \.lonelyStarts, "short-memory": \.shortMemory, "early-splits": \.earlySplits,
-        "host-names": \.hostNames,
+        "host-names": \.hostNames, "quick-collection": \.quickCollection, "short-retention": \.shortRetention,
+        "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
         "gone-seeds",
-        "wrong-clocks", "any-clock",
+        "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
     ]
 
     private static let loss = Faults {
@@ -260,7 +275,28 @@ package struct Faults: Hashable, Sendable {
         $0.leaves = 0.5
     }
 
+    /// Tombstones are collected while nodes are away, and old rows come back on every way.
+    private static let guests = Faults {
+        $0.quickCollection = 1
+        $0.shortRetention = 0.3
+        $0.evictions = 3
+        $0.retirements = 1
+        $0.restoredBackups = 2
+        $0.lostDisks = 0.5
+        $0.crashes = 1
+        $0.splits = 0.5
+        $0.earlySplits = 0.2
+        $0.lateChanges = 0.1
+        $0.loss = 0.02
+        $0.slowDisks = 1
+    }
+
     private static let chaos = Faults {
+        $0.quickCollection = 0.7
+        $0.shortRetention = 0.2
+        $0.evictions = 0.5
+        $0.retirements = 0.2
+        $0.lateChanges = 0.01
         $0.loss = 0.03
         $0.duplication = 0.02
         $0.tailRate = 0.02

@@ -46,4 +46,14 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case heads
     /// Seeds and failed members are tried again.
     case rejoining
+    /// Tombstones are collected.
+    case collection
+    /// Collection waits for replicas that are down.
+    case roster
+    /// Replicas keep the proposal of a round, so that they need not enter as guests after it.
+    case proposals
+    /// Old copies of collected rows are refused.
+    case fence
+    /// A guest gives up the rows that its donor refuses.
+    case guests
 }

@@ -21,6 +21,10 @@ package struct MemoryReplica: Replica, Sendable {
     /// The cluster's identity, with the key of the hash tree.
     package private(set) var cluster: ClusterIdentity
     private var hasher: RowHasher
+    /// Keeps collected rows out.
+    package private(set) var fence = Fence()
+    /// The keys of the deleted rows.
+    private(set) var tombstoneKeys: Set<ByteString> = []
 
     /// An empty replica.
     package init(nodeID: NodeID, cluster: ClusterIdentity = ClusterIdentity(madeAt: 0, key0: 1, key1: 2)) {
@@ -36,6 +40,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// `forgetsBound`. Gives the number of this start.
     package mutating func restart(_ wall: WallReading, forgetsBound: Bool = false) -> UInt64 {
         clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
+        fence = Fence(fence.state)
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
         return lastStart
     }
@@ -48,7 +53,8 @@ package struct MemoryReplica: Replica, Sendable {
     /// Creates a todo and gives its row; `nil` where the todo exists already.
     package mutating func create(_ key: ByteString, text: ByteString, at wall: WallReading) -> EncodedRow? {
         guard visible(key) == nil else { return nil }
-        let stamp = nextStamp(after: rows[key]?.row, at: wall)
+        let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
+        let stamp = Stamp(time: clock.next(wall, after: earlier), origin: nodeID)
         var row = Row.created(key: key, text: text, atMilliseconds: wall.shownMilliseconds, stamp: stamp)
         if let old = rows[key]?.row { row = old.merged(with: row) }
         return put(EncodedRow(row))
@@ -69,13 +75,15 @@ package struct MemoryReplica: Replica, Sendable {
     /// Deletes a todo and gives its tombstone; `nil` where the todo does not exist.
     package mutating func delete(_ key: ByteString, at wall: WallReading) -> EncodedRow? {
         guard let row = visible(key) else { return nil }
+        fence.bury(row)
         return put(EncodedRow(row.deleted(at: nextStamp(after: row, at: wall))))
     }
 
     /// Answers any question of a walk.
     package mutating func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer {
         switch question {
-        case .merge(let incoming): return .merge(merge(incoming, at: wall))
+        case .merge(let incoming, let floor): return .merge(merge(incoming, from: floor, at: wall))
+        case .collect(let request): return .collect(collect(request, at: wall))
         case .adopt(let cluster):
             adopt(cluster)
             return .adopted
@@ -102,7 +110,7 @@ package struct MemoryReplica: Replica, Sendable {
     }
 
     /// The sums below the root, and the identity whose key they were made with.
-    package var topSums: TopSums { TopSums(summary: tree.summary, sums: tree.topSums, cluster: cluster) }
+    package var topSums: TopSums { TopSums(summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence) }
 
     /// The 256 sums of the buckets below each of these tops.
     package func bucketSums(tops: [UInt8]) -> [[UInt64]] { tops.map { tree.bucketSums(top: $0) } }
@@ -157,14 +165,23 @@ package struct MemoryReplica: Replica, Sendable {
     }
 
     /// Merges rows. The outcome tells for each of them whether it changed anything.
-    package mutating func merge(_ incoming: [EncodedRow], at wall: WallReading) -> MergeOutcome {
+    package mutating func merge(_ incoming: [EncodedRow], from floor: Floor = Floor(), at wall: WallReading)
+        -> MergeOutcome
+    {
+        let trust = fence.trust(in: floor)
         var outcome = MergeOutcome(isNews: [])
         for encoded in incoming {
             let row = encoded.row
             let old = rows[row.key]?.row
+            guard !fence.refuses(row, over: old, trust) else {
+                outcome.isNews.append(false)
+                outcome.refused.append(row)
+                continue
+            }
             let merged = old?.merged(with: row) ?? row
             outcome.isNews.append(merged != old)
             guard merged != old else { continue }
+            fence.noteMerge(of: row, over: old, trust)
             clock.observe(row.latestStamp.time, at: wall)
             outcome.noteNews(row.latestStamp, over: old?.latestStamp, at: wall)
             put(merged == row ? encoded.compacted : EncodedRow(merged))
@@ -180,6 +197,7 @@ package struct MemoryReplica: Replica, Sendable {
     private mutating func put(_ row: EncodedRow) -> EncodedRow {
         if let old = rows.updateValue(row, forKey: row.key) { tree.remove(hasher.digest(old)) }
         index(row)
+        if row.row.isDeleted { tombstoneKeys.insert(row.key) } else { tombstoneKeys.remove(row.key) }
         return row
     }
 
@@ -230,5 +248,33 @@ package struct MemoryReplica: Replica, Sendable {
             page.append(row)
         }
         return RowPage(rows: page, isLast: page.count == later.count)
+    }
+}
+
+extension MemoryReplica: FencedRows {
+    /// Carries out a request of collection.
+    package mutating func collect(_ request: CollectionRequest, at wall: WallReading) -> CollectionAnswer {
+        var fence = fence
+        defer { self.fence = fence }
+        return fence.carryOut(request, on: &self, at: wall)
+    }
+
+    /// In key order.
+    package func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
+        for key in tombstoneKeys.sorted() {
+            if let row = rows[key], row.row.latestStamp.time <= time, !take(row) { return }
+        }
+    }
+
+    /// Keeps no rescued todos: the checkers get them from the answer.
+    package mutating func remove(_ key: ByteString, where condition: (Row) -> Bool) -> Row? {
+        guard let row = rows[key], condition(row.row) else { return nil }
+        let digest = hasher.digest(row)
+        tree.remove(digest)
+        buckets[digest.bucket]?.remove(key)
+        if buckets[digest.bucket]?.isEmpty == true { buckets[digest.bucket] = nil }
+        tombstoneKeys.remove(key)
+        rows[key] = nil
+        return row.row
     }
 }

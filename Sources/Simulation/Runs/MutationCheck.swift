@@ -94,6 +94,11 @@ package struct MutationCheck: Sendable {
         Scene(
             .checksums, "none", .udp, nodes: 3, seconds: 60, store: .sqlite, rates: ["text-flips": 30, "crashes": 10]),
         Scene(.scrub, "none", .udp, nodes: 3, store: .sqlite, rates: ["text-flips": 30]),
+        Scene(.collection, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
+        Scene(.proposals, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
+        Scene(.roster, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "crashes": 4]),
+        Scene(.fence, "guests", .udp, nodes: 3),
+        Scene(.guests, "guests", .zmq, nodes: 3),
     ]
 
     /// The plan of one run, with or without the mechanism.

@@ -35,7 +35,7 @@ package struct Run {
         package var acknowledgedCount: Int
         /// Writes that were refused or failed.
         package var refusedCount: Int
-        /// See `ClientLedger.exemptedCount`.
+        /// See `ClientLedger.exemptedCount`. Each contested todo of the `Graveyard` counts too.
         package var exemptedCount: Int
         /// Time from the end of all faults until everything was whole and equal; `nil` where that did not happen.
         package var healedAfter: Duration?
@@ -80,6 +80,7 @@ package struct Run {
             world.checkViews()
         }
         let healedAfter = heal()
+        world.checkTombstones()
         world.checkViews()
         world.checkData()
         world.checkFiles()
@@ -91,7 +92,8 @@ package struct Run {
         return Result(
             seed: seed, violations: world.violations, stats: world.stats,
             acknowledgedCount: world.ledger.acknowledgedCount, refusedCount: world.ledger.refusedCount,
-            exemptedCount: world.ledger.exemptedCount, healedAfter: healedAfter, fingerprint: world.fingerprint,
+            exemptedCount: world.ledger.exemptedCount + world.graveyard.contested.count, healedAfter: healedAfter,
+            fingerprint: world.fingerprint,
             todoCount: world.present[0].replica.rows.values.count { !$0.row.isDeleted }, spread: world.spread)
     }
 
@@ -134,6 +136,12 @@ struct Workload {
         world.writeCount += 1
         let number = world.writeCount
         let shared = "shared-\(world.pick(0..<plan.sharedKeys))"
+        if world.hasQuickCollection, world.chance(0.5) {
+            // No client creates these todos again, so a todo that comes back stays visible.
+            let key = "own-\(world.pick(max(0, number - 200)..<number))"
+            world.write(
+                world.chance(0.7) ? .delete : .update(text: "text \(number)", completed: nil), key: key, on: index)
+        }
         switch world.pick(0..<10) {
         case 0..<3: world.write(.create(text: "text \(number)"), key: "own-\(number)", on: index)
         case 3..<5: world.write(.create(text: "text \(number)"), key: shared, on: index)
@@ -162,6 +170,7 @@ extension World {
             if node.isCopy { replaceCopy(node.index) }
             // A process that has said farewell does not start again by itself.
             if node.process?.isLeaving == true { kill(node.index) }
+            setRetiring(false, node.index)
             if node.disk.isSpoilt { discardDatabase(of: node.index, for: nil) }
             if node.disk.needsRestart { kill(node.index) } else if node.disk.isDamaged { scrub(node) }
             if node.process == nil { start(node.index) }

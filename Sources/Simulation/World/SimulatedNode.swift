@@ -15,7 +15,13 @@ final class SimulatedNode {
     private var moveCount = 0
     /// Until then the other nodes may not know its current address.
     var isAwayUntil = EngineInstant.zero
-    var replica: any NodeDatabase { didSet { view = NodeView() } }
+    var replica: any NodeDatabase { didSet { (view, heldCreates, floorBeforeCommit) = (NodeView(), [], Floor()) } }
+    /// The creates that the current database has stored.
+    var heldCreates: Set<Graveyard.Create> = []
+    /// The keys of the todos that it has rescued.
+    var rescued: Set<ByteString> = []
+    /// The floor that the database had before its latest commit, or a lower one.
+    var floorBeforeCommit = Floor()
     /// What clients have seen of the current database.
     var view = NodeView()
     var clock = NodeClock()
@@ -34,6 +40,8 @@ final class SimulatedNode {
     var isGone = false
     /// When the database, or a part of it, was last lost.
     var discardedAt: EngineInstant?
+    /// When the node last began a round of collection.
+    var roundBeganAt = EngineInstant.zero
     /// `nil` while no process runs.
     var process: SimulatedProcess?
     /// Number of processes that have ended. Each event names the epoch of its process, and a later process ignores it.

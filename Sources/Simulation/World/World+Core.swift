@@ -8,9 +8,10 @@ internal import Transport
 extension World {
     /// The time and the state of the database that a core gets with each input.
     func moment(_ node: SimulatedNode) -> Moment {
-        Moment(
+        let (collection, tombstoneCount) = node.replica.collection
+        return Moment(
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
-            cluster: node.replica.cluster)
+            cluster: node.replica.cluster, collection: collection, tombstoneCount: tombstoneCount)
     }
 
     /// The wall time that a node stamps with: that of its own clock, within the hold that its core has asked for.
@@ -85,6 +86,7 @@ extension World {
         switch effect {
         case .send(let message, let channel, let peer): node.process?.transport.send(message, on: channel, to: peer)
         case .broadcast(let message, let channel, let options):
+            if channel == .replication { repeatLate(message, from: node) }
             node.process?.transport.broadcast(message, on: channel, options: options)
         case .setPeers(let peers):
             node.process?.transport.setPeers(peers)
@@ -94,7 +96,8 @@ extension World {
         case .abandon(let id): abandon(id, on: index)
         case .farewellSaid: endSoon(index)
         case .holdClock(let hold): node.process?.clockHold = hold
-        case .merge(let token, let rows): commit(.merge(token, rows), on: index)
+        case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(Floor(), by: node)), on: index)
+        case .collect(let request): commit(.collect(mutated(request), for: nil), on: index)
         case .resolve(let seed): resolve(seed, for: index)
         case .saveMembers(let members): commit(.save(members), on: index)
         case .adopt(let cluster): commit(.adopt(cluster, for: nil), on: index)
@@ -133,7 +136,7 @@ extension World {
     /// Whether the node serves clients now.
     func isServing(_ index: Int) -> Bool {
         guard let process = nodes[index].process, !process.isPaused, !process.isLeaving else { return false }
-        return process.withCore { $0.isReady } || options.without.contains(.readiness)
+        return process.withCore { $0.isReady && $0.replication.closure == nil } || options.without.contains(.readiness)
     }
 
     // MARK: - Events

@@ -62,7 +62,11 @@ extension World {
         node.disk.isCommitting = false
         stats.commits += 1
         let results = node.replica.commitTransaction(at: reading(node))
-        for result in results { noteCommit(result, on: node) }
+        for result in results where options.hasCheckers {
+            noteCollection(result, on: node)
+            noteCommit(result, on: node)
+        }
+        node.floorBeforeCommit = node.replica.collection.state.floor
         node.process?.unanswered.append(results)
         schedule(.answer(index, epoch: node.epoch), in: step())
         schedule(.tell(index, epoch: node.epoch), in: step())
@@ -84,7 +88,7 @@ extension World {
             check(encoded.row, after: before, on: node, wall)
             check(wall, of: node)
             spread?.committed(encoded.key, at: now)
-        case (.merge(_, let rows), .merged(let outcome)), (.walkMerge(_, let rows), .merged(let outcome)):
+        case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.row.key, at: now) }
         case (_, .failed(let error)): noteFailure(error, of: node.index)
         default: break
@@ -114,19 +118,25 @@ extension World {
     }
 
     private func answer(_ result: DatabaseResult, on index: Int) {
+        if !options.hasCheckers, case .write = result.work { return }
         note(result, isAcknowledged: true, on: nodes[index])
         switch (result.work, result.outcome) {
         case (.write, .written(let encoded, _)):
             checkWritten(encoded, on: nodes[index])
             expectSoon([encoded], from: index)
         case (.write, _): ledger.refused()
-        case (.merge(let token, _), .merged(let merge)): feed(.merged(token, merge), to: index)
-        case (.merge(let token, _), _): feed(.mergeFailed(token), to: index)
-        case (.walkMerge(let id, _), .merged(let merge)):
+        case (.merge(let token, _, _), .merged(let merge)): feed(.merged(token, merge), to: index)
+        case (.merge(let token, _, _), _): feed(.mergeFailed(token), to: index)
+        case (.walkMerge(let id, _, _), .merged(let merge)):
             feed(.exchange(id, .answered(.merge(merge))), to: index)
-        case (.walkMerge(let id, _), _): feed(.exchange(id, .storeFailed), to: index)
+        case (.walkMerge(let id, _, _), _): feed(.exchange(id, .storeFailed), to: index)
         case (.adopt(_, for: let id?), .adopted): feed(.exchange(id, .answered(.adopted)), to: index)
         case (.adopt(_, for: let id?), _): feed(.exchange(id, .storeFailed), to: index)
+        case (.collect(_, for: let id?), .collected(let answer)):
+            feed(.exchange(id, .answered(.collect(answer))), to: index)
+        case (.collect(_, for: let id?), _): feed(.exchange(id, .storeFailed), to: index)
+        case (.collect(let request, for: nil), .collected(let answer)): feed(.collected(request, answer), to: index)
+        case (.collect(let request, for: nil), _): feed(.collected(request, nil), to: index)
         case (.save, _), (.adopt(_, for: nil), _): break
         }
     }
@@ -182,6 +192,7 @@ extension World {
     func exempt(_ lost: any Replica, of index: Int, replacement: (any Replica)? = nil) {
         nodes[index].discardedAt = now
         let others = nodes.filter { $0.index != index && !$0.isLost }.map { $0.replica as any Replica }
+        noteLoss(of: nodes[index])
         ledger.exempt(lost, survivors: others + [replacement].compactMap { $0 })
         (lastTimes[index], lastStarts[index]) = (nil, nil)
     }

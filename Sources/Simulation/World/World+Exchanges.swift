@@ -75,7 +75,9 @@ extension World {
         case .receive:
             exchanges[number]?.sides[side].isReceiving = true
             proceed(number, side)
-        case .ask(.merge(let rows)): commit(.walkMerge(id, rows), on: index)
+        case .ask(.merge(let rows, let floor)):
+            commit(.walkMerge(id, rows, from: trusted(floor, by: nodes[index])), on: index)
+        case .ask(.collect(let request)): commit(.collect(mutated(request), for: id), on: index)
         case .ask(.adopt(let cluster)): commit(.adopt(cluster, for: id), on: index)
         case .ask(let question): ask(question, for: id, on: index)
         case .close: close(number, side)

@@ -19,6 +19,21 @@ extension World {
         }
     }
 
+    /// With `fence` off, every sender counts as having the receiver's floor.
+    func trusted(_ floor: Floor, by node: SimulatedNode) -> Floor {
+        options.without.contains(.fence) ? node.replica.collection.state.floor : floor
+    }
+
+    /// The request as the store gets it.
+    func mutated(_ request: CollectionRequest) -> CollectionRequest {
+        switch request {
+        case .forget where options.without.contains(.guests): .forget([])
+        case .select where options.without.contains(.collection): .select(age: .seconds(86_400))
+        case .prepare where options.without.contains(.proposals): .amend(Roster())
+        default: request
+        }
+    }
+
     private func permits(membership message: [UInt8], of index: Int) -> Bool {
         switch try? MemberlistCodec.decode(message) {
         case .indirectPing: !options.without.contains(.indirectProbes)

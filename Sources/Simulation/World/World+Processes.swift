@@ -96,6 +96,9 @@ extension World {
         replication.maxMessageBytes = model.maxMessageBytes
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
+        if hasQuickCollection { replication.collectionInterval = .seconds(1) }
+        if hasShortRetention { replication.memberRetention = .seconds(2) }
+        if options.without.contains(.roster) { replication.memberRetention = .zero }
         if options.without.contains(.heads) { replication.maxHeads = 0 }
         let core = NodeCore(
             local, start: start, membership: membershipConfiguration, replication: replication,
@@ -144,7 +147,10 @@ extension World {
         let rest: LastCommit = diskChance(0.5) ? .whole : diskChance(0.5) ? .notBegun : .after(diskPick(0..<12))
         let last = node.replica.end(end, rest, at: reading(node))
         for result in process.unanswered.joined() { note(result, isAcknowledged: false, on: node) }
-        for result in last { note(result, isAcknowledged: false, on: node) }
+        for result in last {
+            note(result, isAcknowledged: false, on: node)
+            noteCollection(result, on: node)
+        }
         failedViews = failedViews.filter { $0.key.observer != index && $0.key.member != index }
         breakExchanges(of: index)
         breakConnections(of: index)

@@ -22,6 +22,8 @@ package struct WorldOptions: Sendable {
     package var clusterNames = [ClusterTag.defaultName]
     /// Whether members tell which cluster they belong to.
     package var tellsClusters = true
+    /// Whether commits are recorded and checked.
+    var hasCheckers = true
 
     /// Three nodes over UDP with databases in memory, without faults.
     package init() {}
@@ -63,6 +65,8 @@ package final class World {
     var network: Network
     /// Every write of a client, for the checkers of data.
     package internal(set) var ledger = ClientLedger()
+    /// What was collected, for the checkers of data.
+    var graveyard = Graveyard()
     /// How fast writes spread; `nil` where that is not measured.
     package internal(set) var spread: Spread?
     /// How members have judged each other; `nil` where that is not recorded.
@@ -97,6 +101,10 @@ package final class World {
     private(set) var hasHostName = false
     /// See `Faults.shortMemory`.
     private(set) var hasShortMemory = false
+    /// See `Faults.quickCollection`.
+    private(set) var hasQuickCollection = false
+    /// See `Faults.shortRetention`.
+    private(set) var hasShortRetention = false
 
     /// Makes the nodes, but starts none. `watch` gets a line for each notable event.
     package init(_ options: WorldOptions, seed: UInt64, watch: ((String) -> Void)? = nil) {
@@ -118,6 +126,8 @@ package final class World {
         hasHostName = chance(options.faults.hostNames)
         chooseAstray()
         hasShortMemory = chance(options.faults.shortMemory)
+        hasQuickCollection = chance(options.faults.quickCollection)
+        hasShortRetention = chance(options.faults.shortRetention)
     }
 
     /// Chooses the clocks that may be wrong. Fewer than half of them, so that the others can show which; in some runs

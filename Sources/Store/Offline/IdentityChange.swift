@@ -35,9 +35,11 @@ package enum IdentityChange: Sendable {
             try update.run()
             switch self {
             case .adopt: break
-            case .detach: try connection.execute("DELETE FROM members; DELETE FROM cluster")
+            case .detach:
+                try CollectionRecord.forgetMembers(connection)
+                try connection.execute("DELETE FROM cluster")
             case .newCluster:
-                try connection.execute("DELETE FROM members")
+                try CollectionRecord.forgetMembers(connection)
                 try ClusterRecord.write(defaults.newCluster(WallClock.milliseconds()).founded, connection)
             }
         }

@@ -50,13 +50,14 @@ struct OpenedStore {
         // A process that was killed may have left an unfinished copy.
         for suffix in [FileRecovery.suffix, Snapshot.suffix] { try? configuration.files.remove(path + suffix) }
         let files = WatchedFiles(database: path, in: configuration.files)
-        let shared = SharedIndex(
-            opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes)
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
         let rows = try RowWriter(
             on: connection, nodeID: nodeID, cluster: opening.cluster, wallClock: configuration.wallClock,
             clock: opening.clock)
+        let shared = SharedIndex(
+            opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes, fence: rows.fence,
+            rescuedCount: try connection.rescuedCount())
         var readers: [ReaderSlot] = []
         for _ in 0..<readerCount { readers.append(ReaderSlot(try Reader(files))) }
         self.readers = readers

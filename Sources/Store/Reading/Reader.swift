@@ -94,6 +94,18 @@ final class Reader {
 
     /// The todos after `externID`, in the order of their keys' bytes, until they take about `maxBytes`.
     func todos(afterExternID externID: String?, maxBytes: Int) throws(StoreError) -> [Todo] {
+        try Self.todos(of: rowsFrom, after: externID, maxBytes)
+    }
+
+    /// The same for rescued todos.
+    func rescued(afterExternID externID: String?, maxBytes: Int) throws(StoreError) -> [Todo] {
+        let select = try Statement("SELECT * FROM rescued WHERE extern_id >= ?1 ORDER BY extern_id", on: connection)
+        return try Self.todos(of: select, after: externID, maxBytes)
+    }
+
+    private static func todos(
+        of rowsFrom: borrowing Statement, after externID: String?, _ maxBytes: Int
+    ) throws(StoreError) -> [Todo] {
         defer { rowsFrom.reset() }
         // The least key that is greater.
         try rowsFrom.bind(externID.map { $0 + "\0" } ?? "", at: 1)

@@ -42,10 +42,14 @@ final class ChangedRows {
     }
 
     let table: RowTable
+    /// The creates that other programs have ended.
+    private(set) var buried = VersionVector()
     private let path: String
     private let nodeID: NodeID
     private let wall: WallReading
     private let isTakeOver: Bool
+    /// See `Fence.timeBeforeCreate`; `nil`: no tombstone was collected.
+    private let floorTime: HybridTime?
     private let foreign: Statement
     private let stored: Statement
     private let tombstone: Statement
@@ -61,6 +65,8 @@ final class ChangedRows {
         self.nodeID = nodeID
         self.wall = wall
         self.isTakeOver = isTakeOver
+        let state = try CollectionRecord.read(connection)
+        floorTime = state.floor.isEmpty ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
         foreign = try Statement(
             "SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1", on: connection)
         stored = try Statement(RowColumns.todos + " WHERE t.id = ?1", on: connection)
@@ -74,7 +80,7 @@ final class ChangedRows {
     /// Reads and empties `removals`. With `hasOrphans`, does the same with stamps that have no row in `todos`.
     func takeVanished(hasOrphans: Bool, _ connection: borrowing Connection) throws(StoreError) -> Vanished {
         var vanished = Vanished()
-        let columns = "presence_time, text_time, completed_time"
+        let columns = "presence_time, text_time, completed_time, presence_origin"
         try read("SELECT extern_id, \(columns) FROM removals", into: &vanished, connection)
         if !vanished.removals.isEmpty || vanished.unknown != nil { try connection.execute("DELETE FROM removals") }
         guard hasOrphans else { return vanished }
@@ -90,6 +96,7 @@ final class ChangedRows {
         let statement = try Statement(select, on: connection)
         while try statement.step() {
             let times = (Int32(1)...3).map { HybridTime(rawValue: statement.unsigned($0)) }
+            if !statement.isNull(4) { buried.raise(to: Stamp(time: times[0], origin: NodeID(statement.unsigned(4)))) }
             let key = statement.isNull(0) ? nil : statement.validText(0)
             vanished.note(key.map { ByteString($0) }, times.max() ?? .zero)
         }
@@ -105,6 +112,7 @@ final class ChangedRows {
         }
         var row = old.row
         if old.claim.edits.contains(.presence) {
+            buried.raise(to: row.presence.stamp)
             row = todo.row(stamp: stamp)
         } else {
             if old.claim.edits.contains(.text) { row.text = Register(todo.text, stamp) }
@@ -114,7 +122,7 @@ final class ChangedRows {
     }
 
     /// Gives stamps to `todos` row `id`, which has none. The stamp is the time of its creation, unless that lies in the
-    /// future or its key existed before; then it is a new one.
+    /// future or its key may have existed before; then it is a new one.
     func stamp(
         _ id: Int64, _ vanished: Vanished, _ clock: inout HybridClock, _ outcome: inout Outcome
     ) throws(StoreError) {
@@ -127,7 +135,8 @@ final class ChangedRows {
         }
         // The other program inserted the row although the todo was deleted or existed. So the insert has to win.
         let tombstone = try table.tombstone(key: todo.key)
-        let replaced = [vanished.replaced(by: todo.key), tombstone?.row.latestStamp.time].compactMap { $0 }.max()
+        let replaced = [vanished.replaced(by: todo.key), tombstone?.row.latestStamp.time, floorTime].compactMap { $0 }
+            .max()
         if let replaced { stamp = nextStamp(after: replaced, &clock) ?? stamp }
         if let tombstone {
             try table.removeTombstone(id: -tombstone.reference)

@@ -40,6 +40,11 @@ struct Statement: ~Copyable {
         try check(code)
     }
 
+    /// `blob` must not be empty: SQLite would take that for NULL.
+    func bind(blob: [UInt8], at index: Int32) throws(StoreError) {
+        try check(acs_bind_blob(handle, index, blob, Int32(blob.count)))
+    }
+
     var parameterCount: Int32 { sqlite3_bind_parameter_count(handle) }
 
     func bindNull(at index: Int32) throws(StoreError) { try check(sqlite3_bind_null(handle, index)) }

@@ -65,7 +65,7 @@ enum ClusterRecord {
     private static func begin(
         _ connection: borrowing Connection, _ configuration: StoreConfiguration, _ place: ClusterPlace
     ) throws(StoreError) -> ClusterIdentity {
-        try connection.execute("DELETE FROM members")
+        try CollectionRecord.forgetMembers(connection)
         let identity = configuration.newCluster(configuration.wallClock().milliseconds).named(place.name)
         try write(place, identity, connection)
         return identity

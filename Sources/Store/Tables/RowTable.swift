@@ -28,6 +28,8 @@ final class RowTable {
     private let deleteStamps: Statement
     private let putTombstone: Statement
     private let deleteTombstone: Statement
+    private let oldTombstones: Statement
+    private let putRescued: Statement
     /// A buffer for encodings that are only hashed.
     private var scratch: [UInt8] = []
 
@@ -63,6 +65,10 @@ final class RowTable {
             completed_time, completed_origin, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)
             """, on: connection)
         deleteTombstone = try Statement("DELETE FROM tombstones WHERE id = ?1", on: connection)
+        oldTombstones = try Statement(RowColumns.tombstones + " WHERE presence_time BETWEEN 0 AND ?1", on: connection)
+        putRescued = try Statement(
+            "REPLACE INTO rescued SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1",
+            on: connection)
     }
 
     // MARK: Loading. Throws `invalidRow` if another program has spoilt the requested row, and
@@ -93,6 +99,18 @@ final class RowTable {
         try tombstoneByKey.bind(key.string, at: 1)
         guard try tombstoneByKey.step() else { return nil }
         return try checked(tombstoneByKey.tombstoneRow(), key, path: tombstoneByKey.databasePath)
+    }
+
+    /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.
+    func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
+        defer { oldTombstones.reset() }
+        try oldTombstones.bind(Int64(clamping: time.rawValue), at: 1)
+        while try oldTombstones.step() {
+            guard let row = try oldTombstones.vouchedRow(isTombstone: true), row.row.latestStamp.time <= time else {
+                continue
+            }
+            guard take(row) else { return }
+        }
     }
 
     /// Throws unless the row is as this program wrote it.
@@ -223,6 +241,13 @@ final class RowTable {
         try deleteTodo.run()
         try deleteStamps.bind(id, at: 1)
         try deleteStamps.run()
+    }
+
+    /// Moves a todo to `rescued`, in place of an earlier one with its key.
+    func rescueTodo(id: Int64) throws(StoreError) {
+        try putRescued.bind(id, at: 1)
+        try putRescued.run()
+        try removeTodo(id: id)
     }
 
     func removeTombstone(id: Int64) throws(StoreError) {

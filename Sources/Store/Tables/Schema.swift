@@ -6,7 +6,7 @@ enum Schema {
     /// "acsy": marks a database of this program (PRAGMA application_id).
     static let applicationID: Int32 = 0x6163_7379
     /// The number of the last migration (PRAGMA user_version).
-    static let version: Int32 = 4
+    static let version: Int32 = 5
 
     /// Brings a blank database, the seed's, or an older one of this program to `version`. Runs within the caller's
     /// transaction, which reads all rows before it commits, so that a refused file stays as it was. Returns `true` if
@@ -25,6 +25,10 @@ enum Schema {
             let report = try connection.text("PRAGMA quick_check(1)")
             guard report == "ok" else { throw .corrupt(path: path, reason: report) }
             try connection.execute(listIndexes)
+        }
+        if found < 5 {
+            try connection.execute(collection)
+            try CollectionRecord.migrate(connection)
         }
         try connection.execute("PRAGMA application_id = \(applicationID); PRAGMA user_version = \(version)")
         return kind == .seed
@@ -115,6 +119,28 @@ enum Schema {
     static let listIndexConditions = [
         "idx_todos_completed_created_at": "completed", "idx_todos_open_created_at": "NOT completed",
     ]
+
+    /// Version 5. `rescued` has the columns of `todos`. The triggers of version 2 delete the stamps after each removal, so
+    /// the new trigger can add the origin to it.
+    private static let collection = """
+        CREATE TABLE collection (
+          part TEXT PRIMARY KEY NOT NULL,
+          value BLOB NOT NULL,
+          checksum INTEGER NOT NULL
+        ) WITHOUT ROWID;
+        ALTER TABLE removals ADD COLUMN presence_origin INTEGER;
+        CREATE TRIGGER stamps_deleted AFTER DELETE ON stamps BEGIN
+          UPDATE removals SET presence_origin = OLD.presence_origin
+            WHERE id = (SELECT max(id) FROM removals) AND presence_time = OLD.presence_time;
+        END;
+        CREATE TABLE rescued (
+          id INTEGER PRIMARY KEY,
+          extern_id TEXT NOT NULL UNIQUE,
+          todo TEXT NOT NULL,
+          completed BOOLEAN NOT NULL,
+          created_at TIMESTAMP NOT NULL
+        );
+        """
 
     /// Version 4. Another program may have made an index with one of the new names. The two other ones that it drops are
     /// the seed's.

@@ -4,12 +4,6 @@ internal import Replication
 struct IndexedRows: Sendable {
     let shared: SharedIndex
 
-    var topSums: TopSums {
-        shared.read { index, cluster in
-            TopSums(summary: index.tree.summary, sums: index.tree.topSums, cluster: cluster)
-        }
-    }
-
     func bucketSums(tops: [UInt8]) -> [[UInt64]] {
         shared.read { index, _ in tops.map { index.tree.bucketSums(top: $0) } }
     }

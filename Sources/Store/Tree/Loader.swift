@@ -10,6 +10,8 @@ struct Loader: ~Copyable {
         var changes = OutsideChanges()
         /// Rows in `todos` that no todo can hold. They are not in the index.
         var spoiltCount = 0
+        /// The creates that other programs have ended. The file has them already.
+        var buried = VersionVector()
         /// A buffer for encodings that are only hashed.
         fileprivate var scratch: [UInt8] = []
     }
@@ -111,6 +113,8 @@ struct Loader: ~Copyable {
         for removal in vanished.removals {
             try note(&loaded) { row throws(StoreError) in try changed.remove(removal, &clock, &row) }
         }
+        try CollectionRecord.change(connection) { $0.buried.join(changed.buried) }
+        loaded.buried = changed.buried
         return loaded
     }
 

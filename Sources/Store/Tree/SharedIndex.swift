@@ -11,9 +11,12 @@ final class SharedIndex: @unchecked Sendable {
     private var statistics = CommitStatistics()
     private var changes: OutsideChanges
     private var spoilt = 0
+    private var fence: Fence
+    private var rescued: Int
 
     /// `changes`: the numbers from the first reading of the rows.
-    init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges) {
+    init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges, fence: Fence, rescuedCount: Int) {
+        (self.fence, rescued) = (fence, rescuedCount)
         self.index = index
         ownCluster = cluster
         self.changes = changes
@@ -25,6 +28,18 @@ final class SharedIndex: @unchecked Sendable {
     }
 
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
+    var rescuedCount: Int { lock.withLock { rescued } }
+
+    var collection: (state: CollectionState, tombstoneCount: Int) {
+        lock.withLock { (fence.state, index.tree.count - index.todoCount) }
+    }
+
+    var topSums: TopSums {
+        lock.withLock {
+            TopSums(summary: index.tree.summary, sums: index.tree.topSums, cluster: ownCluster, fence: fence)
+        }
+    }
+
     var commitStatistics: CommitStatistics { lock.withLock { statistics } }
     var outsideChanges: OutsideChanges { lock.withLock { changes } }
     var spoiltCount: Int { lock.withLock { spoilt } }
@@ -32,11 +47,14 @@ final class SharedIndex: @unchecked Sendable {
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
 
     /// Applies the changes of one commit, in order.
-    func apply(_ changes: [RowChange]) {
+    func apply(_ changes: [RowChange], _ fence: Fence, rescuedCount: Int?) {
         lock.withLock {
+            self.fence = fence
+            rescued = rescuedCount ?? rescued
+            guard !changes.isEmpty else { return }
             for change in changes {
                 if let old = change.old { index.remove(old) }
-                index.insert(change.new)
+                if let new = change.new { index.insert(new) }
             }
             statistics.commitCount += 1
             statistics.rowCount += changes.count
@@ -60,5 +78,5 @@ final class SharedIndex: @unchecked Sendable {
 /// The change of the tree by one write.
 struct RowChange {
     let old: TreeIndex.Entry?
-    let new: TreeIndex.Entry
+    let new: TreeIndex.Entry?
 }

@@ -30,6 +30,7 @@ struct TreeIndex {
         tree.remove(entry.digest)
         let last = buckets[bucket].removeLast()
         if position < buckets[bucket].count { buckets[bucket][position] = last }
+        if buckets[bucket].isEmpty { buckets[bucket] = [] }
         if entry.reference > 0 { todoCount -= 1 }
     }
 

@@ -8,6 +8,9 @@ struct CommitNews {
         /// All rows, if they were read anew because another program has written or the cluster has changed.
         var reloaded: Loader.Loaded?
         var cluster: ClusterIdentity
+        var fence: Fence
+        /// `nil`: it has not changed.
+        var rescuedCount: Int?
         var changes: RowWriter.Changes
         var duration: Duration
     }
@@ -28,8 +31,8 @@ struct CommitNews {
             shared.replace(with: item.reloaded, of: item.cluster)
             if let reloaded = item.reloaded, reloaded.changes != OutsideChanges() { onOutsideChanges(reloaded.changes) }
         }
+        shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount)
         if !item.changes.tree.isEmpty {
-            shared.apply(item.changes.tree)
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))
         }
         if !item.changes.local.isEmpty { committed.append(item.changes.local) }

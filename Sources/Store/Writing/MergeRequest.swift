@@ -6,13 +6,15 @@ internal import Replication
 final class MergeRequest {
     let rows: [EncodedRow]
     let bytes: Int
+    private let floor: Floor
     private let reply: Reply<MergeOutcome>
     private var outcome = MergeOutcome(isNews: [])
     /// The result for the rows that are being written.
     private var part = MergeOutcome(isNews: [])
     private(set) var isFinished = false
 
-    init(rows: [EncodedRow], reply: @escaping Reply<MergeOutcome>) {
+    init(rows: [EncodedRow], from floor: Floor = Floor(), reply: @escaping Reply<MergeOutcome>) {
+        self.floor = floor
         self.rows = rows
         self.reply = reply
         bytes = rows.reduce(0) { $0 + $1.bytes.count }
@@ -27,13 +29,16 @@ final class MergeRequest {
     func run(_ range: Range<Int>, _ writer: RowWriter) throws(StoreError) {
         part = MergeOutcome(isNews: [])
         part.isNews.reserveCapacity(range.count)
-        let wall = writer.wallReading
+        let (wall, trust) = (writer.wallReading, writer.fence.trust(in: floor))
         for index in range {
-            switch try writer.merge(rows[index], at: wall) {
+            switch try writer.merge(rows[index], trust, at: wall) {
             case .news(let stored):
                 part.isNews.append(true)
                 part.noteNews(rows[index].row.latestStamp, over: stored, at: wall)
             case .known: part.isNews.append(false)
+            case .refused:
+                part.isNews.append(false)
+                part.refused.append(rows[index].row)
             case .passedOver:
                 part.isNews.append(false)
                 part.passedOverCount += 1
@@ -44,6 +49,7 @@ final class MergeRequest {
     /// Notes the commit of a part. After the last part it sends the result.
     func answer() {
         outcome.isNews += part.isNews
+        outcome.refused += part.refused
         outcome.aheadCount += part.aheadCount
         outcome.passedOverCount += part.passedOverCount
         outcome.furthestAhead = [outcome.furthestAhead, part.furthestAhead].compactMap { $0 }.max()

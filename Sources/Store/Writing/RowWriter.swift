@@ -11,6 +11,7 @@ final class RowWriter {
         var tree: [RowChange] = []
         /// Rows that local writes changed, in order.
         var local: [EncodedRow] = []
+        var hasRescuedChanged = false
     }
 
     /// Replaced when the database is written anew.
@@ -20,6 +21,8 @@ final class RowWriter {
     private let wallClock: @Sendable () -> WallReading
     /// Does not go back when a transaction is rolled back.
     private(set) var clock: HybridClock
+    /// As of the transaction under way.
+    private(set) var fence: Fence
     /// The changes of the transaction so far.
     private(set) var changes = Changes()
     /// A buffer for encodings that are only hashed.
@@ -30,13 +33,14 @@ final class RowWriter {
         wallClock: @escaping @Sendable () -> WallReading, clock: HybridClock
     ) throws(StoreError) {
         table = try RowTable(on: connection)
+        fence = Fence(try CollectionRecord.read(connection))
         self.nodeID = nodeID
         hasher = cluster.hasher
         self.wallClock = wallClock
         self.clock = clock
     }
 
-    /// The changes since the last call. Call this at the end of each transaction, even if it was rolled back.
+    /// The changes since the last call. Call this after each commit.
     func takeChanges() -> Changes {
         defer { changes = Changes() }
         return changes
@@ -55,7 +59,9 @@ final class RowWriter {
         let loader = Loader(
             path: path, nodeID: nodeID, hasher: hasher, wall: wallClock(), skipsSpoiltRows: true,
             checksIndexes: checksIndexes)
-        return try loader.load(connection, &clock)
+        let loaded = try loader.load(connection, &clock)
+        fence.noteReload(buried: loaded.buried)
+        return loaded
     }
 
     /// Hashes all rows anew, those that the transaction has changed so far among them.
@@ -68,8 +74,10 @@ final class RowWriter {
         return loaded
     }
 
-    /// Sets the hash key back after a rollback, since the transaction may have changed it.
-    func hash(for cluster: ClusterIdentity) { hasher = cluster.hasher }
+    /// Discards all that a failed transaction has changed, except for the clock.
+    func rollBack(to cluster: ClusterIdentity, _ fence: Fence) {
+        (hasher, self.fence, changes) = (cluster.hasher, fence, Changes())
+    }
 
     /// The row with this key, as the transaction sees it. It may be a tombstone.
     func row(key: ByteString) throws(StoreError) -> Row? { try table.row(key: key)?.row }
@@ -89,9 +97,10 @@ final class RowWriter {
         let wall = wallClock()
         let shown = min(
             max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
+        let earlier = max(tombstone?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
         var row = Row.created(
             key: key, text: text, completed: isCompleted, atMilliseconds: shown,
-            stamp: try nextStamp(after: tombstone?.row, at: wall))
+            stamp: try nextStamp(after: earlier, at: wall))
         if let tombstone { row = row.merged(with: tombstone.row) }
         let id = try writeLocal(row, over: tombstone)
         guard let todo = Todo(id: id, row: row) else {
@@ -106,7 +115,7 @@ final class RowWriter {
     ) throws(StoreError) -> Todo? {
         guard let old = try find(address, condition) else { return nil }
         guard text != nil || isCompleted != nil else { return Todo(id: old.reference, row: old.row) }
-        let stamp = try nextStamp(after: old.row)
+        let stamp = try nextStamp(after: old.row.latestStamp.time)
         var row = old.row
         if let text { row.text = Register(text, stamp) }
         if let isCompleted { row.completed = Register(isCompleted, stamp) }
@@ -116,7 +125,8 @@ final class RowWriter {
     /// `false`: there is no such todo. Throws the error of the condition before anything is written.
     func delete(_ address: TodoAddress, _ condition: TodoCondition?) throws(StoreError) -> Bool {
         guard let old = try find(address, condition) else { return false }
-        try writeLocal(old.row.deleted(at: try nextStamp(after: old.row)), over: old)
+        try writeLocal(old.row.deleted(at: try nextStamp(after: old.row.latestStamp.time)), over: old)
+        fence.bury(old.row)
         return true
     }
 
@@ -130,27 +140,54 @@ final class RowWriter {
         /// The row has changed something. `over`: the greatest stamp of the row that it
         /// replaced; `nil`: there was none.
         case news(over: Stamp?)
-        case known, passedOver
+        case known, passedOver, refused
     }
 
     /// Merges one row. A spoilt row stays as it is: an operator has to repair it.
-    func merge(_ encoded: EncodedRow, at wall: WallReading) throws(StoreError) -> Merged {
+    func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, at wall: WallReading) throws(StoreError) -> Merged {
         let row = encoded.row
         guard row.isValid else { return .passedOver }
         let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: row.key) }
         guard let stored = found else { return .passedOver }
+        guard !fence.refuses(row, over: stored?.row, trust) else { return .refused }
         guard let old = stored else {
+            fence.noteMerge(of: row, over: nil, trust)
             clock.observe(row.latestStamp.time, at: wall)
             try write(encoded, over: nil)
             return .news(over: nil)
         }
         let merged = old.row.merged(with: row)
         guard merged != old.row else { return .known }
+        fence.noteMerge(of: row, over: old.row, trust)
         clock.observe(row.latestStamp.time, at: wall)
         // Mostly the merged row is the one that came, and keeps its bytes.
         try write(merged == row ? encoded : EncodedRow(merged), over: old)
         return .news(over: old.row.latestStamp)
     }
+
+    // MARK: Collection
+
+    func collect(_ request: CollectionRequest) throws(StoreError) -> CollectionAnswer {
+        var rows = self
+        return try fence.carryOut(request, on: &rows, at: wallClock())
+    }
+
+    /// See `FencedRows`.
+    func remove(_ key: ByteString, where condition: (Row) -> Bool) throws(StoreError) -> Row? {
+        let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: key) }
+        guard let stored = found ?? nil, condition(stored.row) else { return nil }
+        if stored.reference < 0 {
+            try table.removeTombstone(id: -stored.reference)
+        } else {
+            try table.rescueTodo(id: stored.reference)
+            noteRescuedChange()
+        }
+        let entry = TreeIndex.Entry(digest: hasher.digest(stored.row, scratch: &scratch), reference: stored.reference)
+        changes.tree.append(RowChange(old: entry, new: nil))
+        return stored.row
+    }
+
+    func noteRescuedChange() { changes.hasRescuedChanged = true }
 
     // MARK: Rows
 
@@ -173,8 +210,8 @@ final class RowWriter {
         do throws(StoreError) { return try read() } catch .invalidRow { return nil }
     }
 
-    private func nextStamp(after old: Row?, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
-        let time = clock.next(wall ?? wallClock(), after: old?.latestStamp.time ?? .zero)
+    private func nextStamp(after earlier: HybridTime, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
+        let time = clock.next(wall ?? wallClock(), after: earlier)
         guard time.milliseconds <= Row.latestStampMilliseconds else { throw .stampsUsedUp }
         return Stamp(time: time, origin: nodeID)
     }

@@ -38,6 +38,24 @@ final class WriterConnection {
             path: files.path, reason: "\(logPath) was truncated, and its writes are lost here; restart the node")
     }
 
+    /// Writes the database anew if at least half of it is free. The copy is made in memory while writes
+    /// wait. So a file with more than 32 MiB in use keeps its free pages for later writes.
+    ///
+    /// Returns `false` if a reader has kept the files from shrinking. Call it again later then, with `isRepeated`.
+    func shrink(isRepeated: Bool) throws(StoreError) -> Bool {
+        let pageBytes = try connection.integer("PRAGMA page_size")
+        let free = try connection.integer("PRAGMA freelist_count") * pageBytes
+        let used = try connection.integer("PRAGMA page_count") * pageBytes - free
+        let isDue = free >= used && used <= 32 << 20
+        guard isDue || isRepeated, !isLogCut else { return true }
+        if isDue { try connection.execute("VACUUM") }
+        // Writes must not wait for a reader.
+        let timeout = try connection.integer("PRAGMA busy_timeout")
+        try connection.execute("PRAGMA busy_timeout = 0")
+        defer { try? connection.execute("PRAGMA busy_timeout = \(timeout)") }
+        return try connection.integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0
+    }
+
     /// Moves the log into the database and empties it, as far as that is possible now.
     func checkpoint() { if !isLogCut { try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)") } }
 }

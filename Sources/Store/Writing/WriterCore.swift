@@ -167,7 +167,7 @@ final class WriterCore {
         }
         try database.begin.run()
         // The time starts only now, since BEGIN waits for other programs that have locked the database.
-        let start = ContinuousClock.now
+        let (start, fence) = (ContinuousClock.now, rows.fence)
         do throws(StoreError) {
             // A large transaction writes pages before its commit, which would make a truncated log long again.
             try database.checkLogLength()
@@ -182,6 +182,9 @@ final class WriterCore {
                 reloaded = rehashed
                 reloaded?.changes += changes
             }
+            try CollectionRecord.write(rows.fence.state, over: fence.state, database.connection)
+            let rescuedCount =
+                rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
             let bound = rows.reserveTime()
             if bound != database.clockBound.durable { try database.clockBound.store(bound) }
             try database.checkLogLength()
@@ -191,13 +194,13 @@ final class WriterCore {
             cluster = adoption?.cluster ?? cluster
             adoption = nil
             return CommitNews.Item(
-                reloaded: reloaded, cluster: cluster, changes: rows.takeChanges(), duration: .now - start)
+                reloaded: reloaded, cluster: cluster, fence: rows.fence, rescuedCount: rescuedCount,
+                changes: rows.takeChanges(), duration: .now - start)
         } catch {
             database.connection.rollBack()
             // The cache must not keep a bad page after the disk has recovered.
             if error.isDamage { database.connection.dropCache() }
-            _ = rows.takeChanges()
-            rows.hash(for: cluster)
+            rows.rollBack(to: cluster, fence)
             adoption = nil
             throw error
         }

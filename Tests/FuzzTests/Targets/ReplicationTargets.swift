@@ -26,12 +26,13 @@ extension FuzzTarget {
                     var encoded = ReplicationMessage.changesHeader(
                         stream: changes.stream, sequence: changes.sequence, cluster: changes.cluster)
                     for row in changes.rows { encoded += RowCodec.encode(row.row) }
-                    try require(encoded == input, "changes have two forms")
+                    try require(encoded[1...] == input[1...], "changes have two forms")
                 case .heartbeat(let heartbeat):
-                    let again = try ReplicationMessage.decode(ReplicationMessage.encode(heartbeat)[...])
+                    let again = try ReplicationMessage.decode(
+                        ReplicationMessage.encode(heartbeat, version: input[0])[...])
                     try require(again == message, "a heartbeat is read as another")
                 case .pull(let pull):
-                    try require(ReplicationMessage.encode(pull) == input, "a pull has two forms")
+                    try require(ReplicationMessage.encode(pull)[1...] == input[1...], "a pull has two forms")
                     let count = pull.ranges.reduce(0) { $0 + $1.count }
                     try require((1...ReplicationMessage.Pull.maxNumbers).contains(count), "a pull for \(count)")
                 }

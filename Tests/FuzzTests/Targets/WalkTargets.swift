@@ -78,7 +78,7 @@ extension FuzzTarget {
 extension RandomValues {
     fileprivate mutating func walkMessage() -> WalkMessage {
         let sums = (0..<256).map { _ in number(UInt64.self) }
-        switch int(11) {
+        switch int(14) {
         case 0:
             let summary = TreeSummary(root: number(), count: number())
             return .open(
@@ -113,8 +113,23 @@ extension RandomValues {
             return .accepted(wallMilliseconds: number(), heads: heads)
         case 7: return .refusal(pick([.busy, .otherVersion, .sameNode, .otherCluster]))
         case 10: return .cluster(cluster())
+        case 11:
+            var state = CollectionState()
+            state.floor = proposal().floor
+            state.roster.admit(Roster.Replica(nodeID: NodeID(number()), name: "node"))
+            state.roster.evict(NodeID(number()))
+            state.buried.raise(to: row().presence.stamp)
+            return .collection(state)
+        case 12: return .proposal(proposal())
+        case 13: return .refused(rows(upTo: 5).encoded)
         default: return .push(.init(reachedEveryone: bool(), sender: NodeID(number()), changes: bytes(upTo: 60)))
         }
+    }
+
+    private mutating func proposal() -> Proposal {
+        let rows = rows(upTo: 4).encoded
+        return Proposal(
+            floor: Floor().collecting(rows, buried: VersionVector(), by: NodeID(number())) ?? Floor(), tombstones: rows)
     }
 
     private mutating func cluster() -> ClusterIdentity {
@@ -136,6 +151,8 @@ extension RandomValues {
             if number == 1 { left = MemoryReplica(nodeID: NodeID(3)) }
             _ = left.merge(rows(upTo: 3))
             _ = right.merge(rows(upTo: 3))
+            if number > 4 { right.collectAll() }
+            if number > 6 { left.collectAll() }
             let run = try WalkPair.run(&left, &right, responderNode: NodeID(2))
             return [run.toInitiator, run.toResponder]
         }

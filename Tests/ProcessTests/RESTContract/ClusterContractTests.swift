@@ -18,6 +18,7 @@ extension RESTContract {
                     info.kinds == [
                         "node_name": .text, "ready": .boolean, "synced": .boolean, "cluster_mode": .boolean,
                         "transport": .text, "member_count": .number, "members": .array, "todo_count": .number,
+                        "collection": .object,
                         "fingerprint": .text,
                     ])
                 #expect(info["node_name"] == .text("node-\(index + 1)") && info["cluster_mode"] == .boolean(true))

@@ -46,7 +46,8 @@ extension RESTContract {
             #expect(
                 info.kinds == [
                     "node_name": .text, "ready": .boolean, "synced": .boolean, "cluster_mode": .boolean,
-                    "member_count": .number, "members": .array, "todo_count": .number, "fingerprint": .text,
+                    "member_count": .number, "members": .array, "todo_count": .number, "collection": .object,
+                    "fingerprint": .text,
                 ])
             #expect(info["node_name"] == .text("contract") && info["cluster_mode"] == .boolean(false))
             #expect(info["member_count"] == .number(1))

@@ -24,9 +24,14 @@ struct AdminEndpoints: Sendable {
     var all: [Endpoint] {
         [
             Endpoint(.backup) { try await backup(for: $0.client) },
-            Endpoint(.exportTodos) { _ in try await export() },
+            Endpoint(.exportTodos) { _ in
+                try await export { try await $0.todos(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes) }
+            },
+            Endpoint(.listRescued) { _ in
+                try await export { try await $0.rescued(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes) }
+            },
             Endpoint(.importTodos) { try await create($0.body.objects("todos")) },
-        ]
+        ] + RosterEndpoints(parts: parts).all
     }
 
     /// The copy has no name while it is sent, so its space is free however the answer ends.
@@ -56,14 +61,16 @@ struct AdminEndpoints: Sendable {
     }
 
     /// A failure after the first piece breaks the answer off, which the client notices.
-    private func export() async throws -> Response {
+    private func export(_ piece: @escaping @Sendable (Store, _ after: String?) async throws -> [Todo]) async throws
+        -> Response
+    {
         let (lease, store) = (try exports.take(), try parts.opened)
-        let first = try await store.todos(afterExternID: nil, maxBytes: DownloadSlot.pieceBytes)
+        let first = try await piece(store, nil)
         let body = ResponseBody { writer in
             var todos = first
             while let last = todos.last {
                 try await writer.write(Self.lines(todos))
-                todos = try await store.todos(afterExternID: last.externID, maxBytes: DownloadSlot.pieceBytes)
+                todos = try await piece(store, last.externID)
             }
             lease.release()
             try await writer.finish(nil)
@@ -80,7 +87,7 @@ struct AdminEndpoints: Sendable {
                 externID: externID, text: text, isCompleted: object.boolean("completed") ?? false,
                 createdAtMilliseconds: object.string("created_at").flatMap(Timestamp.parse))
         }
-        let count = try await parts.opened.create(todos)
+        let count = try await parts.writable.create(todos)
         return .json(.ok, ["created": .integer(count), "skipped": .integer(todos.count - count)])
     }
 

@@ -64,6 +64,7 @@ extension Schema {
                         "Two nodes with equal fingerprints have equal data. Missing until the database is read."
                     )
                     .example(.string("00000000000000000000000000000000"))),
+                .optional("collection", CollectionStatus.schema),
             ])
     }
 }
@@ -157,6 +158,10 @@ extension ByteBuffer {
         if let fingerprint = status.fingerprint {
             writeStaticString(#","fingerprint":"#)
             writeJSON(fingerprint)
+        }
+        if let collection = status.collection {
+            writeStaticString(#","collection":"#)
+            writeJSON(collection.json)
         }
         writeStaticString("}")
     }

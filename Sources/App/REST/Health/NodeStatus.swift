@@ -34,4 +34,6 @@ struct NodeStatus: Sendable, Equatable {
     var todoCount: Int?
     /// Lower-case hexadecimal; equal fingerprints prove equal data. `nil` until the database is read.
     var fingerprint: String?
+    /// `nil` until the database is read.
+    var collection: CollectionStatus?
 }

@@ -1,0 +1,23 @@
+internal import ArgumentParser
+internal import Operations
+
+/// Takes a member that is down out of the roster.
+struct EvictCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration.ofOperator(
+        "evict", "Tells a running node that another member is gone for good.",
+        """
+        The whole cluster stops waiting for the member, and collects tombstones without it. The member may still come back \
+        with its database. It then enters as a guest: deleted todos stay deleted, and its own new todos are kept.
+        """, failure: "no member was evicted")
+
+    @Argument(help: "The node.name of the member.") var name: String
+    @Flag(help: "Evict a member that is alive. It returns to the roster as soon as it has caught up.") var force = false
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var result: ResultOptions
+
+    func run() async throws {
+        let body: JSONValue = ["name": .string(name), "force": .boolean(force)]
+        let answer = try await AdminClient.with(node) { try await $0.call(.evict, body) }
+        result.show("Evicted \(name). Members: \(answer.strings("roster").joined(separator: ", "))", .object(answer))
+    }
+}

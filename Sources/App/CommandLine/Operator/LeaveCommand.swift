@@ -1,0 +1,21 @@
+internal import ArgumentParser
+internal import Operations
+
+/// Takes a running node out of its cluster for good.
+struct LeaveCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration.ofOperator(
+        "leave", "Takes a running node out of its cluster for good, and stops it.",
+        """
+        The node stops serving, and leaves the roster. When another node has confirmed that it has all data, the node says \
+        farewell and ends with status 0. Its database is no longer needed then. A node that is started again enters as a guest.
+        """, failure: "the node stays a member")
+
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var result: ResultOptions
+
+    func run() async throws {
+        let answer = try await AdminClient.with(node) { try await $0.call(.leave, nil) }
+        let roster = answer.strings("roster").joined(separator: ", ")
+        result.show("The node has handed its data over, and stops. Members: \(roster)", .object(answer))
+    }
+}

@@ -1,0 +1,78 @@
+internal import HTTPTypes
+internal import Operations
+
+extension Schema {
+    fileprivate static let eviction = closedObject(
+        named: "Eviction",
+        [
+            .required("name", string(length: 1...128).noted("The member's `node.name`.").example("node-3")),
+            .optional("force", boolean.noted("Evict the member even if it is alive.").example(false)),
+        ])
+
+    fileprivate static let roster = object(
+        named: "Roster", [.required("roster", array(of: string().example("node-1")).noted("The members that remain."))])
+
+    fileprivate static let rescuedChoice = closedObject(
+        named: "RescuedChoice",
+        [
+            .optional("extern_ids", array(of: string(length: 1...4_096).example("unique-id-123"))),
+            .optional("all", boolean.noted("All rescued todos, not only the named ones.").example(false)),
+        ])
+
+    fileprivate static let rescuedResult = object(
+        named: "RescuedResult",
+        [
+            .required("count", integer(0...Int64.max).noted("Todos that were restored, or dropped.").example(1)),
+            .required("remaining", integer(0...Int64.max).noted("Rescued todos that are left.").example(0)),
+        ])
+}
+
+extension Operation {
+    static let leave = Operation(
+        id: "admin-leave", method: .post, path: "/admin/leave", tag: AdminEndpoints.tag.name,
+        summary: "Leave the cluster for good",
+        note: "The node stops serving, leaves the roster, and hands its data over. Its process ends after the answer.",
+        answer: Answer(status: .ok, note: "Another node has all data of this one.", schema: .roster),
+        errors: [.noHeir, .hasRescued, .handOverFailed], isAdmin: true)
+
+    static let evict = Operation(
+        id: "admin-evict", method: .post, path: "/admin/evict", tag: AdminEndpoints.tag.name, summary: "Evict a member",
+        note:
+            "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it enters as a guest.",
+        body: .eviction,
+        answer: Answer(status: .ok, note: "The eviction is on the disk, and spreads.", schema: .roster),
+        errors: [.noSuchReplica, .replicaIsAlive, .evictsItself], isAdmin: true)
+
+    static let listRescued = Operation(
+        id: "admin-list-rescued", method: .get, path: "/admin/rescued", tag: AdminEndpoints.tag.name,
+        summary: "List the rescued todos",
+        note:
+            "This node had these todos when it entered as a guest, and the cluster did not. Most of them were deleted.",
+        answer: exportTodos.answer, errors: [.downloadRuns], isAdmin: true)
+
+    static let restoreRescued = Operation(
+        id: "admin-restore-rescued", method: .post, path: "/admin/rescued/restore", tag: AdminEndpoints.tag.name,
+        summary: "Restore rescued todos",
+        note:
+            "Creates the todos again, for the whole cluster. A todo whose `extern_id` exists stays among the rescued ones.",
+        body: .rescuedChoice, answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .rescuedResult),
+        isAdmin: true)
+
+    static let dropRescued = Operation(
+        id: "admin-drop-rescued", method: .post, path: "/admin/rescued/drop", tag: AdminEndpoints.tag.name,
+        summary: "Drop rescued todos", body: .rescuedChoice,
+        answer: Answer(status: .ok, note: "The todos are gone for good.", schema: .rescuedResult), isAdmin: true)
+}
+
+extension Problem {
+    static let noHeir = Problem(status: .conflict, detail: "no other node is alive that could take the data")
+    static let hasRescued = Problem(
+        status: .conflict, detail: "only this node has its rescued todos: restore or drop them first")
+    static let handOverFailed = Problem(
+        status: .conflict, detail: "no synced node has confirmed in time that it has the data, so this node stays")
+    static let noSuchReplica = Problem(
+        status: .notFound, detail: "the roster has no member of this name; /health/info lists the roster")
+    static let replicaIsAlive = Problem(
+        status: .conflict, detail: "the member is alive: run 'leave' on it, or evict it by force")
+    static let evictsItself = Problem(status: .conflict, detail: "that is the name of this node: use 'leave'")
+}

@@ -1,0 +1,62 @@
+package import Transport
+
+/// What collection asks of a store. `Fence.carryOut` has the rules. Each request is part of one transaction.
+package enum CollectionRequest: Hashable, Sendable {
+    /// Join this roster with the stored one. Replace the absences, if they are given.
+    case amend(Roster, absences: VersionVector? = nil)
+    /// A walk has brought the state of a peer. Collect, if its floor is the prepared one.
+    case meet(CollectionState)
+    /// A whole walk has brought all rows of a peer. Join its buried creates with the stored ones.
+    case bury(VersionVector)
+    /// Choose tombstones of at least this age for a round.
+    case select(age: Duration)
+    /// This replica has all that the leader had. Keep the proposal until the leader has collected.
+    case prepare(Proposal, Fence.Ticket)
+    /// All replicas have the tombstones. Remove them, and raise the floor.
+    case collect(Proposal, Fence.Ticket)
+    /// A donor has refused the rows with these keys and these stamps of presence. Rescue the todos now, and remove
+    /// the tombstones when the floor is here.
+    case forget([EncodedRow])
+    /// A whole walk has ended that began at this ticket. Take over the donor's floor.
+    case enter(Floor, Fence.Ticket)
+}
+
+/// The answer to a `CollectionRequest`.
+package enum CollectionAnswer: Hashable, Sendable {
+    /// The request is carried out, and has removed these rows.
+    case done(removed: [Row])
+    /// The replica has changed since the ticket. Nothing was done.
+    case outdated
+    case selected(Selection)
+}
+
+/// The tombstones that the leader of a round has chosen.
+package struct Selection: Hashable, Sendable {
+    /// Limits of one round. Its transaction takes about as long as that of a large merge.
+    static let maxCount = 8_192
+    static let maxBytes = 384 << 10
+
+    /// Empty if no tombstone is old enough.
+    package internal(set) var tombstones: [EncodedRow] = []
+    /// More tombstones may be old enough.
+    package internal(set) var isFull = false
+    /// The leader's ticket at that moment.
+    package let ticket: Fence.Ticket
+
+    /// The proposal to collect these tombstones; `nil`: there are none, or the floor would name too many nodes. `state`
+    /// must have the buried creates of all replicas.
+    package func proposal(after state: CollectionState, by leader: NodeID) -> Proposal? {
+        guard !tombstones.isEmpty else { return nil }
+        return state.floor.collecting(tombstones, buried: state.buried, by: leader).map {
+            Proposal(floor: $0, tombstones: tombstones)
+        }
+    }
+}
+
+/// The change that one round makes on every replica.
+package struct Proposal: Hashable, Sendable {
+    /// The floor afterwards.
+    package let floor: Floor
+    /// The tombstones to remove. A row that has changed meanwhile stays.
+    package let tombstones: [EncodedRow]
+}

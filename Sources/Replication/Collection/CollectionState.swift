@@ -1,0 +1,89 @@
+internal import Transport
+
+/// All that a replica keeps on its disk for the collection of tombstones.
+package struct CollectionState: Hashable, Sendable {
+    /// The parts, in the order of their encoding. A store writes each one only when it has changed.
+    package enum Part: String, CaseIterable, Sendable {
+        case roster, floor, buried, absences, proposed
+    }
+
+    /// The replicas that a collection waits for.
+    package var roster = Roster() { didSet { if roster != oldValue { rehash() } } }
+    /// What was collected.
+    package internal(set) var floor = Floor() { didSet { rehash() } }
+    /// Covers every create that a delete or a later create has ended. A tombstone does not name the create that it ends.
+    package var buried = VersionVector()
+    /// Since when each absent replica is away, by this node's wall clock. Other nodes ignore this part.
+    package var absences = VersionVector()
+    /// The time of the floor in the last proposal. Creates follow it, since this node may miss the end of that round.
+    /// Other nodes ignore this part.
+    package internal(set) var proposed = HybridTime.zero
+    /// A hash of roster and floor. Walks exchange the states only if their digests differ.
+    private(set) var digest: UInt64 = 0
+    /// A hash of the floor and the roster's amendments, for heartbeats; 0: there are none.
+    package private(set) var mark: UInt32 = 0
+
+    /// The state of a new database.
+    package init() {}
+
+    /// Whether so many nodes are named that no round can add more. Collection has stopped then.
+    package var isFull: Bool { roster.isFull || buried.isFull }
+
+    /// For a file whose stamps were all moved in the same way.
+    package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
+        floor.moveTimes(move)
+        (buried, proposed) = (buried.mapTimes(move), move(proposed))
+    }
+
+    /// Whether this part is another in `other`. The answer costs nothing for a copy that has not changed.
+    package func differs(from other: Self, in part: Part) -> Bool {
+        switch part {
+        case .roster: roster != other.roster
+        case .floor: floor != other.floor
+        case .buried: buried != other.buried
+        case .absences: absences != other.absences
+        case .proposed: proposed != other.proposed
+        }
+    }
+
+    /// The bytes of one part.
+    package func encoded(_ part: Part) -> [UInt8] {
+        var bytes: [UInt8] = []
+        switch part {
+        case .roster: roster.append(to: &bytes)
+        case .floor: floor.append(to: &bytes)
+        case .buried: buried.append(to: &bytes)
+        case .absences: absences.append(to: &bytes)
+        case .proposed: bytes.append(bigEndian: proposed.rawValue)
+        }
+        return bytes
+    }
+
+    /// Replaces one part. Throws for bytes that `encoded` has not made.
+    package mutating func decode(_ part: Part, from bytes: [UInt8]) throws {
+        var reader = ByteReader(bytes)
+        try decode(part, from: &reader)
+    }
+
+    mutating func decode(_ part: Part, from reader: inout ByteReader) throws {
+        switch part {
+        case .roster: roster = try Roster(from: &reader)
+        case .floor: floor = try Floor(from: &reader)
+        case .buried: buried = try VersionVector(from: &reader)
+        case .absences: absences = try VersionVector(from: &reader)
+        case .proposed:
+            proposed = HybridTime(rawValue: try reader.integer())
+            guard proposed.milliseconds < Row.latestStampMilliseconds else { throw RowCodec.Failure.invalid }
+        }
+    }
+
+    private mutating func rehash() {
+        func hash(_ roster: Roster) -> UInt64 {
+            guard roster != Roster() || floor != Floor() else { return 0 }
+            var bytes = encoded(.floor)
+            roster.append(to: &bytes)
+            return UInt64(truncatingIfNeeded: SipHash(key0: 0, key1: 0).hash(bytes)) | 1
+        }
+        (digest, mark) = (hash(roster), UInt32(truncatingIfNeeded: hash(roster.amendments)))
+    }
+}

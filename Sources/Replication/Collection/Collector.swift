@@ -1,0 +1,105 @@
+internal import Transport
+
+/// Decides when this node leads a round of collection.
+///
+/// Every replica may lead. Each waits by its rank among the ids, and starts its wait anew when it takes part in the round
+/// of another. So the replica with the least id leads as long as it can. Two rounds at once are safe, and cost more walks.
+struct Collector: Sendable {
+    private enum Phase: Sendable {
+        case waiting(since: EngineInstant)
+        case selecting
+        case walking(Round)
+        /// `hasMore`: the next round follows at once.
+        case collecting(hasMore: Bool)
+    }
+
+    enum Step {
+        case wait
+        case ask(CollectionRequest)
+        case walk(with: [NodeID], WalkPurpose)
+    }
+
+    private let node: NodeID
+    private let interval: Duration
+    private var phase = Phase.waiting(since: .zero)
+    /// Own rounds that were stuck since the floor last rose.
+    private var stuckCount = 0
+    /// Running replicas whose walks prove nothing, and since when.
+    private(set) var failing: [NodeID: EngineInstant] = [:]
+
+    init(node: NodeID, interval: Duration) {
+        self.node = node
+        self.interval = interval
+    }
+
+    /// `replicas`: all but this node. All of them must be peers.
+    mutating func advance(
+        _ replicas: [NodeID], _ state: CollectionState, _ table: PeerTable, room: Int, at now: EngineInstant
+    ) -> Step {
+        switch phase {
+        case .selecting, .collecting: return .wait
+        case .waiting(let since):
+            let rank = replicas.count { $0 < node } + 3 * stuckCount
+            guard now - since >= interval * (1 + 1.7 * Double(rank)) else { return .wait }
+            phase = .selecting
+            return .ask(.select(age: interval))
+        case .walking(var round):
+            switch round.advance(replicas, state, leader: node, room: room, at: now, isFree: { !table.isWalking($0) }) {
+            case .walk(let nodes, let purpose):
+                phase = .walking(round)
+                return .walk(with: nodes, purpose)
+            case .collect(let proposal, let ticket):
+                phase = .collecting(hasMore: round.selection.isFull)
+                return .ask(.collect(proposal, ticket))
+            case .stuck:
+                // A replica of a later rank may reach all others, and needs a quiet time to begin.
+                stuckCount = min(stuckCount + 1, 2)
+                rest(at: now)
+                return .wait
+            case .giveUp:
+                rest(at: now)
+                return .wait
+            }
+        }
+    }
+
+    /// The store has answered the request of `.ask`; `nil`: it has failed. Returns the next request.
+    mutating func answered(_ answer: CollectionAnswer?, at now: EngineInstant) -> CollectionRequest? {
+        switch (phase, answer) {
+        case (.selecting, .selected(let selection)) where !selection.tombstones.isEmpty:
+            phase = .walking(Round(selection, at: now))
+        case (.collecting(hasMore: true), .done):
+            phase = .selecting
+            return .select(age: interval)
+        default: phase = .waiting(since: now)
+        }
+        return nil
+    }
+
+    /// Gives up the round, and begins the wait anew. A request to the store keeps its place.
+    mutating func rest(at now: EngineInstant) {
+        switch phase {
+        case .waiting, .walking: phase = .waiting(since: now)
+        case .selecting, .collecting: break
+        }
+    }
+
+    /// Another node walks with this one for a round. Of two rounds, the one with the lesser leader goes on.
+    mutating func follow(_ leader: NodeID, at now: EngineInstant) {
+        if case .walking = phase, node < leader { return }
+        rest(at: now)
+    }
+
+    /// A round has ended well, here or elsewhere.
+    mutating func floorRose(at now: EngineInstant) {
+        (failing, stuckCount) = ([:], 0)
+        rest(at: now)
+    }
+
+    mutating func walkEnded(with peer: NodeID, isProof: Bool, at now: EngineInstant) {
+        if isProof { failing[peer] = nil }
+        guard case .walking(var round) = phase, round.walkEnded(with: peer, isProof: isProof, at: now) else { return }
+        phase = .walking(round)
+        if !isProof { failing[peer] = failing[peer] ?? now }
+    }
+}

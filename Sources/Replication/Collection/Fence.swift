@@ -1,0 +1,186 @@
+package import Transport
+
+/// The rows of a store, as a `Fence` changes them within one transaction.
+package protocol FencedRows {
+    associatedtype Failure: Error
+
+    /// Hands over tombstones without a stamp after `time`, until `take` returns `false`.
+    func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(Failure)
+
+    /// Removes and returns the row with this key if it meets the condition. A todo goes to the rescued ones.
+    mutating func remove(_ key: ByteString, where condition: (Row) -> Bool) throws(Failure) -> Row?
+}
+
+/// Keeps deleted todos out of a replica after their tombstones are gone. The writer of a store owns the fence, tells it
+/// of each write, and rolls it back with a failed transaction. See DESIGN.md, "Collection".
+package struct Fence: Sendable {
+    /// Counts the changes that spoil a proof. A proof holds only if its count is the same as at its beginning.
+    package struct Ticket: Hashable, Sendable {
+        /// Todos came that an awaited floor may have ended.
+        fileprivate var arrivals = 0
+        /// Rows were removed, or the floor rose.
+        fileprivate var removals = 0
+
+        /// The ticket at the start of a process.
+        package init() {}
+    }
+
+    /// Which collected deletes the sender of some rows has applied.
+    package struct Trust: Sendable {
+        fileprivate let hasFloor: Bool
+        fileprivate let hasAwaited: Bool
+    }
+
+    /// The durable part.
+    package private(set) var state: CollectionState
+    /// The counts of this moment.
+    package private(set) var ticket = Ticket()
+    /// The join of this replica's floor and the floors that it has met since its start.
+    private var awaited: Floor
+    private var prepared: (proposal: Proposal, ticket: Ticket)?
+
+    /// Refused tombstones. They keep their todos out until the floor is here.
+    private var refused: [ByteString: EncodedRow] = [:]
+
+    /// The fence at the start of a process.
+    package init(_ state: CollectionState = CollectionState()) {
+        self.state = state
+        awaited = state.floor
+    }
+
+    // MARK: Writes and merges
+
+    /// The time that a create of `node` has to follow, since its key may have had a tombstone. A wrong clock may have led
+    /// the floor ahead. The create then follows only the stamps of its own node, so that no fence refuses it.
+    package func timeBeforeCreate(by node: NodeID, at wall: WallReading) -> HybridTime {
+        func isWrong(_ time: HybridTime) -> Bool { wall.isConfirmed && wall.isAhead(time) }
+        let time = isWrong(awaited.time) ? awaited.stamps[node] ?? .zero : awaited.time
+        return isWrong(state.proposed) ? time : max(time, state.proposed)
+    }
+
+    /// `floor`: the sender's floor before it read the rows. A broadcast may be of any age, and counts as without one.
+    package func trust(in floor: Floor) -> Trust {
+        Trust(hasFloor: floor.includes(state.floor), hasAwaited: floor.includes(awaited))
+    }
+
+    /// Whether `row` stays out. `stored`: the row with its key.
+    package func refuses(_ row: Row, over stored: Row?, _ trust: Trust) -> Bool {
+        guard !trust.hasFloor, state.floor.covers(row) else { return false }
+        guard let stored else { return true }
+        return stored.isDeleted && !row.isDeleted && stored.presence.stamp < row.presence.stamp
+    }
+
+    /// Notes a merge of `row` that has changed `stored`.
+    package mutating func noteMerge(of row: Row, over stored: Row?, _ trust: Trust) {
+        if let stored {
+            guard stored.presence.stamp != row.presence.stamp else { return }
+            guard stored.presence.stamp < row.presence.stamp else { return bury(row) }
+            bury(stored)
+        }
+        if !trust.hasAwaited, !row.isDeleted, awaited.covers(row) { ticket.arrivals += 1 }
+    }
+
+    /// Notes that a delete or a later create has ended this row.
+    package mutating func bury(_ row: Row) { if !row.isDeleted { state.buried.raise(to: row.presence.stamp) } }
+
+    /// Rows have changed in unknown ways, by damage or by another program. `buried`: the creates that have ended.
+    package mutating func noteReload(buried: VersionVector) {
+        state.buried.join(buried)
+        ticket.arrivals += 1
+        ticket.removals += 1
+    }
+
+    // MARK: Requests
+
+    /// Carries out one request. After an error the caller rolls back both rows and fence.
+    package mutating func carryOut<Rows: FencedRows>(
+        _ request: CollectionRequest, on rows: inout Rows, at wall: WallReading
+    ) throws(Rows.Failure) -> CollectionAnswer {
+        switch request {
+        case .amend(let roster, let absences):
+            state.roster.join(roster)
+            state.absences = absences ?? state.absences
+        case .meet(let peer):
+            state.roster.join(peer.roster)
+            expect(peer.floor)
+            if let prepared, prepared.proposal.floor == peer.floor {
+                return try collect(prepared.proposal, since: prepared.ticket, &rows)
+            }
+        case .bury(let buried): state.buried.join(buried)
+        case .select(let age):
+            let limit = min(wall.milliseconds, Row.latestStampMilliseconds - 1) - age.wholeNanoseconds / 1_000_000
+            return .selected(try select(upTo: HybridTime(milliseconds: limit, counter: .max), rows))
+        case .prepare(let proposal, let ticket): (prepared, state.proposed) = ((proposal, ticket), proposal.floor.time)
+        case .collect(let proposal, let ticket): return try collect(proposal, since: ticket, &rows)
+        case .forget(let named): return try forget(named, &rows)
+        case .enter(let floor, let earlier):
+            if !state.floor.includes(floor) {
+                guard earlier.arrivals == ticket.arrivals, awaited.includes(floor) else { return .outdated }
+                raise(to: floor)
+            }
+            defer { refused = [:] }
+            return try remove(refused.values.sorted { $0.key < $1.key }, &rows) { $0 == $1 && floor.covers($0) }
+        }
+        return .done(removed: [])
+    }
+
+    private func select<Rows: FencedRows>(upTo time: HybridTime, _ rows: Rows) throws(Rows.Failure) -> Selection {
+        var (selection, bytes) = (Selection(ticket: ticket), 0)
+        try rows.tombstones(upTo: time) { tombstone in
+            selection.tombstones.append(tombstone)
+            bytes += tombstone.bytes.count
+            selection.isFull = selection.tombstones.count >= Selection.maxCount || bytes >= Selection.maxBytes
+            return !selection.isFull
+        }
+        return selection
+    }
+
+    private mutating func collect<Rows: FencedRows>(
+        _ proposal: Proposal, since earlier: Ticket, _ rows: inout Rows
+    ) throws(Rows.Failure) -> CollectionAnswer {
+        guard earlier.removals == ticket.removals else { return .outdated }
+        raise(to: proposal.floor)
+        return try remove(proposal.tombstones, &rows) { $0.isDeleted && $0 == $1 }
+    }
+
+    /// A member lacks one round at most. A node with more tombstones than two rounds have gives up the others at once.
+    private mutating func forget<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows) throws(Rows.Failure)
+        -> CollectionAnswer
+    {
+        var kept = refused
+        defer { refused = kept }
+        return try remove(named, &rows) { [awaited] stored, named in
+            guard stored.presence.stamp == named.presence.stamp, awaited.covers(stored) else { return false }
+            guard stored.isDeleted, kept.count < 2 * Selection.maxCount, stored.maxBodyBytes <= 1_024 else {
+                return true
+            }
+            kept[stored.key] = EncodedRow(stored)
+            return false
+        }
+    }
+
+    private mutating func remove<Rows: FencedRows>(
+        _ named: [EncodedRow], _ rows: inout Rows, where isMeant: (_ stored: Row, _ named: Row) -> Bool
+    ) throws(Rows.Failure) -> CollectionAnswer {
+        ticket.removals += 1
+        var removed: [Row] = []
+        for each in named {
+            if let row = try rows.remove(each.key, where: { isMeant($0, each.row) }) { removed.append(row) }
+        }
+        return .done(removed: removed)
+    }
+
+    private mutating func raise(to floor: Floor) {
+        expect(floor)
+        state.floor.join(floor)
+        ticket.removals += 1
+        prepared = nil
+    }
+
+    /// Arrivals under this floor are counted only from now on, so earlier tickets end.
+    private mutating func expect(_ floor: Floor) {
+        guard !awaited.includes(floor) else { return }
+        awaited.join(floor)
+        ticket.arrivals += 1
+    }
+}

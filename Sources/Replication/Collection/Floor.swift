@@ -1,0 +1,71 @@
+internal import Transport
+
+/// What a replica keeps in place of the tombstones that it has collected.
+///
+/// A replica with a floor has every covered row that is still alive. So a covered row that it lacks was deleted, or has
+/// never reached the cluster. Floors form a lattice. Parts of a cluster that collect apart get floors of which neither
+/// includes the other.
+///
+///     time u64, rounds, stamps (two `VersionVector`s)
+package struct Floor: Hashable, Sendable {
+    /// The latest time in any collected tombstone.
+    package private(set) var time = HybridTime.zero
+    /// A value for each leader that grows with each of its rounds.
+    private var rounds = VersionVector()
+    /// Covers the collected deletes, and the creates that they ended.
+    private(set) var stamps = VersionVector()
+
+    /// The floor of a replica that has collected nothing.
+    package init() {}
+
+    /// Whether nothing was collected.
+    package var isEmpty: Bool { rounds.isEmpty }
+
+    /// Whether a replica with this floor has applied every delete that `other` stands for.
+    package func includes(_ other: Self) -> Bool {
+        time >= other.time && rounds.includes(other.rounds) && stamps.includes(other.stamps)
+    }
+
+    /// Whether the row may be a collected tombstone, or a todo that one of them ended. A damaged row has lost its stamps,
+    /// so it may be either.
+    package func covers(_ row: Row) -> Bool {
+        guard !isEmpty, stamps.covers(row.presence.stamp) || row.presence.stamp == .least else { return false }
+        return !row.isDeleted || row.latestStamp.time <= time
+    }
+
+    mutating func join(_ other: Self) {
+        time = max(time, other.time)
+        rounds.join(other.rounds)
+        stamps.join(other.stamps)
+    }
+
+    /// The floor after a round of `leader` that collects `tombstones`; `nil`: it would name too many nodes.
+    func collecting(_ tombstones: [EncodedRow], buried: VersionVector, by leader: NodeID) -> Self? {
+        let latest = tombstones.reduce(HybridTime.zero) { max($0, $1.row.latestStamp.time) }
+        var floor = self
+        floor.time = max(time, latest)
+        floor.rounds.raise(to: Stamp(time: max(latest, rounds[leader]?.successor ?? .zero), origin: leader))
+        floor.stamps.join(buried.mapTimes { min($0, latest) })
+        for tombstone in tombstones { floor.stamps.raise(to: tombstone.row.presence.stamp) }
+        return floor.rounds.isFull || floor.stamps.isFull ? nil : floor
+    }
+
+    /// For a file whose stamps were all moved in the same way.
+    mutating func moveTimes(_ move: (HybridTime) -> HybridTime) { (time, stamps) = (move(time), stamps.mapTimes(move)) }
+
+    func append(to bytes: inout [UInt8]) {
+        bytes.append(bigEndian: time.rawValue)
+        rounds.append(to: &bytes)
+        stamps.append(to: &bytes)
+    }
+
+    init(from reader: inout ByteReader) throws {
+        time = HybridTime(rawValue: try reader.integer())
+        rounds = try VersionVector(from: &reader)
+        stamps = try VersionVector(from: &reader)
+        // Creates are stamped after the floor, so later stamps must exist.
+        guard time.milliseconds < Row.latestStampMilliseconds, stamps.mapTimes({ min($0, time) }) == stamps else {
+            throw RowCodec.Failure.invalid
+        }
+    }
+}

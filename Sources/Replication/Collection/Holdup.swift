@@ -1,0 +1,25 @@
+/// A replica that keeps the cluster from collecting tombstones.
+package struct Holdup: Hashable, Sendable {
+    /// Why the replica proves nothing.
+    package enum Cause: String, Sendable, CaseIterable {
+        /// It is no living member.
+        case down
+        /// It runs, but its walks fail or leave rows out, or its program is too old.
+        case behind
+    }
+
+    /// The replica.
+    package let replica: Roster.Replica
+    /// Why it proves nothing.
+    package let cause: Cause
+    /// Since when, in milliseconds since 1970.
+    package let sinceMilliseconds: Int64
+}
+
+extension CollectionState {
+    /// The holdup by a replica that is no peer. `missedSince` counts if no absence is noted.
+    package func holdup(by replica: Roster.Replica, missedSince milliseconds: Int64) -> Holdup {
+        Holdup(
+            replica: replica, cause: .down, sinceMilliseconds: absences[replica.nodeID]?.milliseconds ?? milliseconds)
+    }
+}

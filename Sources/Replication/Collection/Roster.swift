@@ -1,0 +1,116 @@
+package import Transport
+
+/// The replicas of a cluster, running or not. Collection waits for each of them.
+///
+/// A causal-length set (Yu and Rostad 2020): a node is in while its version is even, and the greater version wins.
+///
+///     count u16, then count x (node u64, version u32, length u8, name), ascending by node
+package struct Roster: Hashable, Sendable {
+    /// A node that is in the roster.
+    package struct Replica: Hashable, Sendable {
+        /// The id of its database.
+        package let nodeID: NodeID
+        /// Printable ASCII.
+        package let name: String
+
+        /// Creates a replica.
+        package init(nodeID: NodeID, name: String) {
+            self.nodeID = nodeID
+            self.name = name
+        }
+    }
+
+    private struct Entry: Hashable, Sendable {
+        var version: UInt32
+        /// Empty for a node that is out.
+        var name: String
+        var isOut: Bool { version % 2 == 1 }
+    }
+
+    private static let maxNameBytes = 128
+    /// With this many bytes of names, a whole `CollectionState` still fits into one message of an exchange.
+    private static let maxAllNameBytes = 256 << 10
+
+    private var entries: [NodeID: Entry] = [:]
+    private var nameBytes = 0
+
+    /// An empty roster.
+    package init() {}
+
+    /// Sorted by id.
+    package var replicas: [Replica] {
+        entries.compactMap { $1.isOut ? nil : Replica(nodeID: $0, name: $1.name) }.sorted { $0.nodeID < $1.nodeID }
+    }
+
+    /// Whether further nodes find no room.
+    var isFull: Bool { entries.count >= VersionVector.maxCount || nameBytes > Self.maxAllNameBytes - Self.maxNameBytes }
+
+    /// Whether the node has left for good, or was evicted.
+    package func isOut(_ node: NodeID) -> Bool { entries[node]?.isOut == true }
+
+    /// Whether the node is in or out.
+    package func knows(_ node: NodeID) -> Bool { entries[node] != nil }
+
+    /// Adds a node, takes it in again, or gives it a new name.
+    package mutating func admit(_ replica: Replica) {
+        let old = entries[replica.nodeID]
+        guard old?.isOut != false || old?.name != replica.name else { return }
+        let version = old.map { ($0.version | 1) &+ 1 } ?? 0
+        raise(replica.nodeID, to: Entry(version: version, name: String(replica.name.prefix(Self.maxNameBytes))))
+    }
+
+    /// Takes a node out.
+    package mutating func evict(_ node: NodeID) {
+        // The last version is even, so that a node can always come back.
+        raise(node, to: Entry(version: min((entries[node]?.version ?? 0) | 1, .max - 2), name: ""))
+    }
+
+    mutating func join(_ other: Self) { for (node, entry) in other.sorted { raise(node, to: entry) } }
+
+    /// The entries that have changed since they were made. Every node adds new members by itself, so only these entries
+    /// are news for other nodes.
+    var amendments: Self {
+        var roster = Self()
+        for (node, entry) in entries where entry.version > 0 { roster.raise(node, to: entry) }
+        return roster
+    }
+
+    private var sorted: [(key: NodeID, value: Entry)] { entries.sorted { $0.key < $1.key } }
+
+    private mutating func raise(_ node: NodeID, to entry: Entry) {
+        let old = entries[node]
+        let bytes = nameBytes + entry.name.utf8.count - (old?.name.utf8.count ?? 0)
+        guard
+            old.map({ ($0.version, $0.name) < (entry.version, entry.name) })
+                ?? (entries.count < VersionVector.maxCount),
+            bytes <= Self.maxAllNameBytes
+        else { return }
+        (entries[node], nameBytes) = (entry, bytes)
+    }
+
+    func append(to bytes: inout [UInt8]) {
+        bytes.append(bigEndian: UInt16(entries.count))
+        for (node, entry) in sorted {
+            bytes.append(bigEndian: node.rawValue)
+            bytes.append(bigEndian: entry.version)
+            // A name from a damaged table of members must not make the roster unreadable.
+            let name = entry.name.utf8.filter(Self.isPrintable)
+            bytes += [UInt8(name.count)] + name
+        }
+    }
+
+    init(from reader: inout ByteReader) throws {
+        var last: NodeID?
+        for _ in 0..<(try reader.integer(UInt16.self)) {
+            let (node, version) = (NodeID(try reader.integer()), try reader.integer(UInt32.self))
+            let name = try reader.slice(Int(try reader.integer(UInt8.self)))
+            guard last.map({ $0 < node }) ?? true, version < .max, name.count <= Self.maxNameBytes,
+                name.allSatisfy(Self.isPrintable)
+            else { throw RowCodec.Failure.invalid }
+            raise(node, to: Entry(version: version, name: String(decoding: name, as: UTF8.self)))
+            last = node
+        }
+    }
+
+    private static func isPrintable(_ byte: UInt8) -> Bool { (0x20...0x7e).contains(byte) }
+}

@@ -1,0 +1,80 @@
+internal import Transport
+
+/// Keeps the roster in step with the members: adds new ones, notes absences, and evicts replaced and expired replicas.
+struct RosterKeeper: Sendable {
+    private static let interval: Duration = .seconds(1)
+    /// The wall clock may have jumped, or the whole cluster may have been down. So a replica expires only after this
+    /// process has missed it for this long, or for the whole retention.
+    private static let leastAbsence: Duration = .seconds(600)
+    /// A running copy has this node's id and another name. The two must not take turns quickly.
+    private static let renamingInterval: Duration = .seconds(30)
+
+    private let retention: Duration?
+    /// This node; `nil` until the members are known.
+    private(set) var local: Roster.Replica?
+    /// Living and failed members, and those of earlier runs.
+    private var members: [Roster.Replica] = []
+    private var missedSince: [NodeID: EngineInstant] = [:]
+    private var nextRenaming = EngineInstant.zero
+    private var notBefore = EngineInstant.zero
+
+    init(retention: Duration?) { self.retention = retention }
+
+    mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica) {
+        (self.members, self.local) = (members, local)
+    }
+
+    /// The stored roster with the members that it lacks.
+    func complete(_ roster: Roster) -> Roster {
+        var roster = roster
+        for member in members where !roster.knows(member.nodeID) { roster.admit(member) }
+        return roster
+    }
+
+    /// What the store should note, at most once a second; `nil`: nothing. Only a synced node evicts or renames.
+    mutating func amendment(
+        of state: CollectionState, _ table: PeerTable, isSynced: Bool, wallMilliseconds: Int64, at now: EngineInstant
+    ) -> CollectionRequest? {
+        guard let local, now >= notBefore else { return nil }
+        notBefore = now + Self.interval / 2
+        var roster = complete(state.roster)
+        if roster.isOut(local.nodeID) {
+            // The node returns by a walk, unless no other replica is left.
+            if roster.replicas.isEmpty, table.isEmpty { roster.admit(local) }
+        } else if !roster.knows(local.nodeID) {
+            roster.admit(local)
+        } else if isSynced, nextRenaming <= now, !roster.replicas.contains(local) {
+            roster.admit(local)
+            nextRenaming = now + Self.renamingInterval
+        }
+
+        let replicas = roster.replicas
+        let absent = replicas.filter { $0.nodeID != local.nodeID && !table.has($0.nodeID) }
+        missedSince = Dictionary(uniqueKeysWithValues: absent.map { ($0.nodeID, missedSince[$0.nodeID] ?? now) })
+        var absences = VersionVector()
+        for replica in absent {
+            let wall = HybridTime(milliseconds: wallMilliseconds)
+            let since = min(state.absences[replica.nodeID] ?? wall, wall)
+            // Only a majority evicts. A part that is cut off may lack rows, and its floor would cover them.
+            let isExpired =
+                absent.count * 2 < replicas.count
+                && isExpired(replica.nodeID, after: .milliseconds(wall.milliseconds - since.milliseconds), at: now)
+            if isSynced, isExpired || isReplaced(replica, table) {
+                roster.evict(replica.nodeID)
+            } else if isSynced || state.absences[replica.nodeID] != nil || missedSince[replica.nodeID] != now {
+                absences.raise(to: Stamp(time: since, origin: replica.nodeID))
+            }
+        }
+        return roster == state.roster && absences == state.absences ? nil : .amend(roster, absences: absences)
+    }
+
+    private func isExpired(_ node: NodeID, after absence: Duration, at now: EngineInstant) -> Bool {
+        guard let retention, let since = missedSince[node] else { return false }
+        return absence >= retention && now - since >= min(retention, Self.leastAbsence)
+    }
+
+    /// Whether a node with another database runs under the name of an absent one.
+    private func isReplaced(_ replica: Roster.Replica, _ table: PeerTable) -> Bool {
+        replica.name == local?.name || members.contains { $0.name == replica.name && table.has($0.nodeID) }
+    }
+}

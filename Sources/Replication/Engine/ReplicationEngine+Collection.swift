@@ -1,0 +1,108 @@
+package import Transport
+
+/// The collection of tombstones, and the roster that it waits for. See DESIGN.md, "Collection".
+extension ReplicationEngine {
+    /// The engine's values for collection.
+    struct Collecting: Sendable {
+        /// The store's state, its number of tombstones and the wall clock, as of the present input.
+        var state = CollectionState()
+        var tombstoneCount = 0
+        var wallMilliseconds: Int64 = 0
+        var keeper: RosterKeeper
+        var collector: Collector
+        var admission = Admission()
+        var reportedHoldups: Set<NodeID> = []
+    }
+
+    /// Call this before each input. `wallMilliseconds`: the reading of this node's wall clock.
+    package mutating func noteStore(
+        _ state: CollectionState, tombstoneCount: Int, wallMilliseconds: Int64, at now: EngineInstant
+    ) -> [Effect] {
+        (collection.tombstoneCount, collection.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
+        defer { collection.state = state }
+        if state.isFull, !collection.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
+        return noteChange(to: state, at: now)
+    }
+
+    private mutating func noteChange(to state: CollectionState, at now: EngineInstant) -> [Effect] {
+        guard state.digest != collection.state.digest else { return [] }
+        if state.mark != collection.state.mark { own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay) }
+        if state.floor != collection.state.floor {
+            collection.collector.floorRose(at: now)
+            own.forget(under: state.floor)
+        }
+        collection.admission.noteRoster(isOut: state.roster.isOut(own.id.origin), at: now)
+        return collection.state.roster.replicas.filter { state.roster.isOut($0.nodeID) }.map { .emit(.leftRoster($0)) }
+    }
+
+    /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.
+    package mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica) {
+        collection.keeper.setMembers(members, local: local)
+    }
+
+    /// The replicas that a collection would have to wait for now, sorted by id.
+    package func holdups(at now: EngineInstant) -> [Holdup] {
+        let wall = collection.wallMilliseconds
+        return otherReplicas.compactMap { replica in
+            guard table.has(replica.nodeID) else { return collection.state.holdup(by: replica, missedSince: wall) }
+            return collection.collector.failing[replica.nodeID].map {
+                Holdup(
+                    replica: replica, cause: .behind, sinceMilliseconds: wall - (now - $0).wholeNanoseconds / 1_000_000)
+            }
+        }
+    }
+
+    /// The store has carried out the request of `.collect`; `nil`: it has failed.
+    package mutating func collected(
+        _ request: CollectionRequest, _ answer: CollectionAnswer?, at now: EngineInstant
+    ) -> [Effect] {
+        if case .amend = request { return [] }
+        return collection.collector.answered(answer, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
+    }
+
+    /// Runs with each regular heartbeat.
+    mutating func advanceCollection(at now: EngineInstant) -> [Effect] {
+        guard !isLeaving else { return [] }
+        let amendment = collection.keeper.amendment(
+            of: collection.state, table, isSynced: mayLead, wallMilliseconds: collection.wallMilliseconds, at: now)
+        return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
+    }
+
+    mutating func advanceRound(at now: EngineInstant) -> [Effect] {
+        guard collection.tombstoneCount > 0, mayLead, !collection.state.isFull,
+            case let replicas = otherReplicas.map(\.nodeID), replicas.allSatisfy(table.has)
+        else {
+            collection.collector.rest(at: now)
+            return []
+        }
+        let room = configuration.maxWalks + Round.maxWalks - table.walkCount
+        switch collection.collector.advance(replicas, collection.state, table, room: room, at: now) {
+        case .wait: return []
+        case .ask(let request): return [.collect(request)]
+        case .walk(let nodes, let purpose):
+            return nodes.compactMap { table[$0] }.map { beginWalk(with: $0, for: purpose, at: now) }
+        }
+    }
+
+    /// A node that may lack rows must not raise the floor over them. An obstacle does not count, since the round finds it.
+    private var mayLead: Bool {
+        readiness.isSynced && !isLeaving && closure == nil && collection.admission.outSince == nil
+    }
+
+    private var otherReplicas: [Roster.Replica] {
+        collection.keeper.complete(collection.state.roster).replicas.filter { $0.nodeID != own.id.origin }
+    }
+
+    /// Reports a replica once, when tombstones wait for it and it has missed three rounds.
+    private mutating func reportHoldups(at now: EngineInstant) -> [Effect] {
+        guard collection.tombstoneCount > 0, isReady else {
+            collection.reportedHoldups = []
+            return []
+        }
+        let lasting = holdups(at: now).filter {
+            .milliseconds(collection.wallMilliseconds - $0.sinceMilliseconds) >= configuration.collectionInterval * 3
+        }
+        defer { collection.reportedHoldups = Set(lasting.map(\.replica.nodeID)) }
+        return lasting.filter { !collection.reportedHoldups.contains($0.replica.nodeID) }.map { .emit(.heldUp($0)) }
+    }
+}

@@ -1,0 +1,78 @@
+/// The donor's part in collection during one walk: it learns the initiator's floor, and tells a guest which rows it refuses.
+struct WalkHosting: Sendable {
+    /// Refusals that wait for the donor's next answer. One batch of ordinary keys takes a fifth of this.
+    private static let maxRefusedBytes = 2 << 20
+
+    private enum Meeting: Sendable { case none, told, met, failed }
+
+    private var meeting = Meeting.none
+    private var terms: WalkTerms?
+    private var proposal: Proposal?
+    /// The initiator's buried creates, while the donor may lack some of them.
+    private var buried: VersionVector?
+    /// The donor's floor and ticket when it accepted.
+    private var own = (floor: Floor(), ticket: Fence.Ticket())
+    /// The initiator's floor before it read any row.
+    private(set) var peerFloor = Floor()
+    private var refused: (rows: [EncodedRow], bytes: Int) = ([], 0)
+    /// Refusals were left out, so the guest needs another walk.
+    private(set) var hasOverflowed = false
+
+    /// Whether the donor lacks the initiator's floor.
+    var isBehind: Bool { !own.floor.includes(peerFloor) }
+
+    /// Whether the donor has stored the initiator's roster.
+    var hasRoster: Bool { terms != nil && meeting != .failed }
+
+    /// The next question that ends a whole walk. The answer to `topSums` goes to the initiator as a report.
+    mutating func nextEnding() -> WalkQuestion? {
+        if let buried = buried.take() { return .collect(.bury(buried)) }
+        if own.floor == peerFloor, let proposal = proposal.take() { return .collect(.prepare(proposal, own.ticket)) }
+        return terms?.step == .gather ? .topSums : nil
+    }
+
+    /// Whether the donor accepts. Otherwise it tells its state, and the initiator opens again.
+    mutating func accepts(_ terms: WalkTerms?, _ top: TopSums) throws(WalkFailure) -> Bool {
+        guard meeting != .told else { throw .unexpectedMessage }
+        (self.terms, own) = (terms, (top.collection.floor, top.ticket))
+        if buried.map(top.collection.buried.includes) == true { buried = nil }
+        guard let terms, meeting == .none else { return true }
+        guard terms.digest == top.collection.digest, terms.step != .propose else {
+            meeting = .told
+            return false
+        }
+        peerFloor = own.floor
+        return true
+    }
+
+    mutating func meet(_ state: CollectionState) throws(WalkFailure) -> CollectionRequest {
+        guard meeting == .told else { throw .unexpectedMessage }
+        (meeting, peerFloor, buried) = (.met, state.floor, state.buried)
+        return .meet(state)
+    }
+
+    mutating func meetingFailed() { meeting = .failed }
+
+    mutating func keep(_ proposal: Proposal) throws(WalkFailure) {
+        guard terms?.step == .propose, self.proposal == nil else { throw .unexpectedMessage }
+        self.proposal = proposal
+    }
+
+    /// Keeps the key and the stamp of presence of each refused row, in the form of a tombstone.
+    mutating func note(_ merge: MergeOutcome) {
+        guard terms?.isGuest == true else { return }
+        for row in merge.refused {
+            guard refused.bytes < Self.maxRefusedBytes else { return hasOverflowed = true }
+            let name = EncodedRow(
+                Row(key: row.key, presence: Register(.deleted, row.presence.stamp), text: nil, completed: nil))
+            refused.rows.append(name)
+            refused.bytes += name.bytes.count
+        }
+    }
+
+    /// The refusals since the last call. Send them only while the initiator receives.
+    mutating func takeRefusals() -> [[UInt8]] {
+        defer { refused = ([], 0) }
+        return WalkMessage.rowMessages(refused.rows, as: WalkMessage.refused)
+    }
+}

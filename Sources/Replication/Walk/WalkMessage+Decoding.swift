@@ -1,0 +1,151 @@
+internal import Transport
+
+extension WalkMessage {
+    /// Decodes one message of an exchange.
+    package static func decode(_ bytes: [UInt8]) throws(Failure) -> Self {
+        do {
+            return try read(ByteReader(bytes))
+        } catch RowCodec.Failure.unknownKind {
+            throw .unknownRecord
+        } catch let failure as Failure {
+            throw failure
+        } catch {
+            throw .malformed
+        }
+    }
+
+    private static func read(_ initial: ByteReader) throws -> Self {
+        var reader = initial
+        let version = try reader.integer(UInt8.self)
+        let kind = try reader.integer(UInt8.self)
+        // The layout of `open` (1) and `refusal` (8) is the same in every version.
+        guard versions.contains(version) || kind == 1 || kind == 8 else { throw Failure.unknownVersion(version) }
+        if kind == 1 { return try readOpen(version: version, &reader) }
+        if kind == 9 {
+            let flags = try reader.integer(UInt8.self)
+            let sender = NodeID(try reader.integer())
+            return .push(Push(reachedEveryone: flags & 1 != 0, sender: sender, changes: Array(reader.rest)))
+        }
+        let message: Self
+        switch kind {
+        case 2:
+            var tops: [TopSums] = []
+            while !reader.isAtEnd {
+                let top = try reader.integer(UInt8.self)
+                tops.append(TopSums(top: top, sums: try readSums(&reader)))
+            }
+            message = .sums(tops)
+        case 3:
+            var buckets: [BucketDigests] = []
+            while !reader.isAtEnd {
+                let (bucket, count, span) = try readDigestsHeader(&reader)
+                var entries: [BucketDigests.Entry] = []
+                entries.reserveCapacity(count)
+                for _ in 0..<count {
+                    entries.append(.init(keyHash: try reader.integer(), rowHash: try reader.integer()))
+                }
+                buckets.append(BucketDigests(bucket: bucket, entries: entries, span: span))
+            }
+            message = .digests(buckets)
+        case 4: message = .rows(try RowCodec.decodeAll(from: &reader))
+        case 5:
+            var wants: [BucketWant] = []
+            while !reader.isAtEnd {
+                let (bucket, count) = try readBucketHeader(&reader, entryBytes: 8)
+                var hashes: [UInt64] = []
+                hashes.reserveCapacity(count)
+                for _ in 0..<count { hashes.append(try reader.integer()) }
+                wants.append(BucketWant(bucket: bucket, keyHashes: hashes))
+            }
+            message = .wants(wants)
+        case 6: message = .finish
+        case 7:
+            let flags = try reader.integer(UInt8.self)
+            var done = Done(isSynced: flags & 1 != 0, hasAll: flags & 2 == 0)
+            (done.isBehind, done.hasRoster) = (flags & 4 != 0, flags & 8 != 0)
+            message = .done(done)
+        case 10:
+            let wallMilliseconds = try reader.integer(UInt64.self)
+            var heads: [ReplicationMessage.StreamHead] = []
+            while !reader.isAtEnd {
+                guard heads.count < maxHeads else { throw Failure.malformed }
+                heads.append(.init(stream: try StreamID(from: &reader), head: try reader.integer()))
+            }
+            message = .accepted(wallMilliseconds: wallMilliseconds, heads: heads)
+        case 8:
+            guard let refusal = Refusal(rawValue: try reader.integer()) else { throw Failure.malformed }
+            message = .refusal(refusal)
+        case 11: message = .cluster(try ClusterIdentity(from: &reader))
+        case 12:
+            var state = CollectionState()
+            for part in CollectionState.Part.allCases { try state.decode(part, from: &reader) }
+            message = .collection(state)
+        case 13:
+            message = .proposal(
+                Proposal(floor: try Floor(from: &reader), tombstones: try RowCodec.decodeAll(from: &reader)))
+        case 14: message = .refused(try RowCodec.decodeAll(from: &reader))
+        default: throw Failure.malformed
+        }
+        guard reader.isAtEnd else { throw Failure.malformed }
+        return message
+    }
+
+    private static func readOpen(version: UInt8, _ reader: inout ByteReader) throws -> Self {
+        let lowest = try reader.integer(UInt8.self)
+        let highest = try reader.integer(UInt8.self)
+        guard lowest <= highest, version == lowest else { throw Failure.malformed }
+        // Other versions may lay out the rest in another way.
+        guard versions.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
+        let node = NodeID(try reader.integer())
+        let wallMilliseconds = try reader.integer(UInt64.self)
+        let cluster = try ClusterIdentity(from: &reader)
+        let root = try reader.integer(UInt128.self)
+        let count = try reader.integer(UInt64.self)
+        let sums = count > 0 ? try readSums(&reader) : []
+        var open = Open(
+            lowestVersion: lowest, highestVersion: highest, node: node, wallMilliseconds: wallMilliseconds,
+            cluster: cluster, summary: TreeSummary(root: root, count: count), topSums: sums)
+        if lowest >= 2 { open.terms = try WalkTerms(from: &reader) }
+        guard reader.isAtEnd else { throw Failure.malformed }
+        return .open(open)
+    }
+
+    private static func readSums(_ reader: inout ByteReader) throws -> [UInt64] {
+        guard reader.remaining >= HashTree.fanOut * 8 else { throw Failure.malformed }
+        var sums: [UInt64] = []
+        sums.reserveCapacity(HashTree.fanOut)
+        for _ in 0..<HashTree.fanOut { sums.append(try reader.integer()) }
+        return sums
+    }
+
+    /// The header of the digests of one bucket. `span`: the part of the bucket that they cover; `nil`: all of it.
+    private static func readDigestsHeader(
+        _ reader: inout ByteReader
+    ) throws -> (bucket: UInt16, count: Int, span: ClosedRange<UInt64>?) {
+        let bucket = try reader.integer(UInt16.self)
+        let number = try reader.integer(UInt32.self)
+        var span: ClosedRange<UInt64>?
+        if number & partFlag != 0 {
+            let (first, last) = (try reader.integer(UInt64.self), try reader.integer(UInt64.self))
+            let whole = BucketDigests.whole(bucket)
+            guard whole.contains(first), whole.contains(last), first <= last, first...last != whole else {
+                throw Failure.malformed
+            }
+            span = first...last
+        }
+        let count = Int(number & ~partFlag)
+        guard count <= reader.remaining / 16 else { throw Failure.malformed }
+        return (bucket, count, span)
+    }
+
+    /// A bucket and the number of entries that follow. The number is checked against the remaining
+    /// bytes before memory is reserved.
+    private static func readBucketHeader(
+        _ reader: inout ByteReader, entryBytes: Int
+    ) throws -> (bucket: UInt16, count: Int) {
+        let bucket = try reader.integer(UInt16.self)
+        let count = Int(try reader.integer(UInt32.self))
+        guard count <= reader.remaining / entryBytes else { throw Failure.malformed }
+        return (bucket, count)
+    }
+}

@@ -1,0 +1,70 @@
+package import Transport
+
+/// Why a node leads a walk.
+package enum WalkPurpose: Hashable, Sendable {
+    case repair
+    /// The first walk of a `Round`. The donor tells its collection state at the end.
+    case gather
+    /// The second walk of a `Round`. The donor keeps the proposal at the end.
+    case propose(Proposal)
+}
+
+/// What the leader of a walk of version 2 brings along.
+package struct WalkErrand: Hashable, Sendable {
+    let purpose: WalkPurpose
+    /// See `CopyWatch`.
+    let seniority: UInt64
+    /// The node that has to answer; `nil`: any member will do. An address may have changed hands.
+    let donor: NodeID?
+
+    /// By default an ordinary walk.
+    package init(purpose: WalkPurpose = .repair, seniority: UInt64 = 0, donor: NodeID? = nil) {
+        self.donor = donor
+        self.purpose = purpose
+        self.seniority = seniority
+    }
+}
+
+/// The part of `open` that version 2 has added.
+///
+///     seniority u64, digest of the collection state u64, step u8, flags u8 (1: guest, 2: donor u64 follows)
+package struct WalkTerms: Hashable, Sendable {
+    /// The purpose, without its proposal.
+    enum Step: UInt8, Sendable { case repair, gather, propose }
+
+    let seniority: UInt64
+    let digest: UInt64
+    let step: Step
+    /// The initiator lacks the donor's floor, and wants to know which of its rows the donor refuses.
+    let isGuest: Bool
+    let donor: NodeID?
+
+    init(_ errand: WalkErrand, digest: UInt64, isGuest: Bool) {
+        (seniority, donor) = (errand.seniority, errand.donor)
+        self.digest = digest
+        self.isGuest = isGuest
+        step =
+            switch errand.purpose {
+            case .repair: .repair
+            case .gather: .gather
+            case .propose: .propose
+            }
+    }
+
+    func append(to bytes: inout [UInt8]) {
+        bytes.append(bigEndian: seniority)
+        bytes.append(bigEndian: digest)
+        bytes += [step.rawValue, UInt8(bits: isGuest, donor != nil)]
+        if let donor { bytes.append(bigEndian: donor.rawValue) }
+    }
+
+    init(from reader: inout ByteReader) throws {
+        seniority = try reader.integer()
+        digest = try reader.integer()
+        guard let step = Step(rawValue: try reader.integer()) else { throw WalkMessage.Failure.malformed }
+        self.step = step
+        let flags = try reader.integer(UInt8.self)
+        isGuest = flags & 1 != 0
+        donor = flags & 2 != 0 ? NodeID(try reader.integer()) : nil
+    }
+}

@@ -1,0 +1,92 @@
+internal import Transport
+
+/// The layout of a heartbeat after its version and its kind. A number is a big-endian u64 in version 1, and a varint in
+/// version 2.
+///
+///     origin u64, start, head, root u128, count, wall clock in ms since 1970
+///                   In version 2 the wall clock is sent as its exclusive or with `start`, which is a time too.
+///     flags u8      bit 0: ready, bit 1: synced, bit 2: blank
+///     witness       with bit 3: u64 in version 1, and its lower half in version 2
+///     cluster       with bit 4: see `ClusterIdentity`
+///     mark u32      with bit 5, from version 2 on; otherwise the mark is 0
+///     to the end    heads of others: origin u64, start, head
+extension ReplicationMessage.Heartbeat {
+    func append(to bytes: inout [UInt8], version: UInt8) {
+        func append(_ numbers: UInt64...) {
+            for number in numbers {
+                if version == 1 { bytes.append(bigEndian: number) } else { bytes.append(varint: number) }
+            }
+        }
+        let mark = version == 1 || self.mark == 0 ? nil : self.mark
+        bytes.append(bigEndian: stream.origin.rawValue)
+        append(stream.start, head)
+        bytes.append(bigEndian: summary.root)
+        append(summary.count, version == 1 ? wallMilliseconds : wallMilliseconds ^ stream.start)
+        bytes.append(UInt8(bits: isReady, isSynced, isBlank, witness != nil, cluster != nil, mark != nil))
+        if let witness {
+            if version == 1 {
+                bytes.append(bigEndian: witness)
+            } else {
+                bytes.append(bigEndian: UInt32(truncatingIfNeeded: witness))
+            }
+        }
+        cluster?.append(to: &bytes)
+        if let mark { bytes.append(bigEndian: mark) }
+        for other in others {
+            bytes.append(bigEndian: other.stream.origin.rawValue)
+            append(other.stream.start, other.head)
+        }
+    }
+
+    init(from reader: inout ByteReader, version: UInt8) throws {
+        func number() throws -> UInt64 { version == 1 ? try reader.integer() : try reader.varint() }
+        func streamHead() throws -> ReplicationMessage.StreamHead {
+            .init(stream: StreamID(origin: NodeID(try reader.integer()), start: try number()), head: try number())
+        }
+        let own = try streamHead()
+        let summary = TreeSummary(root: try reader.integer(), count: try number())
+        let (wallMilliseconds, flags) = (
+            try number() ^ (version == 1 ? 0 : own.stream.start), try reader.integer(UInt8.self)
+        )
+        self.init(
+            stream: own.stream, head: own.head, summary: summary, wallMilliseconds: wallMilliseconds,
+            isReady: flags & 1 != 0, isSynced: flags & 2 != 0, isBlank: flags & 4 != 0)
+        if flags & 8 != 0 {
+            witness = version == 1 ? try reader.integer(UInt64.self) : UInt64(try reader.integer(UInt32.self))
+        }
+        if flags & 16 != 0 { cluster = try ClusterIdentity(from: &reader) }
+        if version == 1 { mark = nil } else if flags & 32 != 0 { mark = try reader.integer(UInt32.self) }
+        while !reader.isAtEnd { others.append(try streamHead()) }
+    }
+}
+
+extension UInt8 {
+    /// A byte of flags, from the lowest bit on.
+    init(bits: Bool...) { self = bits.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) } }
+}
+
+extension [UInt8] {
+    /// Unsigned LEB128: seven bits in each byte, the lowest first. The eighth bit says that another byte follows.
+    fileprivate mutating func append(varint number: UInt64) {
+        var rest = number
+        while rest >= 0x80 {
+            append(UInt8(truncatingIfNeeded: rest) | 0x80)
+            rest >>= 7
+        }
+        append(UInt8(rest))
+    }
+}
+
+extension ByteReader {
+    /// Refuses more than 64 bits.
+    fileprivate mutating func varint() throws -> UInt64 {
+        var number: UInt64 = 0
+        for shift in stride(from: 0, to: 64, by: 7) {
+            let byte = try integer(UInt8.self)
+            guard shift < 63 || byte <= 1 else { break }
+            number |= UInt64(byte & 0x7f) << shift
+            if byte < 0x80 { return number }
+        }
+        throw ReplicationMessage.Failure.malformed
+    }
+}

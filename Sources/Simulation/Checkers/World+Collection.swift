@@ -1,0 +1,124 @@
+internal import Replication
+internal import Transport
+
+/// Collection brings no deleted todo back, takes no living one away, and leaves no tombstone for ever.
+extension World {
+    /// Checks a result that is durable now. A commit that failed may be durable too.
+    func noteCollection(_ result: DatabaseResult, on node: SimulatedNode) {
+        switch (result.work, result.outcome) {
+        case (.write, .written(let encoded, let before)):
+            if before?.presence != encoded.row.presence { noteStored(encoded.row, on: node) }
+        case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
+            for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.row, on: node) }
+        case (.collect(.select, _), _): node.roundBeganAt = now
+        case (.collect(.collect(let proposal, _), _), .collected(.done)): noteRound(proposal, of: node)
+        case (.collect(.collect(let proposal, _), _), .failed): noteRound(proposal, of: node)
+        case (.collect(.forget, _), .collected(.done(let removed))): for row in removed { noteForgotten(row, by: node) }
+        case (.collect(.forget(let refused), _), .failed):
+            // The commit may have reached the disk. Its rows are among the rescued ones then.
+            if graveyard.expectsGuests || hasShortRetention {
+                for row in refused {
+                    graveyard.contest(row.key, upTo: (node.replica.rows[row.key] ?? row).row.latestStamp)
+                }
+            }
+        case (.collect(.enter, _), .collected(.done(let removed))):
+            for row in removed { noteForgotten(row, by: node) }
+            stats.entries += 1
+            say("\(node.name) enters as a guest")
+            if options.faults.onlyCollect { violate(.guest, "\(node.name) is a guest, though nothing went wrong") }
+        default: break
+        }
+    }
+
+    private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
+        stats.rounds += 1
+        say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
+        let roster = Set(leader.replica.collection.state.roster.replicas.map(\.nodeID))
+        let replicas = nodes.filter { node in
+            node === leader
+                || (roster.contains(node.nodeID) && !nodes.contains { $0.isCopy && $0.nodeID == node.nodeID })
+        }
+        let whole = replicas.filter {
+            !$0.disk.isDamaged && !$0.isCopy && $0.discardedAt ?? .zero < leader.roundBeganAt
+        }
+        graveyard.rounds.append((proposal.floor, Set(whole.map(\.nodeID))))
+        for tombstone in proposal.tombstones {
+            let creates = (ledger.todos[tombstone.key]?.presence ?? []).map {
+                Graveyard.Create(key: tombstone.key, stamp: $0.stamp)
+            }
+            let held = creates.filter { create in replicas.contains { $0.heldCreates.contains(create) } }
+            graveyard.bury(tombstone.row, with: held, under: proposal.floor)
+        }
+    }
+
+    /// A database has stored a row. It must not take back a create that its floor has ended.
+    private func noteStored(_ row: Row, on node: SimulatedNode) {
+        guard !row.isDeleted else { return }
+        let create = Graveyard.Create(key: row.key, stamp: row.presence.stamp)
+        if !node.disk.isDamaged { node.heldCreates.insert(create) }
+        // A tombstone may have taken an edit along that is later than a stranger's create.
+        guard let grave = graveyard.graves[row.key], create.stamp <= grave.tombstone.latestStamp,
+            node.replica.visible(row.key)?.presence == row.presence
+        else { return }
+        if let floor = graveyard.buried[create] {
+            if node.floorBeforeCommit.includes(floor), !graveyard.isContested(row.key, create.stamp) {
+                violate(.resurrection, "\(node.name) takes \(row.key) back")
+            }
+        } else {
+            graveyard.contest(row.key, upTo: row.latestStamp)
+        }
+    }
+
+    /// A guest has given up a row. A node that every round has waited for has no todo to give up.
+    private func noteForgotten(_ row: Row, by node: SimulatedNode) {
+        node.view.forget(row.key)
+        let isEnded = graveyard.hasEnded(row.key, row.presence.stamp)
+        guard !row.isDeleted || !isEnded else { return }
+        if node.rescued.insert(row.key).inserted { stats.rescued += 1 }
+        say("\(node.name) gives up \(row.key), which \(isEnded ? "was" : "was not") deleted")
+        let wasAwaited =
+            !node.isCopy && graveyard.rounds.allSatisfy { $0.databases.contains(node.nodeID) || !$0.floor.covers(row) }
+        if wasAwaited || !(graveyard.expectsGuests || hasShortRetention) {
+            violate(.guest, "\(node.name) gives up \(row.key)")
+        }
+        if !graveyard.hasEnded(row.key, row.latestStamp) { graveyard.contest(row.key, upTo: row.latestStamp) }
+    }
+
+    /// The node's database, or a part of it, is thrown away. Deletes are lost with it if no other floor stands for them.
+    func noteLoss(of lost: SimulatedNode) {
+        graveyard.expectsGuests = true
+        lost.heldCreates = []
+        for index in graveyard.rounds.indices { graveyard.rounds[index].databases.remove(lost.nodeID) }
+        let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.collection.state.floor)
+        for (key, grave) in graveyard.graves where !floors.contains(where: { $0.includes(grave.floor) }) {
+            graveyard.contest(key, upTo: .least)
+        }
+    }
+
+    /// Whether creates may have to follow a floor that a wrong clock has led ahead.
+    func isFloorAhead(of wall: WallReading) -> Bool {
+        graveyard.graves.values.contains { wall.isAhead($0.floor.time) }
+            || (!wall.isConfirmed && nodes.contains { wall.isAhead($0.replica.collection.state.proposed) })
+    }
+
+    /// After the healing: the operator evicts the nodes that are gone, and all tombstones go. Those of a clock that was
+    /// ahead wait for their time.
+    func checkTombstones() {
+        guard hasQuickCollection else { return }
+        let limit = present.map { min(reading($0).milliseconds, $0.clock.milliseconds(at: now)) }.min() ?? 0
+        func isCollected() -> Bool {
+            areEqual && areSynced && isQuiet
+                && !present[0].replica.rows.values.contains {
+                    $0.row.isDeleted && $0.row.latestStamp.time.milliseconds < limit - 3_000
+                }
+        }
+        for _ in 0..<240 {
+            if isCollected() { return }
+            let gone = Set(present.flatMap { $0.replica.collection.state.roster.replicas.map(\.nodeID) })
+                .subtracting(present.map(\.nodeID))
+            for node in gone.sorted() { evict(node, on: present[0].index) }
+            run(until: now + .milliseconds(250))
+        }
+        violate(.tombstones, "\(present[0].replica.collection.tombstoneCount) are left after a minute")
+    }
+}

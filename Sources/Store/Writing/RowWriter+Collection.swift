@@ -1,0 +1,39 @@
+internal import Replication
+
+extension RowWriter: FencedRows {
+    func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
+        try table.tombstones(upTo: time, take)
+    }
+
+    /// Takes the named todos out of `rescued`, and returns their number. With `restores` each is created again; one whose
+    /// key exists stays.
+    func releaseRescued(
+        _ externIDs: [String], restores: Bool, _ connection: borrowing Connection
+    ) throws(StoreError) -> Int {
+        let select = try Statement("SELECT * FROM rescued WHERE extern_id = ?1", on: connection)
+        let delete = try Statement("DELETE FROM rescued WHERE id = ?1", on: connection)
+        var count = 0
+        for externID in externIDs {
+            try select.bind(externID, at: 1)
+            let found = try select.step() ? select.todo() : nil
+            select.reset()
+            guard let todo = found else { continue }
+            if restores,
+                case .exists = try create(
+                    ByteString(todo.externID), ByteString(todo.text), isCompleted: todo.isCompleted,
+                    atMilliseconds: todo.createdAtMilliseconds)
+            {
+                continue
+            }
+            try delete.bind(todo.id, at: 1)
+            try delete.run()
+            count += 1
+        }
+        noteRescuedChange()
+        return count
+    }
+}
+
+extension Connection {
+    func rescuedCount() throws(StoreError) -> Int { Int(try integer("SELECT count(*) FROM rescued")) }
+}
