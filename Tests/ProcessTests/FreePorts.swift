@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 import Testing
 
 /// Ports for nodes. `scripts/check` runs two processes with tests at the same time, and a port is free while its node
@@ -8,14 +9,18 @@ enum FreePorts {
     private static let own: Range<Int>? = stride(from: 20_000, to: 32_000, by: 1_000).shuffled()
         .first { bound($0, SOCK_STREAM) != nil }.map { $0 + 1..<$0 + 1_000 }
 
+    /// Ports are given out in turn: a port stays free until its node starts, and other tests run meanwhile.
+    private static let turn = Atomic(0)
+
     /// Ports that are free now, for UDP and TCP.
     static func take(_ count: Int) throws -> [Int] {
         let own = try #require(own, "other processes use all ports from 20000 to 32000")
         var ports: [Int] = []
-        while ports.count < count {
-            let port = Int.random(in: own)
+        for _ in own where ports.count < count {
+            let port = own.lowerBound + turn.add(1, ordering: .relaxed).newValue % own.count
             if !ports.contains(port), isFree(port, SOCK_STREAM), isFree(port, SOCK_DGRAM) { ports.append(port) }
         }
+        try #require(ports.count == count, "too few ports are free")
         return ports
     }
 
