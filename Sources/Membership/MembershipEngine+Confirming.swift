@@ -107,6 +107,7 @@ extension MembershipEngine {
     package mutating func forgetAbsent(at now: EngineInstant, where isGone: (NodeID) -> Bool) -> [Effect] {
         enter(now)
         let failed = table[.retired].filter { table[$0].status == .failed && table[$0].nodeID.map(isGone) == true }
+        prober.noteEvicted(failed.map { table[$0].address })
         for slot in failed.sorted(by: { table[$0].name < table[$1].name }) { forget(slot) }
         for member in joiner.missedMembers where member.nodeID.map(isGone) == true { joiner.memberSettled(member.name) }
         return takeEffects()

@@ -7,6 +7,7 @@ extension MembershipEngine {
         _ message: MembershipMessage, from peer: PeerAddress, at now: EngineInstant
     ) -> [Effect] {
         enter(now)
+        askIfEvicted(peer)
         switch message {
         case .ping(let body): receivePing(body, from: peer)
         case .indirectPing(let body): receiveIndirectPing(body, from: peer)

@@ -124,6 +124,15 @@ extension MembershipEngine {
         perform(.pushPull(with: peer, isJoin: true))
     }
 
+    /// Dials an evicted member that was only cut off. No node looks for that member, and its own probes succeed again. So
+    /// its suspicions from the time of the cut would end as verdicts.
+    mutating func askIfEvicted(_ peer: PeerAddress) {
+        guard prober.evicted.contains(peer), !isLeaving, table.livingSlot(at: peer) == nil,
+            prober.mayAskBack(at: clock.time)
+        else { return }
+        perform(.pushPull(with: peer, isJoin: false))
+    }
+
     /// Call this for every ping that came on an exchange: it proves that others reach this node.
     package mutating func streamPingCame(at now: EngineInstant) -> [Effect] {
         enter(now)

@@ -79,6 +79,7 @@ extension MembershipEngine {
             if weDialled && incarnation != before { perform(.pushPull(with: peer, isJoin: false)) }
         }
         if weDialled {
+            prober.noteDialled(peer)
             if let refusal { joiner.report(Self.outcome(refusal), from: peer, at: clock.time, using: &generator) }
             takeStartDecision()
         }

@@ -11,6 +11,7 @@ struct Prober: Sendable {
 
     /// Least time between dials of peers that probe this node while it knows no living member.
     private static let askingBackInterval: Duration = .milliseconds(250)
+    private static let maxEvicted = 64
 
     private var sequences: SequenceNumbers
     private var pings: [UInt32: Purpose] = [:]
@@ -18,6 +19,8 @@ struct Prober: Sendable {
     private(set) var relayCount = 0
     private var health: LocalHealth
     private var askingBack = RateWindow(every: askingBackInterval)
+    /// The addresses of the latest members that were forgotten for their eviction.
+    private(set) var evicted: [PeerAddress] = []
 
     init(sequences: SequenceNumbers, healthLimit: Int) {
         self.sequences = sequences
@@ -95,6 +98,11 @@ struct Prober: Sendable {
 
     /// Whether a peer that probes this node may be dialled now. Each `true` uses up the interval.
     mutating func mayAskBack(at now: EngineInstant) -> Bool { askingBack.take(of: 1, at: now) }
+
+    mutating func noteEvicted(_ addresses: [PeerAddress]) { evicted = (evicted + addresses).suffix(Self.maxEvicted) }
+
+    /// A node at this address has answered a dial, so the two know of each other again.
+    mutating func noteDialled(_ peer: PeerAddress) { evicted.removeAll { $0 == peer } }
 
     // MARK: - Local health
 

@@ -323,6 +323,16 @@ struct ProbingTests {
         #expect(!told("c", 50))
     }
 
+    @Test("An evicted member that sends again is dialled; a stranger is not")
+    func evictedReturns() {
+        var engine = MembershipEngine.joined(["b", "c"])
+        _ = engine.receive(.dead(accusation("c", from: "b")), from: address(of: "b"), at: .zero)
+        _ = engine.forgetAbsent(at: .zero) { _ in true }
+        let ping = MembershipMessage.ping(PingBody(sequence: 1, node: "a"))
+        #expect(engine.receive(ping, from: address(of: "d"), at: .zero).pushPulls == [])
+        #expect(engine.receive(ping, from: address(of: "c"), at: .zero).pushPulls == [address(of: "c")])
+    }
+
     @Test("Suspicions that start and end without pause leave a bounded number of timers")
     func timersAreBounded() {
         var engine = MembershipEngine.joined(["b", "c"])
