@@ -100,7 +100,8 @@ struct CommandLineTests {
     @Test("-keygen explains how to use the key, and does not repeat it")
     func keygen() throws {
         let key = try ClusterKey.random()
-        #expect(!KeyAnnouncement(key: key).explanation.contains(key.base64))
+        let text = KeyAnnouncement(key: key).explanation
+        #expect(text.contains("encrypt_key:") && !text.contains(key.base64))
     }
 
     private func values(_ arguments: [String]) async throws -> [String: String] { try await options(arguments).values }

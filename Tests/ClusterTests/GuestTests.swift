@@ -117,6 +117,18 @@ struct GuestTests {
         #expect(guest.collect(.meet(donor.fence.state), at: later) == .done(removed: proposal.tombstones.map(\.row)))
     }
 
+    @Test("creates still follow a proposed floor after a lower proposal")
+    mutating func lowerProposal() throws {
+        guard case .selected(let selection) = donor.collect(.select(age: .zero), at: later) else {
+            throw WalkError.store
+        }
+        let high = try #require(selection.proposal(after: donor.fence.state, by: donor.nodeID))
+        for proposal in [high, Proposal(floor: Floor(), tombstones: [])] {
+            _ = guest.collect(.prepare(proposal, guest.fence.ticket), at: later)
+        }
+        #expect(guest.fence.timeBeforeCreate(by: guest.nodeID, at: reading(0)) == high.floor.time)
+    }
+
     @Test("a create under a slow clock wins over the collected tombstone of its key")
     mutating func createAfterFloor() throws {
         let tombstone = try #require(donor.rows["deleted"])

@@ -5,6 +5,7 @@ internal import Store
 struct Tidying {
     /// Rounds at one tick, at most.
     private static let maxRounds = 4
+    private static let retryTicks = 60
 
     /// Time between rounds; `nil` for a member, whose core leads them.
     private let interval: Duration?
@@ -24,8 +25,10 @@ struct Tidying {
         ticksToShrink = present != last ? 2 : ticksToShrink.flatMap { $0 > 0 ? $0 - 1 : nil }
         last = present
         if ticksToShrink == 0 {
+            // This wait stays if the store throws.
+            ticksToShrink = Self.retryTicks
             isHindered = try await !store.shrink(isRepeated: isHindered)
-            if isHindered { ticksToShrink = 2 }
+            ticksToShrink = isHindered ? 2 : nil
         }
 
         guard let interval, store.collection.tombstoneCount > 0, nextRound <= .now else { return }

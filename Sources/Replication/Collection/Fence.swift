@@ -110,7 +110,11 @@ package struct Fence: Sendable {
         case .select(let age):
             let limit = min(wall.milliseconds, Row.latestStampMilliseconds - 1) - age.wholeNanoseconds / 1_000_000
             return .selected(try select(upTo: HybridTime(milliseconds: limit, counter: .max), rows))
-        case .prepare(let proposal, let ticket): (prepared, state.proposed) = ((proposal, ticket), proposal.floor.time)
+        case .prepare(let proposal, let ticket):
+            prepared = (proposal, ticket)
+            // The round of an earlier proposal may have succeeded elsewhere.
+            let isWrong = wall.isConfirmed && wall.isAhead(state.proposed)
+            state.proposed = max(isWrong ? .zero : state.proposed, proposal.floor.time)
         case .collect(let proposal, let ticket): return try collect(proposal, since: ticket, &rows)
         case .forget(let named): return try forget(named, &rows)
         case .enter(let floor, let earlier):

@@ -44,7 +44,7 @@ extension World {
         }
         guard stamp.origin == node.nodeID else { return }
         guard !(before.map { wall.isAhead($0.latestStamp.time) } ?? false) else { return }
-        guard !wall.isAhead(stamp.time) || !isFloorAhead(of: wall) else { return }
+        guard !wall.isAhead(stamp.time) || !isFloorAhead(of: wall, on: node) else { return }
         if let last = lastTimes[node.index], last.origin == stamp.origin, stamp.time <= last.time {
             violate(.clock, "\(node.name) went from \(last.time) to \(stamp.time)")
         }
@@ -64,7 +64,7 @@ extension World {
     /// stamp of a write over a row from the future cannot be.
     func isTimely(_ row: Row, after before: Row?, on node: SimulatedNode) -> Bool {
         if let before, error(of: before) > Self.longestError + Self.longestLead { return false }
-        if error(of: row) > Self.longestError, isFloorAhead(of: WallReading(milliseconds: trueMilliseconds)) {
+        if error(of: row) > Self.longestError, isFloorAhead(of: WallReading(milliseconds: trueMilliseconds), on: node) {
             return false
         }
         return abs(error(of: row)) <= Self.longestError + Self.longestLead || hearsMost(node)

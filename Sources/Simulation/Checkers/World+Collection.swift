@@ -7,7 +7,9 @@ extension World {
     func noteCollection(_ result: DatabaseResult, on node: SimulatedNode) {
         switch (result.work, result.outcome) {
         case (.write, .written(let encoded, let before)):
-            if before?.presence != encoded.row.presence { noteStored(encoded.row, on: node) }
+            guard before?.presence != encoded.row.presence else { return }
+            checkCreate(encoded.row, on: node)
+            noteStored(encoded.row, on: node)
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.row, on: node) }
         case (.collect(.select, _), _): node.roundBeganAt = now
@@ -49,6 +51,14 @@ extension World {
             let held = creates.filter { create in replicas.contains { $0.heldCreates.contains(create) } }
             graveyard.bury(tombstone.row, with: held, under: proposal.floor)
         }
+    }
+
+    /// A node stamps a create after every delete under its own floor, unless a wrong clock has led a floor ahead.
+    private func checkCreate(_ row: Row, on node: SimulatedNode) {
+        guard !row.isDeleted, let grave = graveyard.graves[row.key], node.floorBeforeCommit.includes(grave.floor),
+            row.presence.stamp <= grave.tombstone.presence.stamp, !isFloorAhead(of: reading(node), on: node)
+        else { return }
+        violate(.clock, "\(node.name) creates \(row.key) before its collected delete")
     }
 
     /// A database has stored a row. It must not take back a create that its floor has ended.
@@ -96,9 +106,9 @@ extension World {
     }
 
     /// Whether creates may have to follow a floor that a wrong clock has led ahead.
-    func isFloorAhead(of wall: WallReading) -> Bool {
+    func isFloorAhead(of wall: WallReading, on node: SimulatedNode) -> Bool {
         graveyard.graves.values.contains { wall.isAhead($0.floor.time) }
-            || (!wall.isConfirmed && nodes.contains { wall.isAhead($0.replica.collection.state.proposed) })
+            || (!wall.isConfirmed && wall.isAhead(node.replica.collection.state.proposed))
     }
 
     /// After the healing: the operator evicts the nodes that are gone, and all tombstones go. Those of a clock that was

@@ -48,7 +48,7 @@ final class ChangedRows {
     private let nodeID: NodeID
     private let wall: WallReading
     private let isTakeOver: Bool
-    /// See `Fence.timeBeforeCreate`; `nil`: no tombstone was collected.
+    /// See `Fence.timeBeforeCreate`; `nil`: no round has begun.
     private let floorTime: HybridTime?
     private let foreign: Statement
     private let stored: Statement
@@ -66,7 +66,8 @@ final class ChangedRows {
         self.wall = wall
         self.isTakeOver = isTakeOver
         let state = try CollectionRecord.read(connection)
-        floorTime = state.floor.isEmpty ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
+        floorTime =
+            state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
         foreign = try Statement(
             "SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1", on: connection)
         stored = try Statement(RowColumns.todos + " WHERE t.id = ?1", on: connection)
