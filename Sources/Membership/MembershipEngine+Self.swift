@@ -75,6 +75,8 @@ extension MembershipEngine {
     /// from a running copy of it. One answer ends that of an earlier run. A copy raises its incarnation beyond the
     /// answer. It is answered slowly, since neither side can win.
     private mutating func refuteOtherAddress(_ alive: AliveBody, tell peer: PeerAddress?) {
+        // A node that waits sends no answer, so a repeated entry proves no copy.
+        guard !isHeldBack else { return }
         if own.hasRefutedAddress, alive.incarnation > incarnation { report(own.conflict(with: alive)) }
         switch own.answerToAddress(alive.incarnation, at: clock.time) {
         case .refuteNow: refute(alive.incarnation, tell: peer)

@@ -6,6 +6,17 @@ import Transport
 struct IdentityTests {
     let stranger = NodeID(999)
 
+    @Test("Gossip about the former address of a node that waits at its start is no name conflict")
+    func formerAddressWhileHeldBack() {
+        var engine = MembershipEngine.alone()
+        let (former, seed) = (alive("a", incarnation: 3, at: address(40)), address(of: "b"))
+        _ = engine.join(seeds: ["\(seed)"], at: .zero)
+        let nodes = [alive("b"), former].map { PushPullNode(member: $0, state: .alive) }
+        _ = engine.merge(PushPull(isJoin: true, nodes: nodes), from: seed, weDialled: true, at: .zero)
+        #expect(engine.isHeldBack)
+        for _ in 0..<2 { #expect(engine.receive(.alive(former), from: seed, at: .zero).events == []) }
+    }
+
     @Test("A member moves to a new address at once, by the ordinary rule of incarnations")
     func sameOriginMoves() throws {
         var engine = MembershipEngine.joined(["b", "c"])
