@@ -72,6 +72,17 @@ package struct MessagePackReader: Sendable {
         return value
     }
 
+    /// A number of either width, or an integer. The result may be infinite, or not a number.
+    package mutating func double() throws(MessagePackError) -> Double {
+        switch try headByte() {
+        case 0xcb: return Double(bitPattern: try bigEndian(bytes: 8))
+        case 0xca: return Double(Float(bitPattern: UInt32(try bigEndian(bytes: 4))))
+        default:
+            position -= 1
+            return Double(try integer(as: Int64.self))
+        }
+    }
+
     /// A Boolean, also if it is written as 0 or 1.
     package mutating func bool() throws(MessagePackError) -> Bool {
         let start = position

@@ -7,7 +7,9 @@ internal import Transport
 /// | text and bytes alike | fixraw `a0+n` below 32 bytes, raw16 `da`, raw32 `db`; never str8 `d9`, never bin |
 /// | integer | the smallest of `00..7f`, `cc`, `cd`, `ce`, `cf` |
 /// | nothing | `c0` |
+/// | floating point | `cb` |
 /// | map headers | `80+n`, `de`, `df` |
+/// | array headers | `90+n`, `dc`, `dd` |
 ///
 /// Integers are big-endian. Map keys are written in the order of the calls. Sort them if equal values must give equal
 /// bytes.
@@ -49,20 +51,26 @@ package struct MessagePackWriter: Sendable {
     }
 
     /// Writes the head of a map with `count` pairs. The caller then writes key, value, key, value.
-    package mutating func writeMapHeader(_ count: Int) {
-        precondition(count >= 0, "a map of \(count) pairs")
-        precondition(count <= Int(UInt32.max), "\(count) pairs do not fit a map")
-        if count < 16 {
-            bytes.append(0x80 | UInt8(count))
-        } else if let count = UInt16(exactly: count) {
-            writeHead(0xde, count)
-        } else {
-            writeHead(0xdf, UInt32(count))
-        }
-    }
+    package mutating func writeMapHeader(_ count: Int) { writeHeader(count, short: 0x80, long: 0xde) }
+
+    /// Writes the head of an array. The caller then writes `count` values.
+    package mutating func writeArrayHeader(_ count: Int) { writeHeader(count, short: 0x90, long: 0xdc) }
+
+    /// Writes all 64 bits.
+    package mutating func write(_ value: Double) { writeHead(0xcb, value.bitPattern) }
 
     /// Appends bytes that are not a MessagePack value, such as a payload whose length was written before.
     package mutating func writeUnframed(_ rest: [UInt8]) { bytes += rest }
+
+    private mutating func writeHeader(_ count: Int, short: UInt8, long: UInt8) {
+        if count < 16 {
+            bytes.append(short | UInt8(count))
+        } else if let count = UInt16(exactly: count) {
+            writeHead(long, count)
+        } else {
+            writeHead(long + 1, UInt32(count))
+        }
+    }
 
     private mutating func writeRaw(_ value: [UInt8]) {
         precondition(value.count <= Int(UInt32.max), "\(value.count) bytes do not fit a raw32")
