@@ -176,7 +176,7 @@ let package = Package(
             dependencies: [
                 "AutoClusterSync", "Executable", "Keys", "Membership", "Operations", "Replication", "Simulation",
                 "Store",
-                "TestSupport", "Transport", "TransportUDP", "TransportZMQ",
+                "TestSupport", "Transport", "TransportKit", "TransportUDP", "TransportZMQ",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
@@ -190,7 +190,7 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "TransportUDPTests",
-            dependencies: ["CSockets", "Keys", "TestSupport", "Transport", "TransportKit", "TransportUDP"],
+            dependencies: ["CSockets", "CSodium", "Keys", "TestSupport", "Transport", "TransportKit", "TransportUDP"],
             resources: [.copy("Fixtures")], swiftSettings: strict),
         .testTarget(
             name: "TransportZMQTests",

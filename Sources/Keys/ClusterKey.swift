@@ -1,8 +1,8 @@
 internal import CSodium
 public import Transport
 
-/// The 32-byte key that all nodes of a cluster share. The key itself encrypts nothing: packets and exchanges use
-/// subkeys of it.
+/// The 32-byte key that all nodes of a cluster share. Packets and exchanges use subkeys of it. The key itself
+/// encrypts only in the format of Serf agents.
 ///
 /// `print`, string interpolation and reflection show none of its bytes. It is wiped when the last reference goes.
 ///
@@ -88,6 +88,11 @@ public final class ClusterKey: @unchecked Sendable {
             crypto_kdf_derive_from_key(
                 $0, Self.byteCount, 1, purpose.context, memory.assumingMemoryBound(to: UInt8.self))
         }
+    }
+
+    /// Passes the key itself to a libsodium call, for a foreign format without subkeys. Do not keep the pointer.
+    package func withBytes<Result>(_ body: (UnsafePointer<UInt8>) -> Result) -> Result {
+        withExtendedLifetime(self) { body(memory.assumingMemoryBound(to: UInt8.self)) }
     }
 
     /// A copy of the key, which the caller must wipe.

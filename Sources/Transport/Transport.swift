@@ -50,10 +50,21 @@ public protocol Transport: Sendable {
     /// Sets the peers that `broadcast` reaches, without the node itself. Replaces the earlier list.
     func setPeers(_ peers: [Peer])
 
+    /// Tells whether the member at `peer` is another program, such as a Serf agent, which reads only its own formats.
+    ///
+    /// The node calls this whenever it hears of a member, and before it sends to the member. The hint applies to all
+    /// later messages and exchanges. Takes constant time and never waits. A wrapper must forward the call.
+    func introduce(_ peer: PeerAddress, isForeign: Bool)
+
     /// Moves messages until the calling task is cancelled. Messages handed over before the cancellation are still sent
     /// if the network takes them at once. When `run` returns, every socket and thread has ended and every queue is
     /// finished.
     func run() async throws(TransportError)
+}
+
+extension Transport {
+    /// Does nothing, which suits a plugin that no other program speaks to.
+    public func introduce(_ peer: PeerAddress, isForeign: Bool) {}
 }
 
 /// The subject of a message. Each channel has its own queues.

@@ -2,7 +2,7 @@ import Transport
 import TransportKit
 
 /// A membership exchange in clear, which is one of memberlist's streams: its messages have no length in front, and it
-/// has errors instead of a handshake.
+/// has errors instead of a handshake. An arriving message may be a `CompressedMessage`.
 ///
 /// Each search for the end of a message starts at the beginning of the message. A peer that sends single bytes could
 /// make this a quadratic effort. Therefore a long message is searched again only when it has grown by an eighth, or
@@ -17,11 +17,25 @@ struct BareStream: Sendable {
     /// The longest error message that is searched for a known text.
     private static let maxErrorBytes = 1_024
 
+    static let errorType: UInt8 = 0x0d
     static let encryptionNotConfigured = "Remote state is encrypted and encryption is not configured"
     static let remoteNotEncrypted = "Encryption is configured but remote state is not encrypted"
 
+    /// Decompresses messages, and adds up their sizes for the limit of the connection.
+    private struct Expansion {
+        let shared: ForeignStreams
+        var totalBytes = 0
+
+        mutating func expand(_ codes: ArraySlice<UInt8>) throws(ExchangeError) -> [UInt8] {
+            let message = try shared.expand(codes, after: totalBytes)
+            totalBytes += message.count
+            return message
+        }
+    }
+
     private let isDialler: Bool
     private let end: StreamFraming.Finder
+    private var expansion: Expansion
     private var buffer: [UInt8] = []
     private var position = 0
     private var isFirst = true
@@ -31,14 +45,15 @@ struct BareStream: Sendable {
     /// The number of `look` calls since the message last grew by an eighth between two searches.
     private var lookCount = 0
 
-    init(isDialler: Bool, end: @escaping StreamFraming.Finder) {
+    init(isDialler: Bool, shared: ForeignStreams, end: @escaping StreamFraming.Finder) {
         self.isDialler = isDialler
         self.end = end
+        expansion = Expansion(shared: shared)
     }
 
     /// memberlist's answer to a stream that it refuses: 0d, map {Error: text}.
     static func error(_ text: String) -> [UInt8] {
-        var message: [UInt8] = [0x0d, 0x81, 0xa5] + Array("Error".utf8) + [0xda]
+        var message: [UInt8] = [errorType, 0x81, 0xa5] + Array("Error".utf8) + [0xda]
         message.append(bigEndian: UInt16(text.utf8.count))
         return message + Array(text.utf8)
     }
@@ -96,11 +111,12 @@ struct BareStream: Sendable {
         if isFirst, isDialler {
             switch first {
             case ExchangeSession.refusal: return takeRefusal()
-            case 0x0a: return failed(.otherKey)
+            case EncryptedStream.type: return failed(.otherKey)
             case 0...0x0d, ClusterLabel.type: break
             default: return failed(.otherTransport)
             }
         }
+        if first == CompressedMessage.type { return takeCompressed() }
         let bytes = rest.count
         let hasGrown = bytes - lookedAtBytes >= lookedAtBytes / 8
         let isAtLimit = bytes <= Self.alwaysLookedAtBytes || bytes > ExchangeSession.maxMessageBytes
@@ -111,25 +127,43 @@ struct BareStream: Sendable {
             if hasGrown { lookCount = 0 }
             return bytes > ExchangeSession.maxMessageBytes ? failed(.tooLarge) : nil
         case .invalid:
-            return failed(isKeyError(rest) ? .otherKey : .closed)
+            return failed(isDialler && Self.isKeyError(rest) ? .otherKey : .closed)
         case .complete(let count):
             guard count > 0, count <= ExchangeSession.maxMessageBytes, count <= bytes else { return failed(.tooLarge) }
             let message = Array(rest.prefix(count))
             position += count
-            if isFirst, isKeyError(message[...]) { return failed(.otherKey) }
-            isFirst = false
-            (lookedAtBytes, lookCount) = (0, 0)
-            return .message(message)
+            return deliver(message)
         }
+    }
+
+    private mutating func takeCompressed() -> Output? {
+        switch CompressedMessage.read(rest.prefix(ExchangeSession.maxMessageBytes)) {
+        case .cut: return rest.count > ExchangeSession.maxMessageBytes ? failed(.tooLarge) : nil
+        case .invalid: return failed(.closed)
+        case .whole(let codes):
+            position = codes.endIndex
+            do {
+                return deliver(try expansion.expand(codes))
+            } catch {
+                return failed(error)
+            }
+        }
+    }
+
+    private mutating func deliver(_ message: [UInt8]) -> Output {
+        if isFirst, isDialler, Self.isKeyError(message[...]) { return failed(.otherKey) }
+        isFirst = false
+        (lookedAtBytes, lookCount) = (0, 0)
+        return .message(message)
     }
 
     /// Reads a refusal from a node of this program, in the format of `StreamSession`.
     private mutating func takeRefusal() -> Output? { ExchangeSession.wire.error(ofRefusal: rest).map { failed($0) } }
 
-    /// Whether a memberlist error message says that only one side has a key. The first letter of the text may be upper
+    /// Whether a memberlist error message says that the keys do not match. The first letter of the text may be upper
     /// or lower case.
-    private func isKeyError(_ message: ArraySlice<UInt8>) -> Bool {
-        guard isDialler, message.first == 0x0d, message.count < Self.maxErrorBytes else { return false }
+    static func isKeyError(_ message: ArraySlice<UInt8>) -> Bool {
+        guard message.first == errorType, message.count < maxErrorBytes else { return false }
         let text = String(decoding: message, as: UTF8.self)
         return text.contains("ncryption is ") || text.contains("could decrypt the message")
     }

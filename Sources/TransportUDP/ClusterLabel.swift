@@ -28,6 +28,11 @@ struct ClusterLabel: Sendable {
         header = cluster == .standard ? [] : [Self.type, UInt8(name.count)] + name
     }
 
+    /// The bytes after the label of any cluster; empty while the label is incomplete.
+    static func skip(in bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        bytes.first == type ? bytes.dropFirst(2 + Int(bytes.dropFirst().first ?? 0)) : bytes
+    }
+
     func read(_ bytes: ArraySlice<UInt8>) -> Reading {
         guard bytes.first == Self.type else { return header.isEmpty ? .own(bytes) : .other(.standard) }
         var reader = ByteReader(bytes.dropFirst())

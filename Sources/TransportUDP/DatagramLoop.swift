@@ -159,18 +159,24 @@ extension DatagramLoop {
         }
         let sender = datagram.address
         let packet = [UInt8](UnsafeRawBufferPointer(start: datagram.data, count: Int(datagram.length)))
+        var contents: PacketCodec.Contents
         switch opener.open(packet[...]) {
         case .dropped(let cause, let refusal):
             inlets.events.dropped(cause)
             if let refusal { inlets.events.refused(refusal, sender) }
+            return
         case .content(let content):
-            let contents = PacketCodec.decode(content)
-            if contents.malformed > 0 { inlets.events.dropped(.malformed, count: contents.malformed) }
-            if contents.unsupported > 0 { inlets.events.dropped(.unsupported, count: contents.unsupported) }
-            for part in contents.parts {
-                batches[part.channel].append(
-                    Arrival(message: Array(part.message), sender: sender, delivery: part.delivery))
-            }
+            if !opener.acceptsClear { port.directory.observe(.own, at: sender) }
+            contents = PacketCodec.decode(content)
+        case .foreignContent(let content):
+            port.directory.observe(.foreign, at: sender)
+            contents = PacketCodec.decode(content)
+            contents.removeReplication()
+        }
+        if contents.malformed > 0 { inlets.events.dropped(.malformed, count: contents.malformed) }
+        if contents.unsupported > 0 { inlets.events.dropped(.unsupported, count: contents.unsupported) }
+        for part in contents.parts {
+            batches[part.channel].append(Arrival(message: Array(part.message), sender: sender, delivery: part.delivery))
         }
     }
 }
@@ -199,18 +205,36 @@ extension DatagramLoop {
                 inlets.events.dropped(.sendFailed)
                 continue
             }
+            let isForeign = port.directory.kind(of: packet.destination) == .foreign
+            guard let body = isForeign ? foreignBody(packet.content) : ownBody(packet.content) else { continue }
             outgoing[unsentEnd].length = 0
             outgoing[unsentEnd].append(labelHeader)
-            if let seal = opener.ownSeal {
-                nonce.advance()
-                outgoing[unsentEnd].append(seal.seal(packet.content, nonce: nonce))
-            } else {
-                outgoing[unsentEnd].append(packet.content)
-            }
+            outgoing[unsentEnd].append(body)
             outgoing[unsentEnd].setAddress(packet.destination)
             unsentEnd += 1
         }
         return unsentEnd > 0
+    }
+
+    private func ownBody(_ content: [UInt8]) -> [UInt8] {
+        guard let seal = opener.ownSeal else { return content }
+        nonce.advance()
+        return seal.seal(content, nonce: nonce)
+    }
+
+    /// The parts that a foreign agent can read, in its encryption; `nil` when there are none. The check comes this late
+    /// because an address can change hands while messages wait for it.
+    private func foreignBody(_ content: [UInt8]) -> [UInt8]? {
+        var contents = PacketCodec.decode(content[...])
+        contents.removeReplication()
+        if contents.unsupported > 0 { inlets.events.dropped(.unsupported, count: contents.unsupported) }
+        guard !contents.parts.isEmpty else { return nil }
+        let readable =
+            contents.unsupported == 0 ? content : PacketCodec.encode(contents.parts.map { Array($0.message) })
+        guard opener.ownSeal != nil else { return readable }
+        let sealed = opener.foreignSeal.seal(readable)
+        if sealed == nil { inlets.events.dropped(.unsupported, count: contents.parts.count) }
+        return sealed
     }
 
     private func sendBatch() {

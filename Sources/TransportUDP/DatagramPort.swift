@@ -23,6 +23,7 @@ final class DatagramPort: @unchecked Sendable {
         var isStopping: Bool
     }
 
+    let directory: PeerDirectory
     private let configuration: UDPTransportConfiguration
     private let bound: PeerAddress
     private let inlets: Inlets
@@ -39,7 +40,8 @@ final class DatagramPort: @unchecked Sendable {
 
     /// Takes over `descriptor`. `configuration` must be valid.
     init(
-        descriptor: CInt, bound: PeerAddress, configuration: UDPTransportConfiguration, inlets: Inlets
+        descriptor: CInt, bound: PeerAddress, configuration: UDPTransportConfiguration, inlets: Inlets,
+        directory: PeerDirectory
     ) throws(TransportError) {
         do throws(TransportError) {
             wakeup = try Wakeup()
@@ -51,6 +53,7 @@ final class DatagramPort: @unchecked Sendable {
         self.bound = bound
         self.configuration = configuration
         self.inlets = inlets
+        self.directory = directory
         outbox = PerChannel { channel in
             BatchQueue(maxBytes: configuration.gossip.maxBytes(for: channel), maxCount: 1 << 20, size: \.bytes)
         }

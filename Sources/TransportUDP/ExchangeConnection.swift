@@ -8,8 +8,8 @@ import TransportKit
 /// Both directions are bounded: the pipe holds one window of unsent messages, and reading from the socket pauses while
 /// one window of messages waits to be received.
 ///
-/// `@unchecked Sendable`: `lock` guards `channel` and `linger`, and only the event loop uses the rest. `channel` is
-/// removed before the event loop ends, and without it no work is given to the event loop.
+/// `@unchecked Sendable`: `lock` guards `channel`, `linger` and `nextRole`, and only the event loop uses the rest.
+/// `channel` is removed before the event loop ends, and without it no work is given to the event loop.
 final class ExchangeConnection: ExchangePipeOwner, @unchecked Sendable {
     /// Time limits of a connection.
     struct Timeouts: Sendable {
@@ -25,6 +25,7 @@ final class ExchangeConnection: ExchangePipeOwner, @unchecked Sendable {
     private let lock = NSLock()
     private var channel: (any NIOCore.Channel)?
     private var linger: Duration
+    private var nextRole: ExchangeSession.Role?
 
     private var writer = FrameWriter.bare
     private var isReadingPaused = false
@@ -38,6 +39,9 @@ final class ExchangeConnection: ExchangePipeOwner, @unchecked Sendable {
     }
 
     // MARK: From any thread
+
+    /// The role for a second connection, when this one has failed after a knock.
+    var redialRole: ExchangeSession.Role? { lock.withLock { nextRole } }
 
     func hear(_ signal: ExchangePipe.Signal, from pipe: ExchangePipe) {
         lock.lock()
@@ -107,6 +111,19 @@ extension ExchangeConnection {
         }
         pipe.fail(error)
         if !isChannelKept { channel?.close(promise: nil) }
+    }
+
+    /// Ends the connection, and asks the dialler for a new one.
+    func fail(redialAs role: ExchangeSession.Role) {
+        lock.withLock { nextRole = role }
+        fail(.closed)
+    }
+
+    /// Ends the exchange, which may rest on a removed key. An exchange in memberlist's encryption goes on, because it
+    /// uses the current ring for each message.
+    func noteKeyRemoval() {
+        if case .encrypted = writer { return }
+        fail(.closed)
     }
 
     private var currentChannel: (any NIOCore.Channel)? { lock.withLock { channel } }

@@ -12,6 +12,7 @@ final class ExchangeHandler: ChannelInboundHandler {
     struct Callbacks: Sendable {
         var established: @Sendable (MessageChannel, ExchangeConnection) -> Void
         var refused: @Sendable (Refusal) -> Void
+        var replayed: @Sendable () -> Void
     }
 
     private var session: ExchangeSession
@@ -98,11 +99,15 @@ final class ExchangeHandler: ChannelInboundHandler {
             case .established(let channel, let writer):
                 connection.open(writer)
                 callbacks.established(channel, connection)
+            case .replayed: callbacks.replayed()
+            case .redial(let role):
+                isOver = true
+                connection.fail(redialAs: role)
             case .ended:
-                // In a clear membership stream each direction ends separately. In this program's own formats an end
+                // In memberlist's streams each direction ends separately. In this program's own formats an end
                 // closes both.
                 isOver = true
-                connection.end(isWhole: !session.isBare)
+                connection.end(isWhole: !session.isMemberlistStream)
             case .failed(let error, let refusal, let reply):
                 isOver = true
                 if let refusal { callbacks.refused(refusal) }

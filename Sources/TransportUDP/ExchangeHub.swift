@@ -15,6 +15,8 @@ final class ExchangeHub: @unchecked Sendable {
 
     private let configuration: UDPTransportConfiguration
     private let inlets: Inlets
+    private let directory: PeerDirectory
+    private let foreign: ForeignStreams
     private let lock = NSLock()
     private var keyring: Keyring
     private var listener: CInt
@@ -27,11 +29,16 @@ final class ExchangeHub: @unchecked Sendable {
 
     /// Takes over `listener`, a listening socket. `configuration` must be valid.
     init(
-        listener: CInt, configuration: UDPTransportConfiguration, inlets: Inlets
+        listener: CInt, configuration: UDPTransportConfiguration, inlets: Inlets, directory: PeerDirectory
     ) {
         self.listener = listener
         self.configuration = configuration
         self.inlets = inlets
+        self.directory = directory
+        let start = ContinuousClock.now
+        foreign = ForeignStreams(ForeignSeal(configuration.cluster, keyring: configuration.keyring)) {
+            EngineInstant.zero + start.duration(to: .now)
+        }
         places = Places(
             maxHandshakes: configuration.maxHandshakes, maxMembers: configuration.maxExchanges,
             maxMembersPerSite: configuration.maxExchangesPerHost)
@@ -43,28 +50,54 @@ final class ExchangeHub: @unchecked Sendable {
         group?.shutdownGracefully { _ in }
     }
 
-    /// Replaces the keys. The removal of a key breaks all connections, since any of them may rest on that key.
+    /// Replaces the keys. The removal of a key breaks all connections that may rest on that key.
     func setKeyring(_ ring: Keyring) {
         lock.withLock {
             let isKeyRemoved = !keyring.entries.allSatisfy(ring.entries.contains)
             keyring = ring
+            foreign.setKeyring(ring)
             guard isKeyRemoved, !isFinished else { return }
-            for (channel, connection) in open.values { channel.eventLoop.execute { connection.fail(.closed) } }
+            for (channel, connection) in open.values { channel.eventLoop.execute { connection.noteKeyRemoval() } }
         }
     }
 
     /// See `Transport.exchange`.
     func dial(_ peer: PeerAddress, on channel: MessageChannel) async throws(ExchangeError) -> any Exchange {
+        let kind = directory.kind(of: peer)
+        let isSealed = lock.withLock { keyring.first != .clear }
+        if kind == .foreign, channel == .replication { throw .otherTransport }
+        if kind == .foreign, isSealed, !foreign.canSeal { throw .otherVersion }
+        // A known agent gets a knock too. The answer proves its key, and shows when the address has changed hands.
+        let knocks = channel == .membership && isSealed && kind != .own && foreign.canSeal
+        var role: ExchangeSession.Role = knocks ? .knocker : .dialler(channel)
+        // Only a knock leads to another round, and the next role is never a knock.
+        while true {
+            let connection = ExchangeConnection(timeouts: timeouts)
+            do {
+                try await connect(connection, to: peer, as: role)
+                if isSealed { directory.observe(role == .foreignDialler ? .foreign : .own, at: peer) }
+                return PipeExchange(peer: peer, pipe: connection.pipe)
+            } catch {
+                directory.doubt(peer)
+                guard let next = connection.redialRole else { throw error }
+                role = next
+            }
+        }
+    }
+
+    /// Returns when the exchange of `connection` is open.
+    private func connect(
+        _ connection: ExchangeConnection, to peer: PeerAddress, as role: ExchangeSession.Role
+    ) async throws(ExchangeError) {
         let group = try admitDial()
-        let connection = ExchangeConnection(timeouts: timeouts)
-        let role = ExchangeSession.Role.dialler(channel)
         let bootstrap = ClientBootstrap(group: group)
             .connectTimeout(.nanoseconds(configuration.connectTimeout.wholeNanoseconds))
             .channelOption(.allowRemoteHalfClosure, value: true)
             .channelOption(.autoRead, value: false)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelInitializer { [self] channel in
-                let callbacks = ExchangeHandler.Callbacks(established: { _, _ in }, refused: { _ in })
+                let callbacks = ExchangeHandler.Callbacks(
+                    established: { _, _ in }, refused: { _ in }, replayed: noteReplay)
                 return add(role, connection, callbacks, to: channel)
             }
         guard let address = SocketAddress(peer) else {
@@ -81,7 +114,6 @@ final class ExchangeHub: @unchecked Sendable {
             }
         }
         try await connection.pipe.waitUntilOpen()
-        return PipeExchange(peer: peer, pipe: connection.pipe)
     }
 
     /// Accepts exchanges until the calling task is cancelled. Returns when all connections and threads have ended.
@@ -162,11 +194,13 @@ final class ExchangeHub: @unchecked Sendable {
             linger: configuration.lingerTimeout)
     }
 
+    private func noteReplay() { inlets.events.dropped(.replayed) }
+
     private func session(_ role: ExchangeSession.Role) -> ExchangeSession {
         ExchangeSession(
             role: role, cluster: configuration.cluster,
             keys: StreamKeys(lock.withLock { keyring }, for: .exchanges, of: configuration.cluster),
-            membershipStreamEnd: configuration.membershipStreamEnd)
+            foreign: foreign, membershipStreamEnd: configuration.membershipStreamEnd)
     }
 }
 
@@ -225,7 +259,8 @@ extension ExchangeHub {
                 }
                 inlets.deliver(PipeExchange(peer: peer, pipe: connection.pipe), on: channel)
             },
-            refused: { [inlets] refusal in inlets.events.refused(refusal, peer, isAnyPort: true) })
+            refused: { [inlets] refusal in inlets.events.refused(refusal, peer, isAnyPort: true) }, replayed: noteReplay
+        )
         return add(.acceptor, ExchangeConnection(timeouts: timeouts), callbacks, to: channel)
     }
 

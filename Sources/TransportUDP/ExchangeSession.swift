@@ -5,11 +5,16 @@ import TransportKit
 /// One side of an exchange: the handshake, then messages. Works without I/O: it takes bytes and returns outputs.
 ///
 ///     clear membership   memberlist's stream both ways, after the dialler's `ClusterLabel`; first byte 00..0d or f4
+///     foreign with key   `EncryptedStream` both ways, after the dialler's label; first byte 0a or f4
 ///     all others         `StreamSession` with the marks d4 (clear), d8 (sealed) and df (refusal); the opening is the
-///                        channel u8
+///                        channel u8; a label and a `Knock` may come first
 struct ExchangeSession {
     enum Role: Hashable, Sendable {
         case dialler(Channel)
+        /// Dials membership with a key, and first finds out whether the acceptor is a foreign agent.
+        case knocker
+        /// Dials membership in memberlist's encryption.
+        case foreignDialler
         case acceptor
     }
 
@@ -20,6 +25,10 @@ struct ExchangeSession {
         case message([UInt8])
         /// The peer has closed after its last message: none is missing.
         case ended
+        /// The peer has sent a recorded envelope. `failed` follows.
+        case replayed
+        /// The session has ended after a knock. The acceptor needs a new connection with this role.
+        case redial(Role)
         /// The session has ended with an error. `reply` holds the last bytes to send, `refusal` is reported to the
         /// operator.
         case failed(ExchangeError, refusal: Refusal?, reply: [UInt8])
@@ -37,6 +46,9 @@ struct ExchangeSession {
     private enum Stream {
         /// An acceptor that does not know the dialler's format yet, with the bytes that have arrived.
         case undecided([UInt8])
+        /// A dialler that has knocked, with the bytes of the answer so far.
+        case knocked([UInt8])
+        case encrypted(EncryptedStream)
         case framed(StreamSession)
         case bare(BareStream)
         case over
@@ -45,33 +57,51 @@ struct ExchangeSession {
     private let role: Role
     private let label: ClusterLabel
     private let keys: StreamKeys
+    private let foreign: ForeignStreams
     private let membershipStreamEnd: StreamFraming.Finder
     private var stream = Stream.undecided([])
 
-    /// `key` is the subkey for `cluster`; `nil` means in clear.
+    /// `key` is the subkey for `cluster`; `nil` means in clear. The session has no key for memberlist's encryption.
     init(role: Role, cluster: ClusterName, key: Subkey?, membershipStreamEnd: @escaping StreamFraming.Finder) {
-        self.init(role: role, cluster: cluster, keys: StreamKeys(key), membershipStreamEnd: membershipStreamEnd)
+        let foreign = ForeignStreams(ForeignSeal(cluster, keyring: Keyring(key: nil)))
+        self.init(
+            role: role, cluster: cluster, keys: StreamKeys(key), foreign: foreign,
+            membershipStreamEnd: membershipStreamEnd)
     }
 
-    init(role: Role, cluster: ClusterName, keys: StreamKeys, membershipStreamEnd: @escaping StreamFraming.Finder) {
+    init(
+        role: Role, cluster: ClusterName, keys: StreamKeys, foreign: ForeignStreams,
+        membershipStreamEnd: @escaping StreamFraming.Finder
+    ) {
         self.role = role
         label = ClusterLabel(cluster)
         self.keys = keys
+        self.foreign = foreign
         self.membershipStreamEnd = membershipStreamEnd
     }
 
-    /// Whether the exchange is a clear memberlist stream, whose directions end separately.
-    var isBare: Bool {
-        if case .bare = stream { true } else { false }
+    /// Whether the exchange is one of memberlist's streams, whose directions end separately.
+    var isMemberlistStream: Bool {
+        switch stream {
+        case .bare, .encrypted: true
+        case .undecided, .knocked, .framed, .over: false
+        }
     }
 
     /// Must be called once, when the connection is established.
     mutating func start() -> [Output] {
-        guard case .dialler(let channel) = role else { return [] }
-        if keys.dialsClear && channel == .membership {
-            return (label.header.isEmpty ? [] : [.write(label.header)]) + beginBare(isDialler: true)
+        let labelling: [Output] = label.header.isEmpty ? [] : [.write(label.header)]
+        switch role {
+        case .acceptor: return []
+        case .dialler(.membership) where keys.dialsClear: return labelling + beginBare(isDialler: true)
+        case .dialler(let channel): return beginFramed(.dialler(opening: [channel.rawValue]))
+        case .knocker:
+            stream = .knocked([])
+            return [.write(label.header + Knock.bytes(sealedBy: foreign))]
+        case .foreignDialler:
+            stream = .encrypted(EncryptedStream(isDialler: true, shared: foreign))
+            return labelling + [.established(.membership, .encrypted(foreign))]
         }
-        return beginFramed(.dialler(opening: [channel.rawValue]))
     }
 
     /// Handles bytes from the peer.
@@ -80,6 +110,15 @@ struct ExchangeSession {
         switch stream {
         case .over: return []
         case .undecided(let begun): return accept(begun + bytes)
+        case .knocked(let begun): return takeAnswerToKnock(begun + bytes)
+        case .encrypted(var encrypted):
+            stream = .over
+            let outputs = encrypted.receive(bytes)
+            if role == .knocker, case .message(let answer) = outputs.first {
+                return answer.first == Knock.ackType ? redial(.foreignDialler) : fail(.closed)
+            }
+            stream = .encrypted(encrypted)
+            return outputs
         case .bare(var bare):
             stream = .over
             defer { stream = .bare(bare) }
@@ -111,9 +150,11 @@ struct ExchangeSession {
     mutating func receiveEnd(isReset: Bool = false) -> [Output] {
         switch stream {
         case .over: return []
-        case .undecided:
-            stream = .over
-            return [.failed(.closed, refusal: nil, reply: [])]
+        case .knocked([]) where !isReset: return redial(.dialler(.membership))
+        case .undecided, .knocked: return fail(.closed)
+        case .encrypted(var encrypted):
+            defer { stream = .encrypted(encrypted) }
+            return encrypted.receiveEnd(isReset: isReset)
         case .bare(var bare):
             defer { stream = .bare(bare) }
             return bare.receiveEnd(isReset: isReset)
@@ -125,33 +166,63 @@ struct ExchangeSession {
 
     /// Chooses the format from the dialler's first bytes.
     private mutating func accept(_ bytes: [UInt8]) -> [Output] {
-        switch bytes[0] {
-        case 0x0a:
-            // This is memberlist's own encryption, which is not supported.
-            return keys.subkeys.isEmpty ? refuse(.sealed, BareStream.encryptionNotConfigured) : refuse(.otherKey, nil)
-        case 0...0x0d, ClusterLabel.type:
-            guard keys.acceptsClear else { return refuse(.clearText, BareStream.remoteNotEncrypted) }
-            switch label.read(bytes[...]) {
-            case .own(let rest): return beginBare(isDialler: false) + receive(rest)
-            case .other(let cluster):
-                stream = .over
-                let reply = Self.wire.refusal(by: label.cluster)
-                return [.failed(.closed, refusal: .otherCluster(cluster), reply: reply)]
-            case .cut:
-                stream = .undecided(bytes)
-                return []
-            }
-        default: return beginFramed(.acceptor) + receive(bytes)
+        guard bytes[0] <= BareStream.errorType || bytes[0] == ClusterLabel.type else {
+            return beginFramed(.acceptor) + receive(bytes)
+        }
+        let rest = ClusterLabel.skip(in: bytes[...])
+        switch Knock.end(in: rest) {
+        case .needsMore:
+            stream = .undecided(bytes)
+            return []
+        case .complete(let count):
+            return [.write([Knock.welcome])] + beginFramed(.acceptor) + receive(rest.dropFirst(count))
+        case .invalid: return acceptMemberlist(rest, labelled: label.read(bytes[...]))
         }
     }
 
-    private mutating func refuse(_ refusal: Refusal, _ text: String?) -> [Output] {
+    private mutating func acceptMemberlist(_ bytes: ArraySlice<UInt8>, labelled: ClusterLabel.Reading) -> [Output] {
+        let isEncrypted = bytes.first == EncryptedStream.type
+        if isEncrypted, keys.subkeys.isEmpty {
+            return fail(.otherKey, refusal: .sealed, reply: BareStream.error(BareStream.encryptionNotConfigured))
+        }
+        if !isEncrypted, !keys.acceptsClear {
+            return fail(.otherKey, refusal: .clearText, reply: BareStream.error(BareStream.remoteNotEncrypted))
+        }
+        if case .other(let cluster) = labelled {
+            return fail(.closed, refusal: .otherCluster(cluster), reply: Self.wire.refusal(by: label.cluster))
+        }
+        guard isEncrypted else { return beginBare(isDialler: false) + receive(bytes) }
+        guard foreign.canSeal else { return fail(.otherVersion, refusal: .otherVersion) }
+        stream = .encrypted(EncryptedStream(isDialler: false, shared: foreign))
+        return receive(bytes)
+    }
+
+    private mutating func takeAnswerToKnock(_ bytes: [UInt8]) -> [Output] {
+        switch Knock.answer(bytes) {
+        case .needsMore:
+            stream = .knocked(bytes)
+            return []
+        case .welcome: return beginFramed(.dialler(opening: [Channel.membership.rawValue])) + receive(bytes.dropFirst())
+        case .encrypted:
+            stream = .encrypted(EncryptedStream(isDialler: true, shared: foreign))
+            return receive(bytes)
+        case .olderVersion: return redial(.dialler(.membership))
+        case .failed(let error): return fail(error)
+        }
+    }
+
+    private mutating func redial(_ role: Role) -> [Output] {
         stream = .over
-        return [.failed(.otherKey, refusal: refusal, reply: text.map(BareStream.error) ?? [])]
+        return [.redial(role)]
+    }
+
+    private mutating func fail(_ error: ExchangeError, refusal: Refusal? = nil, reply: [UInt8] = []) -> [Output] {
+        stream = .over
+        return [.failed(error, refusal: refusal, reply: reply)]
     }
 
     private mutating func beginBare(isDialler: Bool) -> [Output] {
-        stream = .bare(BareStream(isDialler: isDialler, end: membershipStreamEnd))
+        stream = .bare(BareStream(isDialler: isDialler, shared: foreign, end: membershipStreamEnd))
         return [.established(.membership, .bare)]
     }
 

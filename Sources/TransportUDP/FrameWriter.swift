@@ -4,6 +4,8 @@ import TransportKit
 enum FrameWriter: Sendable {
     /// A membership exchange in clear: memberlist's messages need no frame, and the stream has no end mark.
     case bare
+    /// A membership exchange with a foreign agent that has a key. It has no end mark either.
+    case encrypted(ForeignStreams)
     case framed(StreamWriter)
 
     static let clear = FrameWriter.framed(.clear)
@@ -12,6 +14,7 @@ enum FrameWriter: Sendable {
     func frame(_ message: [UInt8]) -> [UInt8] {
         switch self {
         case .bare: message
+        case .encrypted(let shared): shared.envelope(message)
         case .framed(let writer): writer.frame(message)
         }
     }
@@ -19,7 +22,7 @@ enum FrameWriter: Sendable {
     /// Encodes the end mark, which tells the peer that no message is missing. Empty when the format has no such mark.
     func end() -> [UInt8] {
         switch self {
-        case .bare: []
+        case .bare, .encrypted: []
         case .framed(let writer): writer.end()
         }
     }

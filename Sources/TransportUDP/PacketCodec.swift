@@ -2,7 +2,7 @@ package import Transport
 
 /// The content of a packet in clear or after opening: memberlist's format, with additional types for replication.
 ///
-///     packet      one part, or a compound
+///     packet      a part, a compound or a `CompressedMessage`, perhaps within a `PacketChecksum`
 ///     compound    07, count u8, count x (length u16 big-endian), the parts one after another
 ///     part        00..06, 08, 0b, 0d and the rest   a memberlist message: channel membership, unchanged
 ///                 d0 and the message                channel replication, unicast
@@ -10,8 +10,8 @@ package import Transport
 ///                 d2 and the message                channel replication, broadcast that its sender sent to every peer
 ///
 /// A part that exceeds the packet is dropped together with all later ones, but the earlier ones are used. A packet with
-/// fewer length bytes than announced is dropped as a whole. CRC (0c), compression (09), AES envelopes and a compound
-/// within a compound are not supported. A `ClusterLabel` may precede the packet.
+/// fewer length bytes than announced is dropped as a whole. Compounds and compressed messages may contain each other.
+/// A `ClusterLabel` may precede the packet.
 package enum PacketCodec {
     /// The largest packet that is sent, sealing included. It fits into an Ethernet frame with its IP and UDP headers,
     /// and equals memberlist's UDPBufferSize.
@@ -22,6 +22,11 @@ package enum PacketCodec {
     package static let compoundHeaderBytes = 2
     /// The bytes that a compound adds for each part.
     package static let lengthBytes = 2
+
+    /// The most compounds and compressed messages around an arriving part. Agents use two.
+    static let maxNesting = 4
+    /// The most output of all decompression in one packet. Agents compress 1,400 bytes at most by default.
+    static let maxExpandedBytes = 16 * 1024
 
     static let compoundType: UInt8 = 0x07
     /// The type of memberlist's alive message.
@@ -56,35 +61,23 @@ package enum PacketCodec {
     package struct Contents: Sendable {
         /// The usable parts, in order.
         package var parts: [Part] = []
-        /// The number of empty or truncated parts.
+        /// The number of parts that are empty, truncated, damaged or above a limit.
         package var malformed = 0
         /// The number of parts of a type that is not supported.
         package var unsupported = 0
+
+        /// Counts the parts of replication as unsupported, for a packet from or to a foreign agent.
+        mutating func removeReplication() {
+            unsupported += parts.count { $0.channel == .replication }
+            parts.removeAll { $0.channel == .replication }
+        }
     }
 
-    /// Splits an opened packet into its parts. Never fails: unusable parts are counted.
+    /// Splits an opened packet into at most `maxParts` plain parts. Never fails: unusable parts are counted.
     package static func decode(_ packet: ArraySlice<UInt8>) -> Contents {
         var contents = Contents()
-        guard packet.first == compoundType else {
-            contents.add(packet)
-            return contents
-        }
-        var reader = ByteReader(packet.dropFirst())
-        guard let count = try? reader.integer(UInt8.self),
-            let table = try? reader.slice(Int(count) * lengthBytes)
-        else {
-            contents.malformed += 1
-            return contents
-        }
-        contents.parts.reserveCapacity(Int(count))
-        var lengths = ByteReader(table)
-        while let length = try? lengths.integer(UInt16.self) {
-            guard let part = try? reader.slice(Int(length)) else {
-                contents.malformed += 1
-                break
-            }
-            contents.add(part)
-        }
+        var budgetBytes = maxExpandedBytes
+        contents.add(PacketChecksum.content(of: packet) ?? [], depth: 0, budgetBytes: &budgetBytes)
         return contents
     }
 
@@ -102,7 +95,8 @@ package enum PacketCodec {
 
     /// Whether `packet` begins like a packet in clear.
     static func isPacket(_ packet: ArraySlice<UInt8>) -> Bool {
-        packet.first == compoundType || isMembershipMessage(packet) || packet.first.flatMap(Kind.init) != nil
+        [compoundType, CompressedMessage.type, PacketChecksum.type].contains(packet.first)
+            || isMembershipMessage(packet) || packet.first.flatMap(Kind.init) != nil
     }
 
     /// Whether a message of the membership channel can be sent unchanged: its first byte must be the type of a
@@ -116,8 +110,9 @@ package enum PacketCodec {
 }
 
 extension PacketCodec.Contents {
-    fileprivate mutating func add(_ part: ArraySlice<UInt8>) {
-        guard let type = part.first else {
+    /// `budgetBytes` is the output of decompression that the packet may still cause.
+    fileprivate mutating func add(_ part: ArraySlice<UInt8>, depth: Int, budgetBytes: inout Int) {
+        guard let type = part.first, depth <= PacketCodec.maxNesting else {
             malformed += 1
             return
         }
@@ -125,8 +120,44 @@ extension PacketCodec.Contents {
             parts.append(.init(channel: .replication, delivery: kind.delivery, message: part.dropFirst()))
         } else if PacketCodec.isMembershipMessage(part) {
             parts.append(.init(channel: .membership, delivery: .unicast, message: part))
+        } else if type == PacketCodec.compoundType {
+            addCompound(part, depth: depth, budgetBytes: &budgetBytes)
+        } else if type == CompressedMessage.type {
+            addCompressed(part, depth: depth, budgetBytes: &budgetBytes)
         } else {
             unsupported += 1
         }
+    }
+
+    private mutating func addCompound(_ compound: ArraySlice<UInt8>, depth: Int, budgetBytes: inout Int) {
+        var reader = ByteReader(compound.dropFirst())
+        guard let count = try? reader.integer(UInt8.self),
+            let table = try? reader.slice(Int(count) * PacketCodec.lengthBytes)
+        else {
+            malformed += 1
+            return
+        }
+        parts.reserveCapacity(Int(count))
+        var lengths = ByteReader(table)
+        while let length = try? lengths.integer(UInt16.self) {
+            guard parts.count + malformed + unsupported < PacketCodec.maxParts,
+                let part = try? reader.slice(Int(length))
+            else {
+                malformed += 1
+                return
+            }
+            add(part, depth: depth + 1, budgetBytes: &budgetBytes)
+        }
+    }
+
+    private mutating func addCompressed(_ message: ArraySlice<UInt8>, depth: Int, budgetBytes: inout Int) {
+        guard case .whole(let codes) = CompressedMessage.read(message), let lzw = LZW(codes),
+            lzw.outputBytes <= budgetBytes
+        else {
+            malformed += 1
+            return
+        }
+        budgetBytes -= lzw.outputBytes
+        add(lzw.expanded()[...], depth: depth + 1, budgetBytes: &budgetBytes)
     }
 }

@@ -15,6 +15,7 @@ package final class UDPTransport: Transport {
     package let maxExchangeMessageBytes = ExchangeSession.maxMessageBytes
 
     private let inlets: Inlets
+    private let directory = PeerDirectory()
     private let port: DatagramPort
     private let hub: ExchangeHub
 
@@ -30,8 +31,10 @@ package final class UDPTransport: Transport {
         boundAddress = sockets.address
         maxMessageBytes = configuration.gossip.packetContentBytes - 1
         port = try DatagramPort(
-            descriptor: sockets.takeDatagram(), bound: sockets.address, configuration: configuration, inlets: inlets)
-        hub = ExchangeHub(listener: sockets.takeStream(), configuration: configuration, inlets: inlets)
+            descriptor: sockets.takeDatagram(), bound: sockets.address, configuration: configuration, inlets: inlets,
+            directory: directory)
+        hub = ExchangeHub(
+            listener: sockets.takeStream(), configuration: configuration, inlets: inlets, directory: directory)
     }
 
     /// Binds UDP and TCP on one port and listens. No messages move before `run`; connections wait in the system's
@@ -76,7 +79,15 @@ package final class UDPTransport: Transport {
     }
 
     /// See `Transport`.
-    package func setPeers(_ peers: [Peer]) { port.setPeers(peers) }
+    package func setPeers(_ peers: [Peer]) {
+        directory.setPeers(peers)
+        port.setPeers(peers)
+    }
+
+    /// See `Transport`. A foreign peer gets memberlist's encryption, and no replication.
+    package func introduce(_ peer: PeerAddress, isForeign: Bool) {
+        directory.introduce(peer, as: isForeign ? .foreign : .own)
+    }
 
     /// Replaces the keys by the rules of `SharedKeyring`. Never waits.
     func setKeyring(_ ring: Keyring) {

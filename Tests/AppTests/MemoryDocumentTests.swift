@@ -67,6 +67,10 @@ struct MemoryDocumentTests {
                 udp: 3 * (gossip.maxMembershipBytes + gossip.maxReplicationBytes)),
             Bound("`DatagramLoop.batch` × `receiveCapacity`", udp: DatagramLoop.batch * DatagramLoop.receiveCapacity),
             Bound("`PacketFilter.maxStarts` × 8 KiB", udp: PacketFilter.maxStarts * Int(PacketWindow.numberCount) / 8),
+            Bound(
+                "(`handshakeTimeout` + 1 s) × `ForeignStreams.unprovenBytesPerSecond` + 4 MiB",
+                udp: Int(udp.handshakeTimeout.components.seconds + 1) * ForeignStreams.unprovenBytesPerSecond
+                    + (4 << 20)),
             Bound("4 × `maxExchanges` × (window + message)", udp: 4 * udp.maxExchanges * exchangeBytes),
             Bound(
                 "(2 × `maxExchanges` + `maxHandshakes`) × 64 KiB",

@@ -12,7 +12,7 @@ struct FuzzTarget: Sendable, CustomTestStringConvertible {
     let check: @Sendable ([UInt8]) throws -> Void
 
     static let all: [FuzzTarget] =
-        transport + membership + udp + zmq + replication + walks + rest + configuration + store + keyring
+        transport + membership + udp + foreign + zmq + replication + walks + rest + configuration + store + keyring
 
     var testDescription: String { name }
 }

@@ -6,17 +6,17 @@ import Transport
 
 @Suite("Packets")
 struct PacketTests {
-    /// The first bytes of packets with layers that are not supported.
-    private static let foreignLayers: Set<UInt8> = [9, 12, 244]
-
-    @Test("Golden packets of memberlist are split into parts; unsupported layers are counted")
+    @Test("Golden packets of memberlist are split into parts, also within compression and checksums")
     func goldenPackets() throws {
         let packets = try Vectors.load().vectors.filter { $0.kind == "packet" && $0.key == nil }
         #expect(packets.count > 30)
         for vector in packets {
             let bytes = try vector.bytes
             let contents = PacketCodec.decode(bytes[...])
-            if Self.foreignLayers.contains(bytes[0]) {
+            if let types = vector.types {
+                #expect(contents.parts.map(\.message.first) == types, "\(vector.name)")
+                #expect(contents.malformed == 0 && contents.unsupported == 0, "\(vector.name)")
+            } else if bytes[0] == ClusterLabel.type {
                 #expect(contents.parts.isEmpty && contents.unsupported == 1, "\(vector.name)")
             } else if bytes[0] != 7 {
                 let whole = PacketCodec.Part(channel: .membership, delivery: .unicast, message: bytes[...])
@@ -41,13 +41,13 @@ struct PacketTests {
         #expect(PacketCodec.decode(short[...]).parts.isEmpty && PacketCodec.decode(short[...]).malformed == 1)
     }
 
-    @Test("Golden encrypted packets are dropped and counted, with and without a key")
+    @Test("Golden packets of another key are dropped and counted", .enabled(if: ForeignSeal.isAvailable))
     func encrypted() throws {
         let packets = try Vectors.load().vectors.filter { $0.kind.hasPrefix("packet") && $0.key != nil }
         #expect(packets.count > 15)
         var opener = PacketOpener(.standard, key: try ClusterKey([UInt8](1...32)))
         for vector in packets where try vector.bytes.first != ClusterLabel.type {
-            #expect(opener.open(try vector.bytes[...]) == .dropped(.unsupported, refusal: nil), "\(vector.name)")
+            #expect(opener.open(try vector.bytes[...]) == .dropped(.otherKey, refusal: .otherKey), "\(vector.name)")
         }
         let version2 = try #require(Vectors.load().vectors.first { $0.name == "reject_encryption_version_2" }).bytes
         #expect(opener.open(version2[...]) == .dropped(.otherKey, refusal: .otherKey))
@@ -61,10 +61,7 @@ struct PacketTests {
         for vector in try Vectors.load().vectors where vector.kind == "packet" && vector.key == nil {
             let bytes = try vector.bytes
             if bytes[0] == ClusterLabel.type { continue }
-            let expected: PacketOpener.Outcome =
-                Self.foreignLayers.contains(bytes[0])
-                ? .dropped(.unsupported, refusal: nil) : .dropped(.clearText, refusal: .clearText)
-            #expect(opener.open(bytes[...]) == expected, "\(vector.name)")
+            #expect(opener.open(bytes[...]) == .dropped(.clearText, refusal: .clearText), "\(vector.name)")
         }
         #expect(opener.open([0xd1, 1]) == .dropped(.clearText, refusal: .clearText))
         #expect(opener.open([]) == .dropped(.malformed, refusal: nil))
@@ -102,9 +99,9 @@ struct PacketTests {
         for count in 1..<6 { #expect(opener.open(packet[..<count]) == .dropped(.malformed, refusal: nil)) }
     }
 
-    @Test("Replication parts keep their channel and delivery; nested compounds and empty parts are counted")
+    @Test("Replication parts keep their channel and delivery; inner checksums and empty parts are counted")
     func ownParts() {
-        let packet = PacketCodec.encode([[0xd0, 1], [0xd1, 2], [0xd2], [8, 4], [7, 1, 0, 1, 8], [], [0xd3]])
+        let packet = PacketCodec.encode([[0xd0, 1], [0xd1, 2], [0xd2], [8, 4], [12, 0, 0, 0, 0], [], [0xd3]])
         let contents = PacketCodec.decode(packet[...])
         #expect(contents.parts.map(\.channel) == [.replication, .replication, .replication, .membership])
         #expect(

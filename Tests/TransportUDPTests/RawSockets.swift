@@ -76,23 +76,25 @@ final class RawStream: Sendable {
     }
 }
 
-/// Accepts one connection and sends `answer` at once, on a separate thread.
+/// Accepts one connection for each answer and sends the answer at once, on a separate thread.
 final class RawServer: Sendable {
     let address: PeerAddress
 
-    init(_ answer: [UInt8]) throws {
+    init(_ answers: [UInt8]...) throws {
         var port: UInt16 = 0
         let descriptor = cs_listen_stream([127, 0, 0, 1], 4, 0, 65_536, &port)
         guard descriptor >= 0 else { throw TransportError.failed(reason: "listen: \(-descriptor)") }
         address = PeerAddress(host: .v4(0x7f00_0001), port: port)
         Thread.detachNewThread {
-            var waiting = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
-            poll(&waiting, 1, 5_000)
-            let connection = accept(descriptor, nil, nil)
-            _ = Foundation.send(connection, answer, answer.count, CInt(MSG_NOSIGNAL))
-            var buffer = [UInt8](repeating: 0, count: 256)
-            while recv(connection, &buffer, buffer.count, 0) > 0 {}
-            close(connection)
+            for answer in answers {
+                var waiting = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+                poll(&waiting, 1, 5_000)
+                let connection = accept(descriptor, nil, nil)
+                _ = Foundation.send(connection, answer, answer.count, CInt(MSG_NOSIGNAL))
+                var buffer = [UInt8](repeating: 0, count: 256)
+                while recv(connection, &buffer, buffer.count, 0) > 0 {}
+                close(connection)
+            }
             close(descriptor)
         }
     }

@@ -27,6 +27,8 @@ enum ExchangeFuzz {
                     try require(message.count <= ExchangeSession.maxMessageBytes, "a message of \(message.count) bytes")
                     messages.append(message)
                 case .ended: end = "ended"
+                case .replayed: break
+                case .redial(let role): end = "redial as \(role)"
                 case .failed(let error, let refusal, let reply):
                     end = "\(error) \(String(describing: refusal))"
                     written += reply
@@ -46,15 +48,21 @@ enum ExchangeFuzz {
         let parts = try hear(role, key: nil, stream, readBytes: max(1 + Int(input[1]), stream.count / 200))
         try require(whole == parts, "\(role) hears \(whole) in one read and \(parts) in several")
         let bytes = whole.messages.reduce(0) { $0 + $1.count }
-        try require(bytes <= stream.count, "\(bytes) bytes in messages")
+        try require(bytes <= stream.count + ExchangeSession.maxMessageBytes, "\(bytes) bytes in messages")
         try require(whole.written.count < 300, "\(whole.written.count) bytes are answered")
     }
 
     private static func hear(
         _ role: ExchangeSession.Role, key: Subkey?, _ stream: ArraySlice<UInt8>, readBytes: Int
     ) throws -> Heard {
-        var session = ExchangeSession(
+        let session = ExchangeSession(
             role: role, cluster: .standard, key: key, membershipStreamEnd: MemberlistCodec.streamEnd)
+        return try hear(session, stream, readBytes: readBytes)
+    }
+
+    /// Runs a new session from its start to the end of `stream`.
+    static func hear(_ session: ExchangeSession, _ stream: ArraySlice<UInt8>, readBytes: Int) throws -> Heard {
+        var session = session
         var heard = Heard()
         try heard.note(session.start())
         var rest = stream

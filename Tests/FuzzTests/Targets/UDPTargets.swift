@@ -1,5 +1,6 @@
 import Keys
 import Membership
+import TestSupport
 import Transport
 
 @testable import TransportUDP
@@ -14,12 +15,11 @@ extension FuzzTarget {
         FuzzTarget(name: "udp-sealed-exchange", samples: { $0.sealedScripts() }, check: ExchangeFuzz.checkSealed),
     ]
 
-    private static func checkPacket(_ input: [UInt8]) throws {
+    static func checkPacket(_ input: [UInt8]) throws {
         let contents = PacketCodec.decode(input[...])
         let bytes = contents.parts.reduce(0) { $0 + $1.message.count }
-        try require(bytes <= input.count, "\(bytes) bytes in parts")
-        let count = contents.parts.count + contents.malformed + contents.unsupported
-        try require(count <= PacketCodec.maxParts, "\(count) parts")
+        try require(bytes <= input.count + PacketCodec.maxExpandedBytes, "\(bytes) bytes in parts")
+        try require(contents.parts.count <= PacketCodec.maxParts, "\(contents.parts.count) parts")
         guard !contents.parts.isEmpty else { return }
         let again = PacketCodec.decode(PacketCodec.encode(contents.parts.map(encoded))[...])
         try require(again.parts == contents.parts, "parts are read as others")
@@ -63,12 +63,13 @@ extension FuzzTarget {
 }
 
 extension RandomValues {
-    fileprivate mutating func packets() -> [[UInt8]] {
+    mutating func packets() -> [[UInt8]] {
         (0..<200).map { _ in
             let parts = (0..<(1 + int(5))).map { _ -> [UInt8] in
                 bool() ? MemberlistCodec.encode(message()) : [pick([0xd0, 0xd1, 0xd2])] + bytes(upTo: 60)
             }
-            return PacketCodec.encode(parts)
+            let packet = perhapsCompressed(PacketCodec.encode(parts))
+            return int(8) == 0 ? PacketCodec.encode([packet, packet]) : packet
         }
     }
 
@@ -92,7 +93,13 @@ extension RandomValues {
     }
 
     private mutating func memberlistStream() -> [UInt8] {
-        (0..<(1 + int(4))).flatMap { _ in MemberlistCodec.encodeStream(streamMessage()) }
+        (0..<(1 + int(4))).flatMap { _ in layeredStreamMessage() }
+    }
+
+    mutating func layeredStreamMessage() -> [UInt8] { perhapsCompressed(MemberlistCodec.encodeStream(streamMessage())) }
+
+    private mutating func perhapsCompressed(_ bytes: [UInt8]) -> [UInt8] {
+        int(3) == 0 ? MemberlistLayers.compressed(bytes) : bytes
     }
 
     /// The number of messages, their sizes, and zeros, which change nothing on the way. See `ExchangeFuzz.checkSealed`.
