@@ -120,6 +120,13 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
             ], exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
+            name: "SerfRPC",
+            dependencies: [
+                "Membership",
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+            ], exclude: ["DESIGN.md"], swiftSettings: strict),
+        .target(
             name: "Simulation",
             dependencies: [
                 "CSQLite", "Cluster", "Membership", "Replication", "Reports", "Runtime", "Store", "Transport",
@@ -146,7 +153,7 @@ let package = Package(
             name: "AutoClusterSync",
             dependencies: [
                 "Benchmarks", "Cluster", "Commands", "Keys", "Membership", "Operations", "Prometheus", "Replication",
-                "Reports", "Runtime", "Store", "Transport", "TransportKit", deques,
+                "Reports", "Runtime", "SerfRPC", "Store", "Transport", "TransportKit", deques,
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -175,7 +182,7 @@ let package = Package(
             name: "FuzzTests",
             dependencies: [
                 "AutoClusterSync", "Executable", "Keys", "Membership", "Operations", "Replication", "Simulation",
-                "Store",
+                "SerfRPC", "Store",
                 "TestSupport", "Transport", "TransportKit", "TransportUDP", "TransportZMQ",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
@@ -237,6 +244,13 @@ let package = Package(
         .testTarget(
             name: "BenchmarksTests", dependencies: ["Benchmarks", "Reports", "Transport", "TransportInMemory"],
             swiftSettings: strict),
+        .testTarget(
+            name: "SerfRPCTests",
+            dependencies: [
+                "Membership", "SerfRPC",
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOPosix", package: "swift-nio"),
+            ], swiftSettings: strict),
         .testTarget(name: "TransportTests", dependencies: ["Transport"], swiftSettings: strict),
         .testTarget(
             name: "TransportKitTests", dependencies: ["Keys", "TestSupport", "Transport", "TransportKit"],

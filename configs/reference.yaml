@@ -25,6 +25,12 @@ node:
     # Address at which other nodes reach publish_addr, where ports or addresses are mapped, as for a container. Port 0:
     # the same port. Without encrypt_key its host must be that of advertise_addr. Default: publish_addr.
     publish_advertise_addr:
+    # Address for the serf program, such as 127.0.0.1:7373: members, info, monitor, rtt, reachability, leave and
+    # force-leave. Only for a node of a cluster. An address other than loopback needs rpc_auth. Default: off.
+    rpc_addr:
+    # The secret that the serf program has to show with -rpc-auth: 16 to 512 characters, as in node.http.token. It
+    # travels in clear.
+    rpc_auth: null
 
   # The same as -bind-addr. The older way to write node.transport with the kind udp; not both at once.
   # serf:

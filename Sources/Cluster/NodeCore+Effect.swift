@@ -29,6 +29,8 @@ extension NodeCore {
         case resolved(String, [PeerAddress])
         /// This node has another or a better address. Only the addresses and the tags are used.
         case moved(LocalMember)
+        /// An order of Serf's tools.
+        case serf(SerfCommand)
         /// Hand over data that other nodes may lack, and say farewell. Keep the transport running until `farewell`
         /// after the effect `.farewellSaid`.
         case leave

@@ -63,7 +63,7 @@ package struct NodeCore: Sendable {
     /// or missed ones that may only be cut off. 0 if there are none.
     package func silence(at now: EngineInstant) -> Duration {
         let members = membership.livingMembers + membership.failedMembers
-        let hasOthers = members.contains { $0.replicationPeer != nil } || !membership.missedMembers.isEmpty
+        let hasOthers = members.contains { $0.replicationPeer != nil } || !missedNodes.isEmpty
         return hasOthers ? now - replication.heardAt : .zero
     }
 
@@ -133,6 +133,7 @@ package struct NodeCore: Sendable {
             if addresses.isEmpty { out.append(.emit(.unresolved(seed))) }
             carryOut(membership.seedResolved(seed, addresses: addresses, at: moment.time), moment, &out)
         case .moved(let place): carryOut(membership.move(to: place, at: moment.time), moment, &out)
+        case .serf(let command): carryOut(membership.handle(command, at: moment.time), moment, &out)
         case .leave:
             if saving.end() { out.append(.saveMembers(knownMembers)) }
             carryOut(replication.beginHandOver(summary: moment.summary, at: moment.time), moment, &out)
@@ -262,6 +263,7 @@ package struct NodeCore: Sendable {
                 if case .nameConflict(let conflict) = event, conflict.claimant.nodeID == membership.local.nodeID {
                     replication.suspectCopy(at: conflict.claimant.address)
                 }
+                if case .leftCluster = event { out.append(.farewellSaid) }
                 if case .nobodyCame = event { carryOut(replication.settle(), moment, &out) }
             }
         }
@@ -307,11 +309,14 @@ package struct NodeCore: Sendable {
         }
         let nodes = Set(members.compactMap(\.nodeID))
         let addresses = Set(membership.livingMembers.map(\.address))
-        let missed = membership.missedMembers.filter { missed in
+        let missed = missedNodes.filter { missed in
             !addresses.contains(missed.address) && (missed.nodeID.map { !nodes.contains($0) } ?? true)
         }
         return members + missed
     }
+
+    /// The missed members of earlier runs that may hold data. A missed agent is tried during one run only.
+    private var missedNodes: [KnownMember] { membership.missedMembers.filter { $0.nodeID != nil } }
 
     private mutating func start(_ decision: StartDecision, _ moment: Moment, _ out: inout [Effect]) {
         let effects =
@@ -349,10 +354,7 @@ package struct NodeCore: Sendable {
                     founding.hasten(at: moment.time)
                     foundCluster(moment, &out)
                 }
-                if case .handedOver = event {
-                    carryOut(membership.leave(at: moment.time), moment, &out)
-                    out.append(.farewellSaid)
-                }
+                if case .handedOver = event { carryOut(membership.leave(at: moment.time), moment, &out) }
             }
         }
     }
@@ -360,8 +362,7 @@ package struct NodeCore: Sendable {
     /// Without any living member, other nodes may still be cut off and lack data of this one. The hand-over is then
     /// unsure.
     private func told(_ event: ReplicationEvent) -> ReplicationEvent {
-        let isAlone =
-            membership.livingMembers.isEmpty && membership.failedMembers.isEmpty && membership.missedMembers.isEmpty
+        let isAlone = (membership.livingMembers + membership.failedMembers).allSatisfy(\.isAgent) && missedNodes.isEmpty
         return event == .handedOver(.alone) && !isAlone ? .handedOver(.unsure) : event
     }
 }

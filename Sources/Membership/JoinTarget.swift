@@ -64,6 +64,12 @@ struct JoinTarget: Sendable {
     /// Whether some address refused its last try, even if another one has answered.
     var hasRefusals: Bool { answers.values.contains(.refused) }
 
+    /// Whether the target has one of these addresses, and all its other addresses refuse.
+    func leadsOnly(to vacant: [PeerAddress]) -> Bool {
+        addresses.contains(where: vacant.contains)
+            && addresses.allSatisfy { vacant.contains($0) || answers[$0] == .refused }
+    }
+
     /// The addresses that refused their last try.
     var refusing: [PeerAddress] { addresses.filter { answers[$0] == .refused } }
 

@@ -24,6 +24,7 @@ package struct Member: Hashable, Sendable {
     package let lastSeen: EngineInstant?
     /// When its status last changed, in the engine's own time.
     package let statusChangedAt: EngineInstant
+    var versions = ProtocolVersions.current
 }
 
 /// The state of a member, as far as this node knows.

@@ -4,6 +4,8 @@ internal import Transport
 struct MemberRecord: Sendable {
     var name: String
     var address: PeerAddress
+    /// See `AliveBody.isMapped`.
+    var isMapped: Bool
     /// The tags as received. `tags` and `nodeID` are decoded from it once, and not whenever members are listed.
     var meta: [UInt8]? {
         didSet { if meta != oldValue { (tags, nodeID) = Self.read(meta) } }
@@ -37,7 +39,7 @@ struct MemberRecord: Sendable {
 
     init(_ alive: AliveBody, versions: ProtocolVersions, at now: EngineInstant) {
         name = alive.node
-        address = alive.address
+        (address, isMapped) = (alive.address, alive.isMapped)
         meta = alive.meta
         (tags, nodeID) = Self.read(alive.meta)
         self.versions = versions
@@ -53,7 +55,10 @@ struct MemberRecord: Sendable {
 
     /// An alive message about the member.
     var alive: AliveBody {
-        AliveBody(incarnation: incarnation, node: name, address: address, meta: meta, versions: versions.bytes)
+        var alive = AliveBody(
+            incarnation: incarnation, node: name, address: address, meta: meta, versions: versions.bytes)
+        alive.isMapped = isMapped
+        return alive
     }
 
     var member: Member {
@@ -61,7 +66,7 @@ struct MemberRecord: Sendable {
             name: name, nodeID: nodeID, address: address, tags: tags,
             incarnation: incarnation, status: status, isConfirmed: isConfirmed, isReplaced: replacedAt != nil,
             lastSeen: lastSeen,
-            statusChangedAt: statusChangedAt)
+            statusChangedAt: statusChangedAt, versions: versions)
     }
 }
 

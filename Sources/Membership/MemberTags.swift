@@ -20,6 +20,12 @@ package struct MemberTags: Hashable, Sendable {
         package static let cluster = "cluster"
         /// Its `NodeID`: the identity behind its name.
         package static let node = "node"
+        /// The kind of program, by Serf's convention.
+        package static let role = "role"
+        /// The kind of its transport.
+        package static let transport = "transport"
+        /// Present if the member serves Serf's RPC. All members then send their coordinates.
+        package static let rpc = "rpc"
     }
 
     /// The tags by key.

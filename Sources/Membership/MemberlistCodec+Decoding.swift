@@ -104,9 +104,10 @@ extension MemberlistCodec {
         guard let address = PeerAddress(hostBytes: fields.address[...], port: fields.port) else {
             throw .invalidField("Addr")
         }
-        let member = AliveBody(
+        var member = AliveBody(
             incarnation: fields.incarnation, node: nameKey == "Node" ? fields.node : fields.name, address: address,
             meta: fields.meta, versions: fields.versions)
+        if case .v4 = address.host { member.isMapped = fields.address.count == 16 }
         return (member, fields.state)
     }
 

@@ -74,8 +74,9 @@ extension MemberlistCodec {
     private static func memberFields(
         _ body: AliveBody, nameKey: String, state: PushPullNode.State? = nil
     ) -> [Field] {
+        let prefix: [UInt8] = body.isMapped ? [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff] : []
         var fields: [Field] = [
-            ("Addr", { $0.write(body.address.hostBytes) }), ("Incarnation", { $0.write(body.incarnation) }),
+            ("Addr", { $0.write(prefix + body.address.hostBytes) }), ("Incarnation", { $0.write(body.incarnation) }),
             ("Meta", { $0.write(body.meta) }), (nameKey, { $0.write(body.node) }),
             ("Port", { $0.write(body.address.port) }),
         ]

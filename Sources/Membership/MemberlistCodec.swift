@@ -13,9 +13,8 @@
 ///     0d error          streams only: Error
 ///
 /// Fields marked `?` are left out when empty. Addresses are 4 bytes for IPv4 and 16 for IPv6. Keys are written sorted.
-/// The transport handles compounds (07). Only foreign nodes send compression (09), sealing on streams (0a), checksums
-/// (0c) and labels (f4); these are refused as `.unsupported`. Bytes after a datagram's message are ignored, as in
-/// memberlist.
+/// The transport removes compounds (07), compression (09), sealing on streams (0a), checksums (0c) and labels (f4). This
+/// codec refuses them as `.unsupported`. Bytes after a datagram's message are ignored, as in memberlist.
 package enum MemberlistCodec {
     /// The first byte of a message.
     enum Kind: UInt8 {

@@ -16,7 +16,7 @@ extension MembershipEngine {
     /// seed leads to a cluster.
     package mutating func turnsAway(_ remote: PushPull, from peer: PeerAddress, at now: EngineInstant) -> Bool {
         enter(now)
-        guard let sender = remote.nodes.first?.member, isStranger(sender) else { return false }
+        guard let sender = remote.sender?.member, isStranger(sender) else { return false }
         if joinedCluster == nil, !isLost(sender.address, toldBy: peer) { callLater(sender.address) }
         return true
     }

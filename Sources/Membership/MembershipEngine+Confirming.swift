@@ -67,11 +67,13 @@ extension MembershipEngine {
         }
         table.move(slot, to: .live, using: &generator)
         noteCluster(of: slot)
+        if table[slot].tags.usesSerf { serf.isInUse = true }
         joiner.memberSettled(table[slot].name, nodeID: table[slot].nodeID, address: table[slot].address)
         replaceOthers(by: slot)
         emit(.memberJoined(table[slot].member))
         if table[slot].isNews { perform(.broadcast(.alive(table[slot].alive), about: table[slot].name)) }
-        takeStartDecision()
+        // The rest of an agent's list may name nodes with data.
+        if table[slot].nodeID != nil { takeStartDecision() }
     }
 
     /// Handles older entries with the address or the node id of a member that has just answered. An entry with the same
@@ -108,7 +110,11 @@ extension MembershipEngine {
         enter(now)
         let failed = table[.retired].filter { table[$0].status == .failed && table[$0].nodeID.map(isGone) == true }
         prober.noteEvicted(failed.map { table[$0].address })
-        for slot in failed.sorted(by: { table[$0].name < table[$1].name }) { forget(slot) }
+        for slot in failed.sorted(by: { table[$0].name < table[$1].name }) {
+            let name = table[slot].name
+            forget(slot)
+            if serf.isInUse { forceLeave(name, prunes: false) }
+        }
         for member in joiner.missedMembers where member.nodeID.map(isGone) == true { joiner.memberSettled(member.name) }
         return takeEffects()
     }
@@ -117,6 +123,7 @@ extension MembershipEngine {
     mutating func forget(_ slot: Int) {
         let record = table.remove(slot)
         suspicions.end(record.name)
+        vivaldi.forget(record.name)
         if record.isConfirmed { joiner.memberSettled(record.name) }
         emit(.memberForgotten(record.member))
     }
@@ -156,6 +163,7 @@ extension MembershipEngine {
     /// removes it.
     mutating func sweep() {
         clock.add(.sweep, in: Self.sweepInterval)
+        sweepSerf()
         let expired = table[.retired].filter { slot in
             let record = table[slot]
             guard record.status == .left || !record.isReplica else { return false }

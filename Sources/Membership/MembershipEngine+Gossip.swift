@@ -11,14 +11,17 @@ extension MembershipEngine {
         switch message {
         case .ping(let body): receivePing(body, from: peer)
         case .indirectPing(let body): receiveIndirectPing(body, from: peer)
-        case .ack(let body): receiveAck(body.sequence)
+        case .ack(let body):
+            measure(body, from: peer)
+            receiveAck(body.sequence)
         case .nack(let body): prober.nacked(body.sequence)
         case .suspect(let body): applySuspect(body, from: peer)
         case .dead(let body): applyDead(body, from: peer)
         case .alive(let body) where isLost(body.address, toldBy: peer): stats.ignoredMessages += 1
         case .alive(let body):
             applyAlive(body, from: peer, source: table.livingSlot(at: peer) != nil ? .vouched : .anyone)
-        case .pushPull, .error, .user: stats.ignoredMessages += 1
+        case .user(let payload): receiveSerf(payload)
+        case .pushPull, .error: stats.ignoredMessages += 1
         }
         return takeEffects()
     }
@@ -108,6 +111,7 @@ extension MembershipEngine {
         store(alive, versions, in: slot)
         guard record.isConfirmed else { return }
         noteCluster(of: slot)
+        if table[slot].tags.usesSerf { serf.isInUse = true }
         announceAlive(slot, before: record)
     }
 
@@ -128,6 +132,7 @@ extension MembershipEngine {
             record.incarnation = alive.incarnation
             record.versions = versions
             record.meta = alive.meta
+            record.isMapped = alive.isMapped
             record.isNews = true
         }
     }
@@ -283,7 +288,7 @@ extension MembershipEngine {
         suspicions.end(body.node)
         let before = table[slot].status
         guard before.isLiving else { return }
-        let hasLeft = body.from == body.node
+        let hasLeft = body.from == body.node || serf.intents.isLeaving(table[slot], at: clock.time)
         let now = clock.time
         table.update(slot) { record in
             record.incarnation = body.incarnation

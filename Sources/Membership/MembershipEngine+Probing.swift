@@ -96,11 +96,13 @@ extension MembershipEngine {
     // MARK: - Answers
 
     mutating func receivePing(_ ping: PingBody, from peer: PeerAddress) {
-        guard let ack = answer(toStreamPing: ping) else {
+        guard var ack = answer(toStreamPing: ping) else {
             stats.ignoredMessages += 1
             return
         }
         noteReached()
+        // The coordinate makes an ack larger than a ping, so a stranger gets none.
+        if serf.isInUse, table.livingSlot(at: ping.source ?? peer) != nil { ack.payload = vivaldi.own.payload }
         perform(.send(.ack(ack), to: ping.source ?? peer))
         askWhoProbes(peer)
         tellIfSuspect(peer)
@@ -143,6 +145,13 @@ extension MembershipEngine {
     /// The ack to send back for a ping on an exchange. `nil` if the ping is for another node, or while `isHeldBack`.
     package func answer(toStreamPing ping: PingBody) -> AckBody? {
         (ping.node.isEmpty || ping.node == local.name) && !isHeldBack ? AckBody(sequence: ping.sequence) : nil
+    }
+
+    /// Notes the round trip of a probe, unless a helper has passed the ack on.
+    mutating func measure(_ ack: AckBody, from peer: PeerAddress) {
+        guard let probe = prober.probe(ack.sequence), table.slot(named: probe.target) != nil else { return }
+        if case .indirect = probe.stage, peer != probe.address { return }
+        vivaldi.note(max(clock.time - probe.began, .zero), to: probe.target, at: ack.payload.flatMap(Coordinate.init))
     }
 
     mutating func receiveAck(_ sequence: UInt32) {
@@ -194,6 +203,8 @@ extension MembershipEngine {
             Relay(asker: request.source ?? peer, sequence: request.sequence, wantsNack: request.wantsNack))
         clock.add(.relay(sequence), in: configuration.directProbeTimeout)
         stats.relays += 1
+        // An unknown target may be an agent, which would log an error for this program's sealing.
+        guard !serf.isInUse || table.slot(named: request.node) != nil else { return }
         perform(.send(.ping(ping(request.node, sequence)), to: request.target))
     }
 

@@ -21,11 +21,18 @@ extension MembershipEngine {
     /// This node's member list, to be sent on an exchange: itself first, then every member that it has confirmed.
     /// Members known by hearsay only are not passed on.
     package func localState(isJoin: Bool) -> PushPull {
-        let own = PushPullNode(member: own.alive, state: isLeaving ? .left : .alive)
+        let own = PushPullNode(member: own.alive, state: ownState(isJoin: isJoin))
         let others = table.slotsByName.lazy.map { table[$0] }.filter(\.isConfirmed).map { record in
             PushPullNode(member: record.alive, state: Self.wireState(record.status))
         }
-        return PushPull(isJoin: isJoin, nodes: [own] + others)
+        let nodes = [own] + others
+        return PushPull(isJoin: isJoin, nodes: nodes, userState: userState(for: nodes))
+    }
+
+    /// A receiver would broadcast `left` as the farewell, too soon after the leave intent. A joiner ignores a suspect.
+    private func ownState(isJoin: Bool) -> PushPullNode.State {
+        if serf.delaysFarewell { return isJoin ? .suspect : .alive }
+        return isLeaving ? .left : .alive
     }
 
     private static func wireState(_ status: MemberStatus) -> PushPullNode.State {
@@ -47,7 +54,8 @@ extension MembershipEngine {
         _ remote: PushPull, from peer: PeerAddress, weDialled: Bool, at now: EngineInstant
     ) -> [Effect] {
         enter(now)
-        let refusal = refusal(of: remote, from: peer)
+        let sender = remote.sender
+        let refusal = refusal(of: remote, by: sender)
         if weDialled { own.answered(peer, isCopy: refusal?.isCopy == true) }
         if let refusal {
             stats.refusedPushPulls += 1
@@ -56,12 +64,12 @@ extension MembershipEngine {
             stats.pushPulls += 1
             // Reported before the entries are applied. The accepted list shows that no other node has this node's name
             // any more.
-            if weDialled, remote.nodes.first?.state == .left {
+            if weDialled, let sender, sender.state != .alive {
                 // The peer is leaving. Another node may soon start at its address.
                 joiner.report(.noAnswer, from: peer, at: clock.time, using: &generator)
             } else if weDialled {
                 joiner.listCame(
-                    from: peer, of: remote.nodes.first?.member.address, at: clock.time, using: &generator)
+                    from: peer, of: sender?.member.address, at: clock.time, using: &generator)
             }
             let before = incarnation
             // While this node knows no other member, all members that it could tell are in this list and know each
@@ -70,9 +78,12 @@ extension MembershipEngine {
             // A node that joins here was not in the earlier list that named the unconfirmed members, so they are news
             // to it.
             if !weDialled { table.markUnconfirmedAsNews() }
-            for (index, node) in remote.nodes.enumerated() {
-                apply(node, from: peer, weDialled: weDialled, isNews: isNews, isFirst: index == 0)
+            for (index, var node) in remote.nodes.enumerated() {
+                // The farewells in an agent's list may be of any age, so they only raise suspicions.
+                if sender == nil, node.state == .left { node.state = .dead }
+                apply(node, from: peer, weDialled: weDialled, isNews: isNews, isSender: index == 0 && sender != nil)
             }
+            mergeUserState(of: remote, weDialled: weDialled)
             if weDialled { noteAnswer(remote) } else { noteStart(of: remote, from: peer) }
             // This node has just refuted the peer's entry about it. A second exchange makes sure that the peer learns
             // it; a datagram could be lost.
@@ -93,7 +104,7 @@ extension MembershipEngine {
 
     /// Whether this node has met every node that it knows of and that may belong to its cluster.
     package func isWhole(at now: EngineInstant) -> Bool {
-        table.unconfirmedCount == 0
+        table.unconfirmedCount == 0 && hasMetListedNodes
             && !joiner.mayMissSomebody(at: ownTime(at: now)) { table.livingSlot(at: $0) != nil }
     }
 
@@ -123,10 +134,9 @@ extension MembershipEngine {
         }
     }
 
-    private func refusal(of remote: PushPull, from peer: PeerAddress) -> MergeRefusal? {
+    private func refusal(of remote: PushPull, by sender: PushPullNode?) -> MergeRefusal? {
         if isLeaving { return .leaving }
-        // The first entry of a list is its sender.
-        if let sender = remote.nodes.first?.member, let cluster = foreignCluster(of: sender) {
+        if let sender = sender?.member, let cluster = foreignCluster(of: sender) {
             return .otherCluster(cluster, sender)
         }
         for node in remote.nodes {
@@ -154,7 +164,7 @@ extension MembershipEngine {
             (node.state == .alive || node.state == .suspect) && own.mayLive(at: node.member.address)
                 && MemberTags(meta: node.member.meta)?.nodeID == local.nodeID
         }
-        return index.map { .copy(remote.nodes[$0].member, isAnswer: $0 == 0) }
+        return index.map { .copy(remote.nodes[$0].member, isAnswer: $0 == 0 && remote.sender != nil) }
     }
 
     private mutating func note(_ refusal: MergeRefusal, from peer: PeerAddress, weDialled: Bool) {
@@ -193,18 +203,17 @@ extension MembershipEngine {
     func isLost(_ address: PeerAddress, toldBy peer: PeerAddress) -> Bool { address.isLoopback && !peer.isLoopback }
 
     private mutating func apply(
-        _ node: PushPullNode, from peer: PeerAddress, weDialled: Bool, isNews: Bool, isFirst: Bool
+        _ node: PushPullNode, from peer: PeerAddress, weDialled: Bool, isNews: Bool, isSender: Bool
     ) {
         let member = node.member
         // An exchange that the peer opened comes from a port on which the peer does not listen.
         let listener = weDialled ? peer : nil
         guard !isLost(member.address, toldBy: peer) else {
             stats.ignoredMessages += 1
-            // The first entry of a list is its sender.
-            if isFirst { emit(.lostAddress(name: member.node, member.address, from: peer)) }
+            if isSender { emit(.lostAddress(name: member.node, member.address, from: peer)) }
             return
         }
-        // A version field of a wrong length; see `refusal(of:from:)`.
+        // A version field of a wrong length; see `refusal(of:by:)`.
         guard member.versions.count == 6 else {
             stats.ignoredMessages += 1
             return
@@ -218,7 +227,7 @@ extension MembershipEngine {
         switch node.state {
         case .alive:
             applyAlive(member, from: listener, source: source, isNews: isNews)
-            if isFirst, !weDialled, let slot = table.slot(named: member.node) {
+            if isSender, !weDialled, let slot = table.slot(named: member.node) {
                 table.update(slot) { $0.hasDialled = true }
             }
             // The member answered this node's dial, which is the best proof.
@@ -277,14 +286,18 @@ extension MembershipEngine {
     }
 
     mutating func takeStartDecision() {
+        guard joiner.isSettling else { return }
+        // An agent holds no data. An agent that lists no other node says as much as an address that refuses.
+        let agents = table[.live].filter { table[$0].nodeID == nil }.map { table[$0].address }
+        let (hasMembers, vacant) = (table.liveCount > agents.count, serf.listedNodes.isEmpty ? agents : [])
         if let decision = joiner.decision(
-            at: clock.time, hasMembers: table.liveCount > 0, mayHaveMembers: table.unconfirmedCount > 0)
+            at: clock.time, hasMembers: hasMembers, mayHaveMembers: table.unconfirmedCount > 0, vacant: vacant)
         {
             emit(.startDecided(decision))
         } else if joiner.takeWaitNotice() {
             emit(.startWaits)
         }
-        if joiner.hasJustSettled(at: clock.time, hasMembers: table.liveCount > 0) { emit(.nobodyCame) }
+        if joiner.hasJustSettled(at: clock.time, hasMembers: hasMembers, vacant: vacant) { emit(.nobodyCame) }
     }
 
     private mutating func reportAttempt(_ outcome: SeedJoiner.Outcome, _ peer: PeerAddress) {

@@ -103,20 +103,31 @@ extension MembershipEngine {
     }
 
     /// Says farewell. From now on the node answers pings, but no longer probes, accuses, joins or refutes. The driver
-    /// lets the farewell spread for 0.2 to 0.4 s before it stops the transport.
+    /// awaits the event `leftCluster`, and lets the farewell spread for 0.2 to 0.4 s before it stops the transport.
     package mutating func leave(at now: EngineInstant) -> [Effect] {
         enter(now)
         guard !isLeaving else { return takeEffects() }
         own.leave(at: clock.time)
         prober.endAllProbes()
         suspicions.endAll()
+        if serf.isInUse, !isHeldBack {
+            announce(.leave)
+            serf.delaysFarewell = true
+            clock.add(.farewell, in: Self.farewellDelay)
+        } else {
+            sayFarewell()
+        }
+        return takeEffects()
+    }
+
+    mutating func sayFarewell() {
+        serf.delaysFarewell = false
         let farewell = AccusationBody(incarnation: incarnation, node: local.name, from: local.name)
         perform(.broadcast(.dead(farewell), about: local.name))
         for slot in table.randomLive(configuration.leaveFanOut, using: &generator, where: { _ in true }) {
             perform(.send(.dead(farewell), to: table[slot].address))
         }
         emit(.leftCluster)
-        return takeEffects()
     }
 
     /// Emits a conflict once per claimant.

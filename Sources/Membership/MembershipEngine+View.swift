@@ -82,6 +82,7 @@ extension MembershipEngine {
             Occupancy("members", known, limit: configuration.maxMembers),
             Occupancy("unconfirmed members", table.unconfirmedCount, limit: configuration.maxUnconfirmedMembers),
             Occupancy("relays", prober.relayCount, limit: configuration.maxRelays),
+            Occupancy("intents", serf.intents.count, limit: Intents.maxCount),
             Occupancy("suspicions", suspicions.count, limit: known),
             Occupancy("reported conflicts", own.reportedConflictCount, limit: Self.maxReportedConflicts),
             Occupancy("probes", prober.probeCount, limit: Self.maxProbes(configuration, memberCount: known)),

@@ -41,6 +41,8 @@ package struct MembershipEngine: Sendable {
         case pushPull(settling: Duration)
         case sweep
         case addressRefutation
+        case farewell
+        case agents
     }
 
     /// The source of a statement about a member, from the least to the most trusted.
@@ -89,6 +91,8 @@ package struct MembershipEngine: Sendable {
     var prober: Prober
     var suspicions = Suspicions()
     var joiner: SeedJoiner
+    var serf: SerfLayer
+    var vivaldi: Vivaldi
     private var outbox = Outbox()
 
     /// Creates a node that knows no other member. `configuration` must pass `validate()`. All randomness follows from
@@ -110,6 +114,8 @@ package struct MembershipEngine: Sendable {
         lane = ConfirmationLane(configuration)
         prober = Prober(sequences: sequences, healthLimit: configuration.localHealthLimit)
         joiner = SeedJoiner(configuration: configuration.joining, local: local)
+        serf = SerfLayer(isInUse: local.tags.usesSerf)
+        vivaldi = Vivaldi(seed: local.nodeID.rawValue)
         // Random first delays keep nodes that start together from probing in step.
         clock.add(.probe, in: generator.duration(in: .zero...configuration.probeInterval))
         let settling = configuration.firstPushPullInterval
@@ -152,6 +158,8 @@ package struct MembershipEngine: Sendable {
         case .pushPull(let settling): pushPullTick(settling: settling)
         case .sweep: sweep()
         case .addressRefutation: addressRefutationDue()
+        case .farewell: sayFarewell()
+        case .agents: askAgents()
         }
     }
 
@@ -162,7 +170,7 @@ package struct MembershipEngine: Sendable {
         let prober = prober
         clock.compact { timer in
             switch timer {
-            case .probe, .confirmation, .pushPull, .sweep, .addressRefutation: true
+            case .probe, .confirmation, .pushPull, .sweep, .addressRefutation, .farewell, .agents: true
             case .probeStage(let sequence), .relay(let sequence): prober.isAwaited(sequence)
             case .suspicion: false
             }

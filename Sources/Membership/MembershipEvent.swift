@@ -15,7 +15,7 @@ package enum MembershipEvent: Hashable, Sendable {
     case memberRefuted(Member)
     /// A suspect did not refute in time. `by` is the node that declared it failed, perhaps this one.
     case memberFailed(Member, by: String)
-    /// A member said farewell.
+    /// A member said farewell, or an operator has forced a failed member to leave.
     case memberLeft(Member)
     /// A member is no longer listed. If it was unconfirmed, this node never reached it.
     case memberForgotten(Member)
@@ -53,6 +53,8 @@ package enum MembershipEvent: Hashable, Sendable {
     case everyoneAsked
     /// This node has said farewell.
     case leftCluster
+    /// A message of Serf has come.
+    case serf(SerfEvent)
 
     /// Whether the transport's list of peers may have changed.
     package var changesPeers: Bool {
@@ -60,7 +62,7 @@ package enum MembershipEvent: Hashable, Sendable {
         case .memberJoined, .memberUpdated, .memberFailed, .memberLeft, .memberForgotten: true
         case .memberHeard, .memberSuspected, .memberRefuted, .nameConflict, .copyFound, .otherCluster, .unreachable,
             .reachable, .lostAddress, .joinerUnreached, .selfRefuted, .localHealthChanged, .onlyStreamReached,
-            .pauseNoticed, .startDecided, .startWaits, .nobodyCame, .everyoneAsked, .leftCluster:
+            .pauseNoticed, .startDecided, .startWaits, .nobodyCame, .everyoneAsked, .leftCluster, .serf:
             false
         }
     }

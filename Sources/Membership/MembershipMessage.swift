@@ -69,7 +69,7 @@ package struct IndirectPingBody: Hashable, Sendable {
 package struct AckBody: Hashable, Sendable {
     /// The sequence number of the ping.
     package var sequence: UInt32
-    /// Serf's network coordinate; `nil` in messages of this program.
+    /// `Coordinate.payload`; `nil` unless a member uses Serf.
     package var payload: [UInt8]?
 
     /// Creates an ack.
@@ -117,6 +117,9 @@ package struct AliveBody: Hashable, Sendable {
     package var meta: [UInt8]?
     /// The version bytes of the wire, which `ProtocolVersions` reads.
     package var versions: [UInt8]
+    /// Whether an IPv4 address has 16 bytes on the wire, as that of an agent which listens on all interfaces. The form
+    /// must stay: agents compare addresses by their bytes.
+    var isMapped = false
 
     /// Creates a description.
     package init(
@@ -135,9 +138,9 @@ package struct AliveBody: Hashable, Sendable {
 package struct PushPull: Hashable, Sendable {
     /// Whether the side that opened the stream wants to join.
     package var isJoin: Bool
-    /// The members; the sender comes first.
+    /// The members. This program lists itself first.
     package var nodes: [PushPullNode]
-    /// Serf's clocks and intents; empty in messages of this program.
+    /// An encoded `SerfState`; empty unless a member has used Serf.
     package var userState: [UInt8]
     /// In an answer: the host that the request came from. It shows the requester how others see it.
     package var seenHost: PeerAddress.Host?

@@ -19,7 +19,7 @@ struct Prober: Sendable {
     private(set) var relayCount = 0
     private var health: LocalHealth
     private var askingBack = RateWindow(every: askingBackInterval)
-    /// The addresses of the latest members that were forgotten for their eviction.
+    /// The addresses of the latest members that an operator has evicted, or forced to leave.
     private(set) var evicted: [PeerAddress] = []
 
     init(sequences: SequenceNumbers, healthLimit: Int) {

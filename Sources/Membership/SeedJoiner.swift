@@ -89,7 +89,7 @@ package struct SeedJoiner: Sendable {
         for member in knownMembers where !isOwn(member.address) {
             add(
                 JoinTarget(
-                    .member(member.name), [member.address], countsForStart: true, known: member,
+                    .member(member.name), [member.address], countsForStart: member.nodeID != nil, known: member,
                     backOff: configuration.firstBackOff, firstTry: now, at: now))
         }
         isAsking = isAwaitingAnswers { _ in false }
@@ -258,10 +258,14 @@ package struct SeedJoiner: Sendable {
     }
 
     /// How this node starts. Returned once, as soon as it is known. `hasMembers`: a confirmed member is alive, whether
-    /// or not a seed led to it. `mayHaveMembers`: a member known by hearsay is still being pinged.
-    mutating func decision(at now: EngineInstant, hasMembers: Bool, mayHaveMembers: Bool) -> StartDecision? {
+    /// or not a seed led to it. `mayHaveMembers`: a member known by hearsay is still being pinged. `vacant`: addresses
+    /// that answer, but lead to no data.
+    mutating func decision(at now: EngineInstant, hasMembers: Bool, mayHaveMembers: Bool, vacant: [PeerAddress])
+        -> StartDecision?
+    {
         guard start.isUndecided,
-            let decision = start.decision(awaited, hasMembers: hasMembers, mayHaveMembers: mayHaveMembers, at: now)
+            let decision = start.decision(
+                awaited, hasMembers: hasMembers, mayHaveMembers: mayHaveMembers, vacant: vacant, at: now)
         else { return nil }
         refreshDeadline()
         return decision
@@ -272,6 +276,9 @@ package struct SeedJoiner: Sendable {
 
     /// Whether the start is not decided yet.
     var isStarting: Bool { start.isUndecided }
+
+    /// Whether a decision or a notice about the start may still come.
+    var isSettling: Bool { start.isSettling }
 
     /// Whether the configuration or an earlier run names a node that may exist and that this node has never met. Such a
     /// node is silent, or it refuses connections and may be about to start.
@@ -285,8 +292,8 @@ package struct SeedJoiner: Sendable {
 
     /// Returns `true` once, for a node that opened because all others refused connections: after its wait for them, if
     /// they still refuse.
-    mutating func hasJustSettled(at now: EngineInstant, hasMembers: Bool) -> Bool {
-        start.hasJustSettled(awaited, hasMembers: hasMembers, at: now)
+    mutating func hasJustSettled(at now: EngineInstant, hasMembers: Bool, vacant: [PeerAddress]) -> Bool {
+        start.hasJustSettled(awaited.filter { !$0.leadsOnly(to: vacant) }, hasMembers: hasMembers, at: now)
     }
 
     /// Returns `true` once, when every target of `begin` has answered, refused or been given up once.

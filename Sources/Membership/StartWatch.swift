@@ -23,6 +23,8 @@ struct StartWatch: Sendable {
     /// Whether the start is not decided yet.
     var isUndecided: Bool { deadline != nil }
 
+    var isSettling: Bool { isUndecided || settlesAt != nil || notice == .due }
+
     /// Whether nodes that still refuse are no longer expected to start.
     func areRefusalsFinal(at now: EngineInstant) -> Bool { now >= startedAt + configuration.joinTimeout }
 
@@ -49,7 +51,7 @@ struct StartWatch: Sendable {
 
     /// How this node starts. Returned once, as soon as it is known. `targets`: those that the start waits for.
     mutating func decision(
-        _ targets: [JoinTarget], hasMembers: Bool, mayHaveMembers: Bool, at now: EngineInstant
+        _ targets: [JoinTarget], hasMembers: Bool, mayHaveMembers: Bool, vacant: [PeerAddress], at now: EngineInstant
     ) -> StartDecision? {
         guard let deadline else { return nil }
         guard !targets.contains(where: \.isTaken) else {
@@ -58,7 +60,7 @@ struct StartWatch: Sendable {
             if now >= deadline { self.deadline = now + configuration.maxStartBackOff }
             return nil
         }
-        guard let decision = judge(targets, deadline, hasMembers, mayHaveMembers, now) else { return nil }
+        guard let decision = judge(targets, deadline, hasMembers, mayHaveMembers, vacant, now) else { return nil }
         if decision == .refused { settlesAt = deadline }
         self.deadline = nil
         return decision
@@ -66,13 +68,15 @@ struct StartWatch: Sendable {
 
     private mutating func judge(
         _ targets: [JoinTarget], _ deadline: EngineInstant, _ hasMembers: Bool, _ mayHaveMembers: Bool,
-        _ now: EngineInstant
+        _ vacant: [PeerAddress], _ now: EngineInstant
     ) -> StartDecision? {
         let others = targets.filter { $0.lastOutcome != .ownAddress }
         // An answer alone is not enough: the node that gave it may announce an address that this node cannot reach.
         if hasMembers { return .joined }
         let period = configuration.refusalPeriod
-        let haveAllRefused = others.allSatisfy { target in target.hasRefusedFor.map { $0 >= period } ?? false }
+        let haveAllRefused = others.allSatisfy { target in
+            target.leadsOnly(to: vacant) || target.hasRefusedFor.map { $0 >= period } ?? false
+        }
         let hasAsked = now >= startedAt + configuration.hearsayPeriod
         // The wait for members known by hearsay is bounded, since any host can invent members.
         guard haveAllRefused && (!mayHaveMembers || hasAsked) else {

@@ -2,9 +2,11 @@ import Foundation
 import Keys
 import Logging
 import Testing
+import Transport
 import TransportKit
 
 @testable import AutoClusterSync
+@testable import Membership
 
 @Suite("Keys in the configuration and in the keyring file")
 struct KeyringFileTests {
@@ -65,6 +67,15 @@ struct KeyringFileTests {
         #expect(await keys.answer(.change(.add(new), ticket: 0))?.objection == .cannotSave)
         #expect(await keys.answer(.look)?.names == [KeyName(of: old)])
         #expect(keys.shared.current.keys == [old])
+    }
+
+    @Test("A node that accepts clear messages neither lists its keys for Serf nor passes the request on")
+    func serfInClear() async throws {
+        let settings = try settings("encrypt_keys: [\(old.base64), clear], allow_clear: true")
+        let keys = try NodeKeys(settings, try #require(settings.cluster), logger: Logger(label: "keys"))
+        let query = SerfQuery(time: 1, id: 1, address: PeerAddress(host: .v4(1), port: 1), sourceNode: "", name: "")
+        if case .refuse = await keys.answer(SerfKeyRequest(action: .list, query: query)) { return }
+        Issue.record("the node has answered")
     }
 
     @Test("The commands send no key in clear, and take none as an argument")

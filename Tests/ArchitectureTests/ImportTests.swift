@@ -15,7 +15,7 @@ struct ImportTests {
             "HTTPTypes", "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL", "Operations",
             "AsyncHTTPClient", "NIOHTTP1", "NIOPosix", "Prometheus",
             "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
-            "UnixSignals",
+            "SerfRPC", "UnixSignals",
             "Yams",
         ],
         // APIs and their server: neither todos nor clusters.
@@ -24,6 +24,8 @@ struct ImportTests {
             "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOHTTPTypesHTTP2", "NIOPosix",
             "NIOSSL", "NIOTLS", "Runtime", "ServiceLifecycle", "Synchronization", "Yams",
         ],
+        // Uses the MessagePack of Membership.
+        "SerfRPC": ["Foundation", "Membership", "NIOCore", "NIOPosix"],
         // The simulator as a program, and the code that all command lines share.
         "Simulator": ["ArgumentParser", "Commands"],
         "Commands": ["ArgumentParser", "Foundation", "Glibc", "Reports", "Runtime", "Simulation", "Transport"],

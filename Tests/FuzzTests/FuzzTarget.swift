@@ -12,7 +12,8 @@ struct FuzzTarget: Sendable, CustomTestStringConvertible {
     let check: @Sendable ([UInt8]) throws -> Void
 
     static let all: [FuzzTarget] =
-        transport + membership + udp + foreign + zmq + replication + walks + rest + configuration + store + keyring
+        [transport, membership, serf, udp, foreign, zmq, replication, walks, rest, configuration, store, keyring, rpc]
+        .flatMap { $0 }
 
     var testDescription: String { name }
 }

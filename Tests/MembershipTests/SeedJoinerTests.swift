@@ -65,7 +65,7 @@ struct SeedJoinerTests {
     @Test("The list of peers is complete once each seed and known member has answered or was given up once")
     func everyoneAsked() {
         var engine = MembershipEngine.alone("a")
-        let known = KnownMember(name: "d", address: address(of: "d"))
+        let known = KnownMember(name: "d", nodeID: nodeID(of: "d"), address: address(of: "d"))
         _ = engine.join(seeds: ["10.0.0.2:7946", "10.0.0.3:7946"], knownMembers: [known], at: .zero)
         #expect(!engine.arePeersComplete)
         let list = PushPull(isJoin: true, nodes: [PushPullNode(member: alive("b"), state: .alive)])
@@ -377,7 +377,10 @@ struct SeedJoinerTests {
     @Test("Members of an earlier run are tried like seeds, until a member with that name lives at any address")
     func knownMembers() {
         var engine = MembershipEngine.alone("a")
-        let known = [KnownMember(name: "a", address: address(33)), KnownMember(name: "b", address: address(of: "b"))]
+        let known = [
+            KnownMember(name: "a", address: address(33)),
+            KnownMember(name: "b", nodeID: nodeID(of: "b"), address: address(of: "b")),
+        ]
         let first = engine.join(seeds: [], knownMembers: known, at: .zero)
         #expect(first == [.pushPull(with: address(of: "b"), isJoin: true)])
         let (tries, start) = run(&engine, first: first, to: milliseconds(5_000)) { _, _ in .refused }

@@ -20,7 +20,7 @@ final class Companion {
         process.standardInput = input
         process.standardOutput = output
         process.standardError = FileHandle.nullDevice
-        try process.run()
+        try process.start()
         let reader = output.fileHandleForReading
         var state = pollfd(fd: reader.fileDescriptor, events: Int16(POLLIN), revents: 0)
         guard poll(&state, 1, 20_000) > 0, reader.availableData.starts(with: Data(word.utf8)) else {
@@ -49,7 +49,7 @@ final class Companion {
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = output
         process.standardError = output
-        try process.run()
+        try process.start()
         let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
         process.waitUntilExit()
         guard process.terminationStatus == 0 else {

@@ -34,7 +34,7 @@ enum Curl {
         process.standardInput = FileHandle.nullDevice
         process.standardOutput = output
         process.standardError = complaints
-        try process.run()
+        try process.start()
         let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
         let complaint = String(decoding: complaints.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
         process.waitUntilExit()
@@ -70,7 +70,7 @@ final class TLSConnection {
         process.standardInput = input
         process.standardOutput = try FileHandle(forWritingTo: file)
         process.standardError = FileHandle.nullDevice
-        try process.run()
+        try process.start()
     }
 
     var output: String { (try? String(contentsOf: file, encoding: .utf8)) ?? "" }

@@ -37,6 +37,8 @@ final class NodeProcess: Logged {
             _ = FileManager.default.createFile(atPath: logFile.path, contents: nil)
         }
         let handle = try FileHandle(forWritingTo: logFile)
+        // Foundation would keep the handle open for ever.
+        defer { try? handle.close() }
         try handle.seekToEnd()
         process.executableURL = URL(fileURLWithPath: command[0])
         process.arguments = Array(command.dropFirst())
@@ -46,7 +48,7 @@ final class NodeProcess: Logged {
         process.standardInput = FileHandle.nullDevice
         let exited = exited
         process.terminationHandler = { _ in exited.signal() }
-        try process.run()
+        try process.start()
     }
 
     var pid: Int32 { process.processIdentifier }

@@ -24,7 +24,7 @@ enum Promtool {
         let pipe = Pipe()
         process.standardOutput = pipe
         process.standardError = pipe
-        try process.run()
+        try process.start()
         let said = String(decoding: try pipe.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
         process.waitUntilExit()
         return process.terminationStatus == 0 ? "" : "status \(process.terminationStatus): \(said)"

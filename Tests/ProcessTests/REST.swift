@@ -17,6 +17,7 @@ struct Info: Codable {
         var addr: String
         var status: String
         var clock_offset: Double?
+        var rtt: Double?
     }
 
     struct Collection: Codable {

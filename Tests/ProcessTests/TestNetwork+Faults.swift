@@ -27,6 +27,11 @@ extension TestNetwork {
         try addRule(#"iifname "\#(Self.port(sender))" oifname "\#(Self.port(receiver))" counter drop"#)
     }
 
+    /// Drops all UDP from and to a host. TCP still passes.
+    func loseDatagrams(of index: Int) throws {
+        for side in ["iifname", "oifname"] { try addRule(#"\#(side) "\#(Self.port(index))" ip protocol udp drop"#) }
+    }
+
     /// Loses this share of all packets, at random.
     func lose(percent: Int) throws {
         try addRule(#"iifname "port*" oifname "port*" numgen random mod 100 < \#(percent) counter drop"#)

@@ -25,6 +25,7 @@ extension Settings {
         if let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
         }
+        if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
         settings.exposedFile = isReadableByAll && draft.isFileSecret ? path : nil
         return settings
     }
@@ -37,10 +38,10 @@ extension SettingsDraft {
         self.init(transports: transports)
         var reader = SettingsReader(table)
         reader.read(text, into: &self)
-        isFileSecret = ["node.http.token", "node.http.admin_token", "cluster.encrypt_key", "cluster.encrypt_keys"]
-            .contains {
-                reader.lines[$0] != nil
-            }
+        isFileSecret = [
+            "node.http.token", "node.http.admin_token", "node.transport.rpc_auth", "cluster.encrypt_key",
+            "cluster.encrypt_keys",
+        ].contains { reader.lines[$0] != nil }
         var relations = SettingRelations(table: table, lines: reader.lines, flags: flags)
         relations.checkFile(self)
         // The older section of a transport also chooses that transport.

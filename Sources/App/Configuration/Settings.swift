@@ -80,6 +80,8 @@ struct Settings: Sendable, Equatable {
         var advertiseAddress: HostAndPort?
         /// The given settings that only `transport` has, by name.
         var transportValues: [String: TransportValue] = [:]
+        /// `nil`: the node does not serve Serf's RPC.
+        var rpc: RPC?
         /// May be empty, and may name the node itself.
         var seeds: [HostAndPort] = []
         /// If no other node answers, this one founds the cluster instead of waiting for the others.
@@ -129,7 +131,9 @@ struct Settings: Sendable, Equatable {
 
     /// Whether this process has keys or tokens.
     var hasSecrets: Bool {
-        cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil || http.adminTokens != nil
+        if cluster?.rpc?.auth != nil { return true }
+        return cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil
+            || http.adminTokens != nil
     }
 }
 

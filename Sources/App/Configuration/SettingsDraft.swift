@@ -5,7 +5,7 @@ internal import TransportKit
 /// Settings while they are being read: the defaults, changed by the file, then by the flags.
 struct SettingsDraft: Sendable, Equatable {
     /// `finished` makes `http.hosts`, `.origins`, `.tls` and `.tokens` and `cluster.seeds`, `.bindAddress` and
-    /// `.transport` from the properties below.
+    /// `.transport`, and `cluster.rpc`, from the properties below.
     var settings = Settings(nodeName: "")
     var cluster: Settings.Cluster
 
@@ -23,6 +23,8 @@ struct SettingsDraft: Sendable, Equatable {
     var olderBindAddress: HostAndPort?
     /// The transport that has this older section.
     var olderTransport: TransportPlugin?
+    var rpcAddress: HostAndPort?
+    var rpcAuth: AccessToken?
     var seeds: [HostAndPort]?
     /// Whether the file holds a key or a token itself, rather than the name of a file with one.
     var isFileSecret = false
@@ -45,6 +47,7 @@ struct SettingsDraft: Sendable, Equatable {
         cluster.transport = transport ?? cluster.transport
         cluster.bindAddress = bindAddress ?? cluster.bindAddress
         cluster.seeds = seeds ?? []
+        cluster.rpc = rpcAddress.map { Settings.RPC(address: $0, auth: rpcAuth) }
         settings.cluster = cluster
         return settings
     }

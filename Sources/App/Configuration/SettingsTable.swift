@@ -11,7 +11,7 @@ struct SettingsTable: Sendable {
     init(_ transports: TransportRegistry) {
         self.transports = transports
         settings =
-            Self.general + Self.transport(transports) + Self.older(transports) + Self.http + Self.database
+            Self.general + Self.transport(transports) + Self.rpc + Self.older(transports) + Self.http + Self.database
             + Self.cluster + Self.keys
     }
 

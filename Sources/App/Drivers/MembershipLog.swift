@@ -123,6 +123,11 @@ struct MembershipLog {
                 .warning, "No seed could be joined in time: going on alone, and trying again for ever",
                 [.reason: reasons.isEmpty ? "no answer from any" : reasons.joined(separator: ", ")])
         case .leftCluster: logger.info("Left the cluster")
+        case .serf(.userEvent(let name, let byteCount)):
+            logger.log(.debug, "Serf event", [.serfName: name.prefix(128), .serfBytes: byteCount])
+        case .serf(.query(let name, let asker)):
+            logger.log(.debug, "Serf query", [.serfName: name.prefix(128), .peerName: asker.prefix(128)])
+        case .serf(.acknowledged), .serf(.keysAsked): break
         }
     }
 

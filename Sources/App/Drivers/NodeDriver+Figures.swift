@@ -12,7 +12,7 @@ extension NodeDriver {
             return MembershipFigures(
                 stats: engine.stats, malformedMessages: core.malformedMembershipMessages,
                 members: Dictionary(uniqueKeysWithValues: counts), unconfirmedMembers: engine.unconfirmedCount,
-                localHealth: engine.localHealth,
+                localHealth: engine.localHealth, roundTrips: engine.roundTrips,
                 names: Dictionary(
                     engine.livingMembers.compactMap { member in member.nodeID.map { ($0, member.name) } }
                 ) { first, _ in first })
@@ -43,6 +43,8 @@ struct MembershipFigures: Sendable {
     var unconfirmedMembers = 0
     /// Lifeguard's multiplier, 0 when healthy.
     var localHealth = 0
+    /// By the names of living members.
+    var roundTrips: [String: Duration] = [:]
     /// The names of living members whose `NodeID` is known.
     var names: [NodeID: String] = [:]
 }

@@ -36,6 +36,8 @@ actor NodeDriver {
     private let jobs = BatchQueue<Job>(maxCount: 8_192)
     private let saves = BatchQueue<[KnownMember]>(maxCount: 1)
     private let farewells = BatchQueue<Void>(maxCount: 1)
+    private let keyRequests = BatchQueue<SerfKeyRequest>(maxCount: 16)
+    private var watchers: [ObjectIdentifier: @Sendable (MembershipEvent) -> Void] = [:]
     private var links: [ExchangeID: ExchangeLink] = [:]
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
@@ -68,6 +70,7 @@ actor NodeDriver {
             group.addTask { await self.reportEvents() }
             group.addTask { await self.keepTime() }
             group.addTask { await self.keepMembers() }
+            group.addTask { await self.answerKeyRequests() }
             group.addTask { await self.runJobs() }
         }
     }
@@ -97,6 +100,19 @@ actor NodeDriver {
 
     /// Announces another address of this node from now on.
     func move(to place: LocalMember) async { await feed(.moved(place)) }
+
+    /// Makes a failed member `left` on all members.
+    func forceLeave(_ name: String, prune: Bool) async { await feed(.serf(.forceLeave(name, prunes: prune))) }
+
+    /// Reports the events of membership until the task is cancelled. The watcher sees all results of `command`.
+    func watchMembers(after command: SerfCommand? = nil, _ onEvent: @escaping @Sendable (MembershipEvent) -> Void) async
+    {
+        let cancellation = BatchQueue<Void>(maxCount: 1)
+        watchers[ObjectIdentifier(cancellation)] = onEvent
+        if let command { await feed(.serf(command)) }
+        _ = await cancellation.next()
+        watchers[ObjectIdentifier(cancellation)] = nil
+    }
 
     /// Reads the current state of the core.
     func look<Answer: Sendable>(_ read: @Sendable (NodeCore, Moment) -> Answer) -> Answer { read(core, moment) }
@@ -196,7 +212,7 @@ actor NodeDriver {
             case .openAPI: gate.set(isReady: true, core.replication.closure)
             case .emit(let event):
                 if case .replication(.closed(let closure)) = event { gate.set(isReady: core.isReady, closure) }
-                if case .membership(let event) = event { stopped.note(event) }
+                if case .membership(let event) = event { note(event) }
                 log.note(event, at: clock.now)
             }
         }
@@ -206,6 +222,21 @@ actor NodeDriver {
             alarm.move(to: deadline)
         }
         return merges
+    }
+
+    private func note(_ event: MembershipEvent) {
+        stopped.note(event)
+        for watcher in watchers.values { watcher(event) }
+        switch event {
+        case .memberHeard(let member), .memberJoined(let member), .memberUpdated(let member):
+            transport.introduce(member.address, isForeign: member.isAgent)
+        case .serf(.keysAsked(let request)): keyRequests.append([request])
+        default: break
+        }
+    }
+
+    private func answerKeyRequests() async {
+        while let request = await keyRequests.next(limit: 1)?.first { await feed(.serf(await keys.answer(request))) }
     }
 
     private func runJobs() async {

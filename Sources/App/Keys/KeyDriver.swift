@@ -75,7 +75,7 @@ struct KeyDriver: Sendable {
     }
 
     private func ask(_ request: KeyRequest, of member: KeyMember, retries: Bool) async -> KeyMember.Outcome {
-        guard let address = member.address else { return .silent }
+        guard let address = member.address, !member.isAgent else { return .silent }
         let (ring, end) = (keys.shared.current, ContinuousClock.now + Self.retryLimit)
         if case .change = request { precondition(!ring.acceptsClear, "a change of keys could travel in clear") }
         let question = KeyMessage.question(request, receiver: member.name, sealing: ring.first.name).encoded

@@ -20,6 +20,8 @@ struct KeyMember: Equatable, Sendable {
     /// Whether membership takes the member for alive or suspect.
     let isLiving: Bool
     var outcome = Outcome.silent
+    /// An agent is never asked. It takes changes only from `serf keys`.
+    var isAgent = false
 
     var answer: KeyAnswer? {
         if case .answered(let answer) = outcome { answer } else { nil }
@@ -32,6 +34,7 @@ struct KeyMember: Equatable, Sendable {
     var problem: String? {
         switch outcome {
         case .answered(let answer): answer.objection?.description
+        case .silent where isAgent: "is a Serf agent, and follows only 'serf keys'"
         case .silent: isLiving ? "does not answer" : "is down"
         case .otherKey: "seals with a key that the asking node lacks"
         case .notUnderstood: "has an older version, or another node has its address"
@@ -62,14 +65,14 @@ struct StoppedMembers: Sendable {
         // A node with a new name, or a successor at the same address, stands for the old member.
         let (nodes, addresses) = (Set(living.compactMap(\.nodeID)), Set(living.map(\.address)))
         let down = (failed + engine.missedMembers + stopped).filter {
-            !addresses.contains($0.address) && $0.nodeID.map(nodes.contains) != true
+            !addresses.contains($0.address) && $0.nodeID.map(nodes.contains) == false
                 && $0.nodeID.map(roster.isOut) != true
         }
         // The roster also has the members that stopped before this run.
         let unmet = roster.replicas.filter { !nodes.contains($0.nodeID) && $0.nodeID != engine.local.nodeID }
         var names: Set = [engine.local.name]
         let others =
-            living.map { KeyMember(name: $0.name, address: $0.address, isLiving: true) }
+            living.map { KeyMember(name: $0.name, address: $0.address, isLiving: true, isAgent: $0.isAgent) }
             + down.map { KeyMember(name: $0.name, address: $0.address, isLiving: false) }
             + unmet.map { KeyMember(name: $0.name, address: nil, isLiving: false) }
         return [KeyMember(name: engine.local.name, address: engine.local.address, isLiving: true)]

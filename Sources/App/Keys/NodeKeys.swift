@@ -62,6 +62,12 @@ final class NodeKeys: Sendable {
     /// A key that another member seals with, and that this node does not have.
     var lacked: KeyName? { state.value.lacked }
 
+    /// Whether the ring once had this key, and has it no longer.
+    func hasRemoved(_ name: KeyName) -> Bool {
+        let file = state.value.file
+        return file.knows(name) && !file.ring.names.contains(name)
+    }
+
     /// Answers the first message of an exchange that a peer has opened. Returns `false` unless it is about keys.
     func serve(_ message: [UInt8], over exchange: any Exchange) async -> Bool {
         guard case .question(let request, let receiver, let sealing)? = KeyMessage(message) else { return false }

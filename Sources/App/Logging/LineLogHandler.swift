@@ -13,7 +13,10 @@ struct LineLogHandler: LogHandler {
         set { metadata[key] = newValue }
     }
 
-    func log(event: LogEvent) {
+    func log(event: LogEvent) { writer.write(text(of: event)) }
+
+    /// The line with its line break.
+    func text(of event: LogEvent) -> String {
         var metadata = metadata
         if let metadataProvider { metadata.merge(metadataProvider.get()) { $1 } }
         if let given = event.metadata { metadata.merge(given) { $1 } }
@@ -21,6 +24,6 @@ struct LineLogHandler: LogHandler {
         let line = LogLine(
             level: event.level, label: label, source: event.source, message: event.message.description,
             metadata: metadata)
-        writer.write(line.text)
+        return line.text
     }
 }

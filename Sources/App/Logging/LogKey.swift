@@ -16,6 +16,7 @@ enum LogKey: String {
     case lackedKey = "key.lacked"
     case bindAddress = "bind.address"
     case advertiseAddress = "advertise.address"
+    case rpcAddress = "rpc.address"
     case url
     case reason
     case seed
@@ -31,6 +32,8 @@ enum LogKey: String {
     case operation = "http.operation"
     case status = "http.status"
     case incarnation = "membership.incarnation"
+    case serfName = "serf.name"
+    case serfBytes = "serf.payload_bytes"
     case merged = "replication.merged"
     case roundTrips = "replication.round_trips"
     case sent = "replication.sent"

@@ -178,10 +178,19 @@ extension NodeMetrics {
             "acs_membership_ignored_messages_total",
             "Readable messages of membership without a valid meaning: for another node, or about impossible members."
         ) { $0.membership.stats.ignoredMessages },
+        .counter("acs_membership_relays_total", "Indirect probes that other members have asked of this node.") {
+            $0.membership.stats.relays
+        },
         .gauge(
             "acs_membership_local_health",
             "How much this node doubts its own network: Lifeguard's multiplier, 0 when healthy."
         ) { $0.membership.localHealth },
+        .metric(
+            "acs_membership_rtt_seconds", .gauge, by: ["peer"],
+            "Round trip to a living member: the median of the last three probes that it has answered directly."
+        ) { figures in
+            figures.membership.roundTrips.sorted { $0.key < $1.key }.map { Sample([$0.key], $0.value / .seconds(1)) }
+        },
     ]
 
     static let transport: [Metric<NodeFigures>] = [

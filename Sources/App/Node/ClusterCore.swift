@@ -148,6 +148,9 @@ struct ClusterCore: Service {
     private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {
         var tags = MemberTags.node
         tags.values[MemberTags.Key.version] = BuildInfo.version
+        tags.values[MemberTags.Key.role] = "todo"
+        tags.values[MemberTags.Key.transport] = transport.kind
+        if cluster.rpc != nil { tags.values[MemberTags.Key.rpc] = "on" }
         tags.values[MemberTags.Key.http] = httpAddress(advertised: watch.address)
         do throws(LocalMemberError) {
             return try LocalMember(

@@ -1,7 +1,7 @@
 internal import ServiceLifecycle
 internal import Transport
 
-/// Waits for the port of an HTTP listener. The node does not join a cluster before it has the port.
+/// Waits for the port of a listener. The node does not join a cluster before it has the port.
 final class ListeningPort: Sendable {
     private let ports = BatchQueue<UInt16>(maxCount: 1)
 

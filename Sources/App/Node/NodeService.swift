@@ -11,7 +11,7 @@ internal import Transport
 struct NodeService: Service {
     let settings: Settings
     let parts: NodeParts
-    /// The HTTP listeners. The node binds no transport and creates no file before they have their ports.
+    /// The listeners, REST first. The node binds no transport and creates no file before they have their ports.
     let listeners: [ListeningPort]
     let signals: StopSignals
     let clock: HeldClock

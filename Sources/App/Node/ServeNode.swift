@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Keys
 internal import Logging
 internal import Operations
 internal import Runtime
@@ -33,6 +34,11 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
     LoggingSystem.bootstrap { LineLogHandler(label: $0, writer: .standardError) }
     var logger = Logger(label: "auto-cluster-sync")
     logger.logLevel = settings.logLevel
+    let tap: LogTap? = settings.cluster?.rpc == nil ? nil : LogTap()
+    if let tap {
+        let base = LineLogHandler(label: logger.label, writer: .standardError, logLevel: settings.logLevel)
+        logger.handler = TappedLogHandler(base, tap: tap)
+    }
     if let path = settings.exposedFile {
         logger.log(
             .warning, "Every user of this machine can read the configuration, which holds a secret", [.path: path])
@@ -42,7 +48,7 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
     let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
     let parts = NodeParts(signals: signals)
     do {
-        try await run(settings, ReloadService(credentials, hangups), parts, signals, logger)
+        try await run(settings, ReloadService(credentials, hangups), parts, signals, tap, logger)
     } catch {
         await parts.store?.close()
         throw error
@@ -52,7 +58,8 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
 }
 
 private func run(
-    _ settings: Settings, _ reload: ReloadService, _ parts: NodeParts, _ signals: StopSignals, _ logger: Logger
+    _ settings: Settings, _ reload: ReloadService, _ parts: NodeParts, _ signals: StopSignals, _ tap: LogTap?,
+    _ logger: Logger
 ) async throws {
     let status = StatusReporter(settings: settings, parts: parts)
     let health = HealthEndpoints(
@@ -110,6 +117,14 @@ private func run(
             .init(
                 service: HTTPService(server: admin, limit: .milliseconds(200)),
                 failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "probes"))
+    }
+    if let cluster = settings.cluster, let rpc = cluster.rpc, let tap {
+        let agent = SerfAgent(parts: parts, tap: tap, isEncrypted: !cluster.keyring.acceptsClear, logger: logger)
+        let service = RPCService(settings: rpc, node: agent, logger: logger)
+        listeners.append(service.listening)
+        // This service ends after the node, so a monitor sees the farewell.
+        services.append(
+            .init(service: service, failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "rpc"))
     }
     let node = NodeService(
         settings: settings, parts: parts, listeners: listeners, signals: signals, clock: HeldClock(),

@@ -4,6 +4,7 @@ internal import Transport
 enum StartError: Error, CustomStringConvertible {
     case unknownHost(String, key: String)
     case transport(TransportError)
+    case rpc(HostAndPort, reason: String)
     case unusableIdentity(String)
     case tooFewFiles(limit: UInt, least: Int)
 
@@ -15,6 +16,7 @@ enum StartError: Error, CustomStringConvertible {
         case .transport(.cannotBind(let address, let reason)): "cannot listen for the cluster on \(address): \(reason)"
         case .transport(.failed(let reason)): "the transport failed: \(reason)"
         case .transport(.invalidConfiguration(let reason)): "the transport cannot be set up: \(reason)"
+        case .rpc(let address, let reason): "cannot listen for Serf's RPC on \(address): \(reason)"
         case .tooFewFiles(let limit, let least):
             "this process may open \(limit) files, and a node needs \(least) here: raise the limit (ulimit -n)"
         case .unusableIdentity(let reason): "the node cannot present itself to others: \(reason)"

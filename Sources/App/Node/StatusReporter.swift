@@ -36,6 +36,7 @@ struct StatusReporter: Sendable {
                 core.membership.ownTime(at: moment.time)
             )
         }
+        let roundTrips = await driver.look { core, _ in core.membership.roundTrips }
         var members: [NodeStatus.Member] = []
         for member in known where member.isConfirmed {
             let age = member.lastSeen.map { now - $0 }
@@ -48,7 +49,8 @@ struct StatusReporter: Sendable {
                     lastSeenMilliseconds: isSelf
                         ? nil : age.map { WallClock.milliseconds() - $0.wholeNanoseconds / 1_000_000 },
                     lag: isSelf ? .zero : peer?.lag,
-                    clockOffset: isSelf ? nil : peer?.clockOffsetMilliseconds.map { .milliseconds($0) }))
+                    clockOffset: isSelf ? nil : peer?.clockOffsetMilliseconds.map { .milliseconds($0) },
+                    roundTrip: roundTrips[member.name]))
         }
         return members
     }

@@ -30,6 +30,7 @@ extension MembershipEvent {
         case .startWaits: "waits for others, since it has no data"
         case .nobodyCame: "nobody has come"
         case .leftCluster: "left"
+        case .serf(let event): "\(event)"
         }
     }
 }

@@ -31,6 +31,7 @@ extension RESTContract {
                     kinds["last_seen"] = nil
                     kinds["lag"] = nil
                     kinds["clock_offset"] = nil
+                    kinds["rtt"] = nil
                     #expect(kinds == ["name": .text, "addr": .text, "status": .text, "http": .text])
                     #expect(["alive", "suspect"].contains(member["status"]?.text))
                     #expect([nil, .text].contains(member["last_seen"]?.kind))
@@ -49,7 +50,7 @@ extension RESTContract {
                     let members = try await client.get("/health/info").json?["members"]?.elements ?? []
                     return members.count {
                         $0["last_seen"]?.kind == .text && $0["lag"]?.kind == .number
-                            && $0["clock_offset"]?.kind == .number
+                            && $0["clock_offset"]?.kind == .number && $0["rtt"]?.kind == .number
                     } == 2
                 }
             }

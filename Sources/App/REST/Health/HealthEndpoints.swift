@@ -30,6 +30,7 @@ extension Schema {
             .optional(
                 "clock_offset",
                 number.noted("How many seconds its wall clock is ahead of this node's.").example(.number("-0.012"))),
+            .optional("rtt", number.noted("The round trip of a probe to it, in seconds.").example(.number("0.000412"))),
         ])
 
     /// - Parameter transport: the kind of this node's transport, for the example; `nil` for a node that stands alone.
@@ -190,14 +191,19 @@ extension ByteBuffer {
             writeStaticString(#","clock_offset":"#)
             writeSeconds(offset)
         }
+        if let roundTrip = member.roundTrip {
+            writeStaticString(#","rtt":"#)
+            writeSeconds(roundTrip, places: 6)
+        }
         writeStaticString("}")
     }
 
-    /// Writes seconds with three decimal places.
-    private mutating func writeSeconds(_ duration: Duration) {
+    /// Writes seconds with up to 18 decimal places.
+    private mutating func writeSeconds(_ duration: Duration, places: Int = 3) {
         let (seconds, attoseconds) = (duration < .zero ? .zero - duration : duration).components
-        let milliseconds = String(attoseconds / 1_000_000_000_000_000)
+        // The 1 in front keeps the leading zeros.
+        let fraction = String(1_000_000_000_000_000_000 + attoseconds).dropFirst().prefix(places)
         if duration <= .milliseconds(-1) { writeStaticString("-") }
-        writeString("\(seconds)." + String(repeating: "0", count: 3 - milliseconds.utf8.count) + milliseconds)
+        writeString("\(seconds).\(fraction)")
     }
 }

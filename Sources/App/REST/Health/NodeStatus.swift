@@ -17,6 +17,8 @@ struct NodeStatus: Sendable, Equatable {
         /// How far the member's wall clock is ahead of this node's; negative: behind. `nil` for this node itself, and
         /// before the member's first heartbeat.
         var clockOffset: Duration?
+        /// The median time of the last three probes; `nil` for this node itself, and for a member that is down.
+        var roundTrip: Duration?
     }
 
     var nodeName: String
