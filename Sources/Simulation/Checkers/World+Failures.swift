@@ -128,6 +128,7 @@ extension World {
     private func relayCount(_ first: Int, _ second: Int, since instant: EngineInstant) -> Int {
         nodes.count { relay in
             relay.index != first && relay.index != second && relay.hasBeenWell(since: instant)
+                && (relay.heldBackAt.map { $0 < instant } ?? true)
                 && network.hasConnected(first, relay.index, since: instant)
                 && network.hasConnected(relay.index, second, since: instant)
         }

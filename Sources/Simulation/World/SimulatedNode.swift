@@ -52,6 +52,8 @@ final class SimulatedNode {
     var stillSince: EngineInstant?
     /// When a pause last ended that was long enough for the node to be declared failed.
     var longPauseEnd: EngineInstant?
+    /// When it last waited at its start for a running copy. Such a node is no member, and passes nothing on.
+    var heldBackAt: EngineInstant?
 
     init(index: Int, replica: any NodeDatabase) {
         self.index = index

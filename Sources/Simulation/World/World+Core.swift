@@ -164,6 +164,7 @@ extension World {
         case .memberJoined(let member):
             nodes[index].process?.joinTimes[member.name] = now
             noteReturn(of: member, seenBy: index)
+        case .copyFound: nodes[index].heldBackAt = now
         default: break
         }
     }
