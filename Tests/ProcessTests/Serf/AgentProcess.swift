@@ -35,10 +35,11 @@ final class AgentProcess {
     var lines: [Substring] { (process?.output ?? "").split(separator: "\n").filter { !$0.contains("agent.ipc") } }
 
     /// Errors, and lines about unknown messages. An agent also logs an error when it dials a member that has just been
-    /// killed; such lines about `killed` do not count.
+    /// killed, and when it probes during its own stop. These two kinds do not count.
     func complaints(killed: Set<String>) -> [Substring] {
         lines.filter { line in
             (line.contains("[ERR") || line.lowercased().contains("unknown"))
+                && !line.contains("use of closed network connection")
                 && !killed.contains { line.contains("Push/Pull with \($0) failed") && line.contains("refused") }
         }
     }
