@@ -26,7 +26,7 @@ struct BackupCommand: AsyncParsableCommand {
         defer { progress.clear() }
         progress.replace(with: "The node copies its database")
         var byteCount = 0
-        try await AdminClient.with(node) { client in
+        try await NodeClient.with(node) { client in
             try await client.download(.backup) { piece, totalBytes in
                 try target.append(piece)
                 let before = byteCount >> 20

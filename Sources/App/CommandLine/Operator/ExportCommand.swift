@@ -19,7 +19,7 @@ struct ExportCommand: AsyncParsableCommand {
     func run() async throws {
         let target = file == "-" ? nil : try NewFile(file)
         var count = 0
-        try await AdminClient.with(node) { client in
+        try await NodeClient.with(node) { client in
             try await client.download(.exportTodos) { piece, _ in
                 guard let target else { return try piece.write(to: STDOUT_FILENO, named: "the standard output") }
                 try target.append(piece)

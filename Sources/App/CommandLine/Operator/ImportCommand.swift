@@ -17,7 +17,7 @@ struct ImportCommand: AsyncParsableCommand {
 
     func run() async throws {
         let input = try InputFile(file)
-        try await AdminClient.with(node) { client in
+        try await NodeClient.with(node) { client in
             var importer = Importer(client)
             do {
                 try await importer.run(input)

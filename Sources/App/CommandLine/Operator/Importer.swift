@@ -4,14 +4,14 @@ internal import Operations
 
 /// Sends the lines of a file to a node, some hundred in each request.
 struct Importer {
-    private let client: AdminClient
+    private let client: NodeClient
     private let progress = TerminalProgress()
     /// A request is sent when it has this many bytes: half of what a node accepts by default.
     private var batchBytes = HTTPLimits().maximumBodyBytes / 2
     private(set) var createdCount = 0
     private(set) var skippedCount = 0
 
-    init(_ client: AdminClient) { self.client = client }
+    init(_ client: NodeClient) { self.client = client }
 
     var summary: String { "Created \(createdCount) todos, skipped \(skippedCount) that existed" }
 
@@ -42,7 +42,7 @@ struct Importer {
             createdCount += created
             skippedCount += todos.count - created
             progress.replace(with: summary)
-        } catch let refusal as AdminClient.Refusal where refusal.status == 413 && todos.count > 1 {
+        } catch let refusal as NodeClient.Refusal where refusal.status == 413 && todos.count > 1 {
             // The node's limit for a body is below the default.
             batchBytes = max(512, batchBytes / 2)
             try await send(todos.prefix(todos.count / 2))

@@ -93,7 +93,7 @@ struct KeysCommand: ParsableCommand {
         @OptionGroup var result: ResultOptions
 
         func make(_ operation: Operations.Operation, _ body: JSONValue?, heading: String?) async throws {
-            let report = try await AdminClient.with(node) { try await $0.call(operation, body) }
+            let report = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let members = report.objects("members")
             var lines = members.map(Self.line)
             if let heading {

@@ -14,7 +14,7 @@ struct LeaveCommand: AsyncParsableCommand {
     @OptionGroup var result: ResultOptions
 
     func run() async throws {
-        let answer = try await AdminClient.with(node) { try await $0.call(.leave, nil) }
+        let answer = try await NodeClient.with(node) { try await $0.call(.leave, nil) }
         let roster = answer.strings("roster").joined(separator: ", ")
         result.show("The node has handed its data over, and stops. Members: \(roster)", .object(answer))
     }

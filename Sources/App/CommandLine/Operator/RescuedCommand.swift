@@ -23,7 +23,7 @@ struct RescuedCommand: ParsableCommand {
         @OptionGroup var result: ResultOptions
 
         func run() async throws {
-            try await AdminClient.with(node) { client in
+            try await NodeClient.with(node) { client in
                 try await client.download(.listRescued) { piece, _ in
                     try piece.write(to: STDOUT_FILENO, named: "the standard output")
                 }
@@ -70,7 +70,7 @@ struct RescuedCommand: ParsableCommand {
         /// `otherwise`: why chosen todos may be left out.
         func call(_ operation: Operation, _ verb: String, otherwise: String) async throws {
             let body: JSONValue = ["extern_ids": .array(externIDs.map { .string($0) }), "all": .boolean(all)]
-            let answer = try await AdminClient.with(node) { try await $0.call(operation, body) }
+            let answer = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let (count, remaining) = (answer.integer("count") ?? 0, answer.integer("remaining") ?? 0)
             result.show("\(verb): \(count). Still rescued: \(remaining).", .object(answer))
             guard all ? remaining == 0 : count == Set(externIDs.map { Array($0.utf8) }).count else {

@@ -8,7 +8,7 @@ internal import NIOSSL
 internal import Operations
 
 /// Calls the admin operations of a running node. The description of each error is a sentence for the operator.
-struct AdminClient {
+struct NodeClient {
     /// The node has answered with a problem.
     struct Refusal: Error, CustomStringConvertible {
         let status: UInt
