@@ -2,7 +2,7 @@ import Cluster
 import Membership
 import NIOConcurrencyHelpers
 import Prometheus
-import Replication
+@testable import Replication
 import Runtime
 import Store
 import TestSupport

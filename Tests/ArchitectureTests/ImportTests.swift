@@ -22,7 +22,7 @@ struct ImportTests {
         "Operations": [
             "CSodium", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore",
             "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOHTTPTypesHTTP2", "NIOPosix",
-            "NIOSSL", "NIOTLS", "Runtime", "ServiceLifecycle", "Synchronization", "Yams",
+            "NIOSSL", "NIOTLS", "Runtime", "ServiceLifecycle", "Synchronization", "Tracing", "Yams",
         ],
         // Uses the MessagePack of Membership.
         "SerfRPC": ["Foundation", "Membership", "NIOCore", "NIOPosix"],

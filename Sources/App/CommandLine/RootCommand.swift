@@ -9,11 +9,12 @@ struct RootCommand: AsyncParsableCommand {
         abstract: "A todo service whose instances keep the same data, each in its own SQLite file.",
         version: BuildInfo.version,
         subcommands: [
-            ServeCommand.self, BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self,
+            ServeCommand.self, StatusCommand.self, TodosCommand.self, ProbeCommand.self, CheckConfigCommand.self,
+            BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self,
             ImportCommand.self, LeaveCommand.self, EvictCommand.self, RescuedCommand.self, KeysCommand.self,
             CheckCommand.self,
             AdoptCommand.self, DetachCommand.self, ClockCommand.self,
-            SimulateCommand.self, BenchCommand.self,
+            SimulateCommand.self, BenchCommand.self, CompletionsCommand.self, ManualCommand.self,
         ],
         defaultSubcommand: ServeCommand.self,
         helpNames: CommandLineNames.help)
@@ -34,7 +35,7 @@ extension RootCommand {
             if status == 0 {
                 print(text, terminator: "")
             } else if !text.isEmpty {
-                LineWriter.standardError.write(text)
+                LineWriter.standardError.write(Terminal.errors.paint(lines: text, .bad))
             }
             fflush(nil)
             LineWriter.standardError.flush(within: .milliseconds(500))
@@ -66,7 +67,7 @@ extension RootCommand {
 
     /// The flags of a node, and the other subcommands. The library itself shows the flags only in the help of `serve`.
     private static var help: String {
-        let others = configuration.subcommands.filter { $0 != ServeCommand.self }
+        let others = configuration.subcommands.filter { $0 != ServeCommand.self && $0.configuration.shouldDisplay }
         let lines = others.map { command in
             let name = command.configuration.commandName ?? command._commandName
             return "  \(name)".padded(to: 26) + command.configuration.abstract

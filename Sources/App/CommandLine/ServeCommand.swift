@@ -39,7 +39,9 @@ struct ServeCommand: AsyncParsableCommand {
 
 /// The flags of a node.
 struct ServeOptions: ParsableArguments {
-    @Option(name: CommandLineNames.both("config"), help: ArgumentHelp("YAML configuration file.", valueName: "file"))
+    @Option(
+        name: CommandLineNames.both("config"), help: ArgumentHelp("YAML configuration file.", valueName: "file"),
+        completion: .file())
     var config: String?
 
     @OptionGroup var settings: SettingFlags

@@ -37,7 +37,7 @@ actor NodeDriver {
     private let saves = BatchQueue<[KnownMember]>(maxCount: 1)
     private let farewells = BatchQueue<Void>(maxCount: 1)
     private let keyRequests = BatchQueue<SerfKeyRequest>(maxCount: 16)
-    private var watchers: [ObjectIdentifier: @Sendable (MembershipEvent) -> Void] = [:]
+    private var watchers: [ObjectIdentifier: @Sendable (MembershipEvent) -> Void]
     private var links: [ExchangeID: ExchangeLink] = [:]
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
@@ -45,7 +45,7 @@ actor NodeDriver {
 
     init(
         core: NodeCore, transport: any Transport, keys: NodeKeys, store: Store, clock: HeldClock, gate: ServingGate,
-        logger: Logger
+        events: EventFeed, logger: Logger
     ) throws {
         self.core = core
         self.transport = transport
@@ -54,6 +54,7 @@ actor NodeDriver {
         self.clock = clock.engine
         heldClock = clock
         self.gate = gate
+        watchers = [ObjectIdentifier(events): { events.note($0) }]
         alarm = try WakeTimer(clock: clock.engine)
         log = NodeLog(logger: logger, cluster: core.membership.local.cluster?.name ?? "")
     }

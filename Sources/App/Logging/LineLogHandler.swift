@@ -1,4 +1,5 @@
 internal import Logging
+internal import Operations
 
 /// Hands every event to a `LineWriter`, as one line.
 struct LineLogHandler: LogHandler {
@@ -19,6 +20,7 @@ struct LineLogHandler: LogHandler {
     func text(of event: LogEvent) -> String {
         var metadata = metadata
         if let metadataProvider { metadata.merge(metadataProvider.get()) { $1 } }
+        if let parent = TraceParent.current { metadata[LogKey.traceParent.rawValue] = .string(parent.text) }
         if let given = event.metadata { metadata.merge(given) { $1 } }
         if let error = event.error { metadata["error"] = "\(error)" }
         let line = LogLine(

@@ -31,6 +31,7 @@ enum LogKey: String {
     case method = "http.method"
     case operation = "http.operation"
     case status = "http.status"
+    case traceParent = "traceparent"
     case incarnation = "membership.incarnation"
     case serfName = "serf.name"
     case serfBytes = "serf.payload_bytes"

@@ -24,6 +24,8 @@ final class HTTPMetrics: Sendable {
 
     private let operations: [String: OfOperation]
     private let none = OfOperation("none", [400, 401, 403, 404, 405, 421, 431, 503])
+    /// The counts of all operations that do not report the state of the node.
+    private let clientCounts: [AtomicCount]
     let inFlight = AtomicCount()
     let connections = AtomicCount()
     let acceptPauses = AtomicCount()
@@ -38,7 +40,12 @@ final class HTTPMetrics: Sendable {
                 let statuses = api.statuses(of: operation, wantsToken: wantsToken).union([431])
                 return (operation.id, OfOperation(operation.id, statuses))
             }, uniquingKeysWith: { first, _ in first })
+        clientCounts = api.endpoints.filter { !$0.operation.reportsHealth }
+            .compactMap { [operations] in operations[$0.operation.id] }.flatMap { $0.byStatus.map(\.count) }
     }
+
+    /// Answered requests, without those for health and metrics.
+    var clientRequestCount: Int { clientCounts.reduce(0) { $0 + $1.value } }
 
     func ended(_ request: EndedRequest) {
         inFlight.add(-1)

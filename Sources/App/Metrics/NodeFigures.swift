@@ -1,3 +1,4 @@
+internal import Operations
 internal import Replication
 internal import Runtime
 internal import Store
@@ -21,6 +22,7 @@ struct NodeFigures: Sendable {
     /// The kind of the node's transport; `nil` for a node that stands alone.
     var transportKind: String?
     var store = OfStore()
+    var events = EventFigures()
     var isReady = false
     var isSynced = false
     /// The end of the certificate's validity, in seconds since 1970; 0 without TLS.
@@ -35,8 +37,9 @@ struct NodeFigures: Sendable {
 extension NodeFigures {
     /// A copy with the current figures of every part of the node. Requests to the disk and the kernel run outside of
     /// the cooperative pool.
-    func read(_ parts: NodeParts, _ credentials: HTTPCredentials) async -> Self {
+    func read(_ parts: NodeParts, _ credentials: HTTPCredentials, _ feed: EventFeed) async -> Self {
         var figures = self
+        figures.events = await feed.stream.figures
         figures.certificateEnd = credentials.certificateEnd ?? 0
         let (store, core) = (parts.store, parts.core)
         if let store {

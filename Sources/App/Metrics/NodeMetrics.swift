@@ -1,3 +1,4 @@
+internal import Operations
 internal import Store
 internal import Runtime
 internal import Prometheus
@@ -49,6 +50,16 @@ enum NodeMetrics {
             "http_certificate_end_time_seconds",
             "End of the validity of the certificate in node.http.tls.cert, in seconds since 1970; 0 without TLS."
         ) { $0.certificateEnd },
+        .gauge("acs_event_readers", "Readers of /events. A reader that has gone may count for 20 s more.") {
+            $0.events.readers
+        },
+        .counter(
+            "acs_events_total",
+            "Events of todos and members. The node makes them only while it has readers, and for five minutes more."
+        ) { $0.events.events },
+        .counter(
+            "acs_event_readers_cut_total", "Readers of /events that were cut off because they fell too far behind."
+        ) { $0.events.cutReaders },
     ]
 
     private static let store: [Metric<NodeFigures>] = [

@@ -27,11 +27,12 @@ struct ClusterCore: Service {
     private let store: Store
     private let clock: HeldClock
     private let httpPort: UInt16
+    private let feed: EventFeed
     private let logger: Logger
 
     init(
         _ settings: Settings, _ cluster: Settings.Cluster, transport: any Transport, keys: NodeKeys, store: Store,
-        clock: HeldClock, httpPort: UInt16, logger: Logger
+        clock: HeldClock, httpPort: UInt16, feed: EventFeed, logger: Logger
     ) {
         self.settings = settings
         self.cluster = cluster
@@ -39,6 +40,7 @@ struct ClusterCore: Service {
         self.store = store
         self.clock = clock
         self.httpPort = httpPort
+        self.feed = feed
         self.logger = logger
         self.transport = transport
         if cluster.keyring.acceptsClear, !transport.boundAddress.isLoopback {
@@ -142,7 +144,8 @@ struct ClusterCore: Service {
                 .bindAddress: transport.boundAddress, .advertiseAddress: local.address, .todoCount: store.todoCount,
             ])
         return try NodeDriver(
-            core: core, transport: transport, keys: keys, store: store, clock: clock, gate: gate, logger: logger)
+            core: core, transport: transport, keys: keys, store: store, clock: clock, gate: gate, events: feed,
+            logger: logger)
     }
 
     private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {

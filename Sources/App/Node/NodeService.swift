@@ -16,6 +16,7 @@ struct NodeService: Service {
     let signals: StopSignals
     let clock: HeldClock
     let commits: CommitMetrics
+    let feed: EventFeed
     let logger: Logger
 
     func run() async throws {
@@ -37,6 +38,7 @@ struct NodeService: Service {
         if let cluster = settings.cluster, let transport, let keys {
             let core = ClusterCore(
                 settings, cluster, transport: transport, keys: keys, store: store, clock: clock, httpPort: ports[0],
+                feed: feed,
                 logger: logger)
             parts.stage = .complete(store, core)
             try await core.run()
@@ -55,6 +57,7 @@ struct NodeService: Service {
         configuration.isCancelled = { [signals] in signals.isStopping }
         configuration.place = settings.place
         configuration.onCommit = { [commits] in commits.record($0) }
+        configuration.onTodoChanges = { [feed] in feed.note($0) }
         configuration.onOutsideChanges = { [logger] in logger.note($0) }
         let final = configuration
         do {

@@ -39,10 +39,7 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
         let base = LineLogHandler(label: logger.label, writer: .standardError, logLevel: settings.logLevel)
         logger.handler = TappedLogHandler(base, tap: tap)
     }
-    if let path = settings.exposedFile {
-        logger.log(
-            .warning, "Every user of this machine can read the configuration, which holds a secret", [.path: path])
-    }
+    logger.noteExposedFile(of: settings)
 
     let (http, logging) = (settings.http, logger)
     let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
@@ -68,8 +65,9 @@ private func run(
     let (limits, credentials) = (try limits(settings.http.limits, logger), reload.credentials)
     let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
     let wantsToken = credentials.tokens != nil
+    let feed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
     var api = API.node(
-        parts, health: health, further: AdminEndpoints(parts, logger: logger).all, unsent: unsent,
+        parts, health: health, further: [feed.endpoint] + AdminEndpoints(parts, logger: logger).all, unsent: unsent,
         basePath: settings.http.basePath, isReady: { parts.isServing })
     api.endpoints += KeyEndpoints(parts).all
     api.tags.append(AdminEndpoints.tag)
@@ -78,7 +76,7 @@ private func run(
     let figures = NodeFigures(
         http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
         transportKind: settings.cluster?.transport.kind)
-    let collector = MetricsCollector { await figures.read(parts, credentials) }
+    let collector = MetricsCollector { await figures.read(parts, credentials, feed) }
     api.endpoints.append(collector.endpoint)
     let observer = NodeObserver(metrics: figures.http, logger: logger)
     let listening = ListeningPort()
@@ -128,13 +126,17 @@ private func run(
     }
     let node = NodeService(
         settings: settings, parts: parts, listeners: listeners, signals: signals, clock: HeldClock(),
-        commits: figures.commits, logger: logger)
+        commits: figures.commits, feed: feed, logger: logger)
     services += [
         .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"),
         .init(
             service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup,
             serviceName: "http"),
+        .init(service: RateService(history: health.rates, http: figures.http, feed: feed), serviceName: "rates"),
+        // This service ends before the server, which would wait for the readers.
+        .init(service: feed.stream, serviceName: "events"),
     ]
+    if let service = NotifyService(parts: parts) { services.append(.init(service: service, serviceName: "notify")) }
     var configuration = ServiceGroupConfiguration(services: services, logger: quiet(logger))
     configuration.maximumGracefulShutdownDuration = shutdownLimit
     let group = ServiceGroup(configuration: configuration)
@@ -159,6 +161,13 @@ private func run(
             throw error
         }
         logger.warning("Stopped before all requests were finished")
+    }
+}
+
+extension Logger {
+    func noteExposedFile(of settings: Settings) {
+        guard let path = settings.exposedFile else { return }
+        log(.warning, "Every user of this machine can read the configuration, which holds a secret", [.path: path])
     }
 }
 

@@ -11,56 +11,64 @@ struct StatusReporter: Sendable {
     let settings: Settings
     let parts: NodeParts
 
+    /// What the engines know, from one moment.
+    private struct View {
+        var members: [NodeStatus.Member]
+        var isSynced: Bool
+        var holdups: [Holdup]
+        var summary: TreeSummary
+    }
+
     func report() async -> NodeStatus {
         let (store, core, readiness) = (parts.store, parts.core, parts.readiness)
-        let holdups = await core?.driver?.look { core, moment in core.replication.holdups(at: moment.time) }
+        let view = await core?.driver?.look { core, moment in
+            View(
+                members: Self.members(core, moment), isSynced: core.replication.isSynced,
+                holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
+        }
+        let fingerprint = (view?.summary ?? store?.summary)?.fingerprint
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
-            unreachableAddress: core?.standing.value.unreachableAddress.map { "\($0)" }, isSynced: await isSynced(core),
+            unreachableAddress: core?.standing.value.unreachableAddress.map { "\($0)" },
+            isSynced: view?.isSynced ?? (settings.cluster == nil && store != nil),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
-            members: await members(core), todoCount: store?.todoCount, fingerprint: store?.summary.fingerprint,
-            collection: store.map { CollectionStatus($0, holdups: holdups ?? $0.holdupsAlone) })
+            members: view?.members ?? [alone(core, fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
+            collection: store.map { CollectionStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
+            heldBackCount: store?.spoiltCount)
     }
 
-    private func isSynced(_ core: ClusterCore?) async -> Bool {
-        guard settings.cluster != nil else { return parts.store != nil }
-        return await core?.driver?.look { core, _ in core.replication.isSynced } ?? false
-    }
-
-    private func members(_ core: ClusterCore?) async -> [NodeStatus.Member] {
-        guard let driver = core?.driver else { return [alone(core)] }
-        let (known, peers, now) = await driver.look { core, moment in
-            let peers = core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time)
-            return (
-                core.membership.members, Dictionary(peers.map { ($0.nodeID, $0) }) { first, _ in first },
-                core.membership.ownTime(at: moment.time)
-            )
+    private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {
+        func ago(_ age: Duration) -> Int64 { moment.wallMilliseconds - age.wholeNanoseconds / 1_000_000 }
+        let statuses = core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time)
+        let peers = Dictionary(statuses.map { ($0.nodeID, $0) }) { first, _ in first }
+        let (now, roundTrips) = (core.membership.ownTime(at: moment.time), core.membership.roundTrips)
+        return core.membership.members.filter(\.isConfirmed).map { member in
+            var shown = NodeStatus.Member(
+                name: member.name, address: "\(member.address)", status: member.status, http: member.tags.http)
+            guard member.name != core.membership.local.name else {
+                (shown.lag, shown.fingerprint) = (.zero, moment.summary.fingerprint)
+                return shown
+            }
+            shown.lastSeenMilliseconds = member.lastSeen.map { ago(now - $0) }
+            shown.roundTrip = roundTrips[member.name]
+            guard let peer = member.nodeID.flatMap({ peers[$0] }) else { return shown }
+            shown.lag = peer.lag
+            shown.clockOffset = peer.clockOffsetMilliseconds.map { .milliseconds($0) }
+            shown.fingerprint = peer.summary?.fingerprint
+            shown.differsSinceMilliseconds = core.replication.difference(
+                of: peer.nodeID, from: moment.summary, at: moment.time
+            ).map(ago)
+            shown.obstacle = peer.obstacle?.description
+            return shown
         }
-        let roundTrips = await driver.look { core, _ in core.membership.roundTrips }
-        var members: [NodeStatus.Member] = []
-        for member in known where member.isConfirmed {
-            let age = member.lastSeen.map { now - $0 }
-            let isSelf = member.name == settings.nodeName
-            let peer = member.nodeID.flatMap { peers[$0] }
-            members.append(
-                NodeStatus.Member(
-                    name: member.name, address: "\(member.address)", status: member.status,
-                    http: member.tags.http,
-                    lastSeenMilliseconds: isSelf
-                        ? nil : age.map { WallClock.milliseconds() - $0.wholeNanoseconds / 1_000_000 },
-                    lag: isSelf ? .zero : peer?.lag,
-                    clockOffset: isSelf ? nil : peer?.clockOffsetMilliseconds.map { .milliseconds($0) },
-                    roundTrip: roundTrips[member.name]))
-        }
-        return members
     }
 
     /// This node as the only member: it stands alone, or does not look for other nodes yet.
-    private func alone(_ core: ClusterCore?) -> NodeStatus.Member {
+    private func alone(_ core: ClusterCore?, _ fingerprint: String?) -> NodeStatus.Member {
         let http = HostAndPort(host: settings.http.host, port: settings.http.port)
         let configured = settings.cluster.map { "\($0.bindAddress)" } ?? ""
         return NodeStatus.Member(
             name: settings.nodeName, address: core.map { "\($0.transport.boundAddress)" } ?? configured,
-            status: .alive, http: settings.http.url(http), lag: .zero)
+            status: .alive, http: settings.http.url(http), lag: .zero, fingerprint: fingerprint)
     }
 }

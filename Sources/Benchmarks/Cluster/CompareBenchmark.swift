@@ -27,8 +27,7 @@ package struct CompareBenchmark: Sendable {
     package func run(
         machine: Machine, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> BenchmarkReport {
-        try await withTaskCancellationHandler {
-            defer { endAll() }
+        try await Fleet.ending(fleets) {
             let table = try await Blocking.run { try measure(progress) }
             var report = BenchmarkReport(
                 "compare", machine: machine,
@@ -37,12 +36,8 @@ package struct CompareBenchmark: Sendable {
             let bars = table.rows.map { BarChart.Bar($0.name, $0.figures[0] ?? 0) }
             report.charts = [.bars(BarChart(title: "this program's speed / the other's", bars: bars))]
             return report
-        } onCancel: {
-            endAll()
         }
     }
-
-    private func endAll() { for fleet in fleets { fleet.endAll() } }
 
     private func measure(_ progress: (String) -> Void) throws(BenchmarkError) -> BenchmarkReport.Table {
         var table = BenchmarkReport.Table(
@@ -84,14 +79,9 @@ package struct CompareBenchmark: Sendable {
     private func measureRequests(
         _ table: inout BenchmarkReport.Table, _ progress: (String) -> Void
     ) throws(BenchmarkError) {
-        let ports = try Fleet.freePorts(fleets.count)
-        let nodes = zip(fleets, ports).map {
-            MeasuredNode("alone", in: $0, port: 0, httpPort: $1, MeasuredNode.Options())
-        }
+        let nodes = try fleets.map { (fleet) throws(BenchmarkError) in try MeasuredNode.alone("alone", in: fleet) }
         defer { for node in nodes { node.stop() } }
         for node in nodes {
-            try node.start()
-            try waitUntil(30, "\(node.name) ready") { () throws(BenchmarkError) in try node.isReady() }
             for index in 0..<Self.listCount { try node.create("todo-\(index)") }
         }
         for load in Self.loads {

@@ -64,6 +64,16 @@ package final class Fleet: @unchecked Sendable {
         temporary.remove()
     }
 
+    /// Runs `body`, and then ends the fleets. A cancellation ends them at once.
+    static func ending<Value>(_ fleets: [Fleet], after body: () async throws -> Value) async rethrows -> Value {
+        defer { for fleet in fleets { fleet.endAll() } }
+        return try await withTaskCancellationHandler {
+            try await body()
+        } onCancel: {
+            for fleet in fleets { fleet.endAll() }
+        }
+    }
+
     /// Different ports that were free a moment ago.
     static func freePorts(_ count: Int) throws(BenchmarkError) -> [UInt16] {
         var sockets: [Int32] = []

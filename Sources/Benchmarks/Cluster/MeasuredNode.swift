@@ -41,6 +41,14 @@ final class MeasuredNode {
         figures = ProcessFigures(pid: 0)
     }
 
+    /// Starts a node that stands alone, and waits until it is ready.
+    static func alone(_ name: String, in fleet: Fleet) throws(BenchmarkError) -> MeasuredNode {
+        let node = MeasuredNode(name, in: fleet, port: 0, httpPort: try Fleet.freePorts(1)[0], Options())
+        try node.start()
+        try waitUntil(30, "\(name) ready") { () throws(BenchmarkError) in try node.isReady() }
+        return node
+    }
+
     var databasePath: String { "\(fleet.directory)/\(name).db" }
     var logPath: String { "\(fleet.directory)/\(name).log" }
 

@@ -95,7 +95,8 @@ package struct BrowserRules: Sendable {
             status: .noContent,
             headers: [
                 .accessControlAllowMethods: "GET, HEAD, POST, PUT, DELETE",
-                .accessControlAllowHeaders: "Authorization, Content-Type, If-Match, If-None-Match",
+                .accessControlAllowHeaders:
+                    "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate",
                 .accessControlMaxAge: "600",
             ])
     }

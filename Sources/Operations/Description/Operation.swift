@@ -14,6 +14,8 @@ package struct Operation: Sendable {
         package var mediaType: String?
         /// Headers that the document mentions.
         package var headers: [Header]
+        /// The events of a stream, each with the schema of its data; empty for any other answer.
+        var events: [(name: String, data: Schema)] = []
 
         /// See the properties.
         package init(
@@ -96,7 +98,7 @@ package struct Operation: Sendable {
 }
 
 extension Operation {
-    var isConditional: Bool { parameters.contains { $0.place == .header } }
+    var isConditional: Bool { parameters.contains { $0.field == .ifMatch || $0.field == .ifNoneMatch } }
 
     var isRead: Bool { method == .get }
 

@@ -41,6 +41,17 @@ package struct JSONObject: Sendable, Equatable {
         return Int64(text)
     }
 
+    /// `nil` for a missing member, and for one that is no number.
+    package func number(_ name: String) -> Double? {
+        guard case .number(let text) = self[name] else { return nil }
+        return Double(text)
+    }
+
+    /// An object without members for a missing member, and for one that is no object.
+    package func object(_ name: String) -> JSONObject {
+        if case .object(let object) = self[name] { object } else { JSONObject() }
+    }
+
     /// The objects in an array; empty for a missing member, and for one that is no array.
     package func objects(_ name: String) -> [JSONObject] {
         guard case .array(let values) = self[name] else { return [] }

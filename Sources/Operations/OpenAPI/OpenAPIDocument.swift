@@ -92,7 +92,9 @@ struct OpenAPIDocument {
                     "content",
                     ["application/json": ["schema": schemas.reference(to: schema), "example": schema.sample]])
             } else if let type = answer.mediaType {
-                success.append("content", [type: [:]])
+                // OpenAPI 3.1 has no words for the items of a stream.
+                let events = JSONObject(answer.events.map { ($0.name, schemas.reference(to: $0.data)) })
+                success.append("content", [type: answer.events.isEmpty ? [:] : ["x-events": .object(events)]])
             }
             responses.append(String(answer.status.code), .object(success))
             if operation.isConditional, operation.isRead {

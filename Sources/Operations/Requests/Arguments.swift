@@ -15,6 +15,8 @@ package struct Arguments: Sendable {
     package internal(set) var body = JSONObject()
     /// The sender of the request.
     package internal(set) var client = Client()
+    /// For a stream of events: whether the server would still accept the request. Its token may have been withdrawn.
+    var isStillAllowed: @Sendable () -> Bool = { true }
 
     /// `nil` for a missing parameter.
     package subscript(name: String) -> Value? { parameters.first { $0.name.isSame(as: name) }?.value }

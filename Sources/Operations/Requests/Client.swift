@@ -11,4 +11,6 @@ package struct Client: Sendable {
     var isGuest = false
     /// Whether the client has taken enough of its earlier answers to get another long one.
     var hasRoom: @Sendable () -> Bool = { true }
+    /// Ends the connection, or the stream of HTTP/2, in the middle of an answer.
+    var cut: @Sendable () -> Void = {}
 }

@@ -17,6 +17,7 @@ struct Responder: Sendable {
     private let browsers: BrowserRules
     private let tokens: AccessTokens?
     private let observer: any ServerObserver
+    private let tracer = RequestTracer()
 
     /// - Parameter tokens: each request must have one of them; `nil`: requests need none.
     init(
@@ -43,6 +44,22 @@ struct Responder: Sendable {
     func respond(
         to request: Request, from client: Client = Client(), refusal: Problem? = nil, bodyWanted: () -> Void = {}
     ) async throws -> Response {
+        let (match, parent) = (routes.match(request.method, request.uri.path), TraceParent(request.headers))
+        guard parent != nil || tracer != nil else {
+            return try await observe(request, match, client, refusal, bodyWanted)
+        }
+        return try await TraceParent.$current.withValue(parent) {
+            guard let tracer else { return try await observe(request, match, client, refusal, bodyWanted) }
+            return try await tracer.trace(request, route: match.route) {
+                try await observe(request, match, client, refusal, bodyWanted)
+            }
+        }
+    }
+
+    /// Answers a request, and tells the observer.
+    private func observe(
+        _ request: Request, _ match: RouteTable.Match, _ client: Client, _ refusal: Problem?, _ bodyWanted: () -> Void
+    ) async throws -> Response {
         let start = ContinuousClock.now
         var progress = Progress()
         var response: Response
@@ -55,7 +72,7 @@ struct Responder: Sendable {
                     duration: ContinuousClock.now - start))
         }
         do {
-            response = try await answer(request, client, refusal, &progress, bodyWanted)
+            response = try await answer(request, match, client, refusal, &progress, bodyWanted)
         } catch let problem as Problem {
             response = problem.response()
         }
@@ -73,10 +90,10 @@ struct Responder: Sendable {
     }
 
     private func answer(
-        _ request: Request, _ client: Client, _ refusal: Problem?, _ progress: inout Progress,
+        _ request: Request, _ match: RouteTable.Match, _ client: Client, _ refusal: Problem?,
+        _ progress: inout Progress,
         _ bodyWanted: () -> Void
     ) async throws -> Response {
-        let match = routes.match(request.method, request.uri.path)
         // The observer learns the operation of refused requests too.
         if case .endpoint(let found, _) = match { progress.operationID = found.operation.id }
         progress.reportsHealth = match.reportsHealth
@@ -100,6 +117,11 @@ struct Responder: Sendable {
 
         var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
         var arguments = Arguments(client: client)
+        if !endpoint.operation.answer.events.isEmpty {
+            arguments.isStillAllowed = { [tokens, refusal = api.refusal] in
+                tokens?.refusal(of: request) == nil && refusal() == nil
+            }
+        }
         var reader = ParameterReader(request: request, pathSegments: segments)
         for parameter in endpoint.operation.parameters {
             arguments.parameters.append((parameter.name, reader.read(parameter, &faults)))

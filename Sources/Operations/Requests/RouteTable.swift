@@ -11,6 +11,9 @@ struct RouteTable: Sendable {
         case methodNotAllowed(allow: String)
         case nothing
 
+        /// The path in the description of the operation.
+        var route: String? { if case .endpoint(let endpoint, _) = self { endpoint.operation.path } else { nil } }
+
         /// Whether the request needs no token.
         var isOpen: Bool {
             switch self {
@@ -87,8 +90,9 @@ struct RouteTable: Sendable {
     func match(_ method: HTTPRequest.Method, _ path: String) -> Match {
         var parts = path[...].utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
         guard parts.count > 1, parts.removeFirst().isEmpty else { return .nothing }
-        if !base.isEmpty, parts.count > base.count, zip(base, parts).allSatisfy({ $1.elementsEqual($0.utf8) }) {
-            let match = match(method, Array(parts[base.count...]))
+        if !base.isEmpty, parts.count >= base.count, zip(base, parts).allSatisfy({ $1.elementsEqual($0.utf8) }) {
+            // The base path alone means the root.
+            let match = match(method, parts.count == base.count ? [Substring().utf8] : Array(parts[base.count...]))
             if case .nothing = match {} else { return match }
         }
         return match(method, parts)

@@ -121,7 +121,7 @@ package struct HTTPServer: Service {
         let client = Client(
             isThere: { channel.isActive }, address: { channel.remoteAddress },
             isGuest: common.places.isGuest(isHTTP2 ? channel.parent ?? channel : channel),
-            hasRoom: { !common.unsent.share(of: channel.network).isUsedUp })
+            hasRoom: { !common.unsent.share(of: channel.network).isUsedUp }, cut: { channel.close(promise: nil) })
         var response = try await responder.respond(
             to: request, from: client, refusal: isTooLarge ? .headersTooLarge : nil
         ) {

@@ -9,11 +9,8 @@ package struct PeerReplicationStatus: Hashable, Sendable {
     package var lag: Duration?
     /// How far the peer's wall clock is ahead of this node's; `nil`: no reading yet.
     package var clockOffsetMilliseconds: Int64?
-
-    /// Creates a status.
-    package init(nodeID: NodeID, lag: Duration?, clockOffsetMilliseconds: Int64? = nil) {
-        self.nodeID = nodeID
-        self.lag = lag
-        self.clockOffsetMilliseconds = clockOffsetMilliseconds
-    }
+    /// The root in its last heartbeat; `nil`: no heartbeat yet.
+    package var summary: TreeSummary?
+    /// Why its data does not arrive; `nil`: nothing is in the way.
+    package var obstacle: Obstacle?
 }

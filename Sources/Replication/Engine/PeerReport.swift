@@ -24,6 +24,8 @@ struct PeerReport: Hashable, Sendable {
     private(set) var hasMatched = false
     /// Since when the peer's root has differed from this node's although all its changes are here; `nil`: it does not.
     private(set) var differsSince: EngineInstant?
+    /// Since when each heartbeat has shown another root, for any reason.
+    private var unequalSince: EngineInstant?
     private var lastHead: UInt64?
     private var contradictions = 0
 
@@ -43,6 +45,7 @@ struct PeerReport: Hashable, Sendable {
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
+        unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now
         if heartbeat.summary == own {
             hasMatched = true
             differsSince = nil
@@ -50,6 +53,13 @@ struct PeerReport: Hashable, Sendable {
             // A peer that is syncing differs for good reason. A peer whose changes are under way will soon agree.
             differsSince = differsSince ?? now
         }
+    }
+
+    /// For how long the peer has shown another root than `own`. A change since the last heartbeat counts only if the next
+    /// heartbeat `isOverdue`.
+    func difference(from own: TreeSummary, isOverdue: Bool, at now: EngineInstant) -> Duration? {
+        guard isHeard, summary != own else { return nil }
+        return unequalSince.map { now - $0 } ?? (isOverdue ? silence(at: now) : nil)
     }
 
     /// A walk with the peer has ended well. `isComplete`: all its data is here; otherwise the two still differ.

@@ -174,8 +174,14 @@ package struct ReplicationEngine: Sendable {
             PeerReplicationStatus(
                 nodeID: peer.nodeID, lag: lag(of: peer.nodeID, at: now),
                 clockOffsetMilliseconds: clocks.offset(
-                    of: peer.nodeID, wallMilliseconds: wallMilliseconds, at: now))
+                    of: peer.nodeID, wallMilliseconds: wallMilliseconds, at: now),
+                summary: table.state(peer.nodeID).report.summary, obstacle: table.state(peer.nodeID).standing.obstacle)
         }
+    }
+
+    /// For how long a peer has shown another root than `own`; `nil`: it shows the same one, or its next heartbeat will tell.
+    package func difference(of node: NodeID, from own: TreeSummary, at now: EngineInstant) -> Duration? {
+        table.state(node).report.difference(from: own, isOverdue: isQuiet(node, at: now), at: now)
     }
 
     /// Whether a heartbeat of this node has come.

@@ -68,7 +68,7 @@ struct OpenedStore {
             recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
-                onOutsideChanges: configuration.onOutsideChanges))
+                onTodoChanges: configuration.onTodoChanges, onOutsideChanges: configuration.onOutsideChanges))
         queue = WriteQueue(maxRequests: configuration.maxWaitingRequests, maxBytes: configuration.maxWaitingBytes)
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart

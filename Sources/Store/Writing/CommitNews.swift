@@ -18,6 +18,7 @@ struct CommitNews {
     let shared: SharedIndex
     let committed: BatchQueue<EncodedRow>
     let onCommit: @Sendable (CommitReport) -> Void
+    let onTodoChanges: @Sendable ([TodoChange]?) -> Void
     let onOutsideChanges: @Sendable (OutsideChanges) -> Void
 
     /// Counts and reports findings that belong to no transaction.
@@ -36,5 +37,7 @@ struct CommitNews {
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))
         }
         if !item.changes.local.isEmpty { committed.append(item.changes.local) }
+        if item.reloaded != nil { onTodoChanges(nil) }
+        if !item.changes.todos.isEmpty { onTodoChanges(item.changes.todos) }
     }
 }

@@ -11,6 +11,8 @@ final class RowWriter {
         var tree: [RowChange] = []
         /// Rows that local writes changed, in order.
         var local: [EncodedRow] = []
+        /// The changes that readers can see, in order.
+        var todos: [TodoChange] = []
         var hasRescuedChanged = false
     }
 
@@ -153,7 +155,7 @@ final class RowWriter {
         guard let old = stored else {
             fence.noteMerge(of: row, over: nil, trust)
             clock.observe(row.latestStamp.time, at: wall)
-            try write(encoded, over: nil)
+            try write(encoded, over: nil, from: row.latestStamp.origin)
             return .news(over: nil)
         }
         let merged = old.row.merged(with: row)
@@ -161,7 +163,7 @@ final class RowWriter {
         fence.noteMerge(of: row, over: old.row, trust)
         clock.observe(row.latestStamp.time, at: wall)
         // Mostly the merged row is the one that came, and keeps its bytes.
-        try write(merged == row ? encoded : EncodedRow(merged), over: old)
+        try write(merged == row ? encoded : EncodedRow(merged), over: old, from: row.latestStamp.origin)
         return .news(over: old.row.latestStamp)
     }
 
@@ -180,6 +182,7 @@ final class RowWriter {
             try table.removeTombstone(id: -stored.reference)
         } else {
             try table.rescueTodo(id: stored.reference)
+            noteChange(from: stored, to: nil, origin: nil)
             noteRescuedChange()
         }
         let entry = TreeIndex.Entry(digest: hasher.digest(stored.row, scratch: &scratch), reference: stored.reference)
@@ -219,14 +222,15 @@ final class RowWriter {
     @discardableResult
     private func writeLocal(_ row: Row, over old: StoredRow?) throws(StoreError) -> Int64 {
         let encoded = EncodedRow(row)
-        let reference = try write(encoded, over: old)
+        let reference = try write(encoded, over: old, from: nil)
         changes.local.append(encoded)
         return reference
     }
 
     @discardableResult
-    private func write(_ row: EncodedRow, over old: StoredRow?) throws(StoreError) -> Int64 {
+    private func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?) throws(StoreError) -> Int64 {
         let reference = try table.store(row, replacing: old)
+        noteChange(from: old, to: Todo(id: reference, row: row.row), origin: origin)
         let digest = hasher.digest(row)
         let oldEntry = old.map { old in
             let rowHash = hasher.rowHash(old.row, scratch: &scratch)
@@ -236,5 +240,10 @@ final class RowWriter {
         changes.tree.append(
             RowChange(old: oldEntry, new: TreeIndex.Entry(digest: digest, reference: reference)))
         return reference
+    }
+
+    private func noteChange(from old: StoredRow?, to new: Todo?, origin: NodeID?) {
+        let old = old.flatMap { Todo(id: $0.reference, row: $0.row) }
+        if let change = TodoChange(from: old, to: new, origin: origin) { changes.todos.append(change) }
     }
 }

@@ -10,7 +10,7 @@ struct BenchCommand: AsyncParsableCommand {
             that it works: they move by half from run to run.
             """,
         subcommands: [
-            BenchTransportsCommand.self, BenchClusterCommand.self, BenchCompareCommand.self,
+            BenchTransportsCommand.self, BenchClusterCommand.self, BenchEventsCommand.self, BenchCompareCommand.self,
             BenchBareHandlerCommand.self,
         ],
         helpNames: CommandLineNames.help)

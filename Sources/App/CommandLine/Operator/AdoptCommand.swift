@@ -11,11 +11,11 @@ struct AdoptCommand: ParsableCommand {
         another node.name. No node may run on the file.
         """, failure: "the file was not changed")
 
-    @Argument(help: "Database file of a node.") var file: String
+    @Argument(help: "Database file of a node.", completion: .file()) var file: String
     @OptionGroup var result: ResultOptions
 
     func run() throws {
         let nodeID = try IdentityChange.adopt.apply(to: file)
-        result.show("\(file) has the node id \(nodeID) now", ["file": .string(file), "node_id": "\(nodeID)"])
+        try result.show("\(file) has the node id \(nodeID) now", ["file": .string(file), "node_id": "\(nodeID)"])
     }
 }

@@ -12,13 +12,13 @@ struct BackupCommand: AsyncParsableCommand {
         with the node's fingerprint. The file appears only after it was verified.
         """, failure: "no backup was made")
 
-    @Argument(help: "The new backup. It must not exist.") var file: String
+    @Argument(help: "The new backup. It must not exist.", completion: .file()) var file: String
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
     func run() async throws {
         let backup = try await fetch()
-        result.show("Saved \(file): \(backup.text)", backup.json(file: file))
+        try result.show("Saved \(file): \(backup.text)", backup.json(file: file))
     }
 
     private func fetch() async throws -> VerifiedBackup {

@@ -13,12 +13,12 @@ struct CheckCommand: ParsableCommand {
         these rows.
         """, failure: "the file is damaged or cannot be read")
 
-    @Argument(help: "Database file of a node, or a backup.") var file: String
+    @Argument(help: "Database file of a node, or a backup.", completion: .file()) var file: String
     @OptionGroup var result: ResultOptions
 
     func run() throws {
         let check = try FileCheck(file)
-        result.show(Self.lines(check).joined(separator: "\n"), Self.json(check))
+        try result.show(Self.lines(check).joined(separator: "\n"), Self.json(check))
         guard check.faults.isEmpty else { throw ExitCode.failure }
     }
 

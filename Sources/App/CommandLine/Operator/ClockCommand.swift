@@ -18,7 +18,7 @@ struct ClockCommand: ParsableCommand {
             copy is left as FILE.before-restamp. Set this machine's clock right first.
             """, helpNames: CommandLineNames.help)
 
-    @Argument(help: ArgumentHelp("Database file of a node.", valueName: "file"))
+    @Argument(help: ArgumentHelp("Database file of a node.", valueName: "file"), completion: .file())
     var file: String
 
     @Option(help: ArgumentHelp("Count, or move, stamps later than this: 2026-01-02T03:04:05Z.", valueName: "time"))

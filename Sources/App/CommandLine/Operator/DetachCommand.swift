@@ -12,12 +12,12 @@ struct DetachCommand: ParsableCommand {
         bring their todos. The later of two versions of a todo stays.
         """, failure: "the file was not changed")
 
-    @Argument(help: "Database file of a node.") var file: String
+    @Argument(help: "Database file of a node.", completion: .file()) var file: String
     @OptionGroup var result: ResultOptions
 
     func run() throws {
         let nodeID = try IdentityChange.detach.apply(to: file)
-        result.show(
+        try result.show(
             "Detached \(file): its next start joins the cluster that its seeds lead to, or begins one",
             ["file": .string(file), "node_id": "\(nodeID)"])
     }

@@ -18,6 +18,7 @@ struct EvictCommand: AsyncParsableCommand {
     func run() async throws {
         let body: JSONValue = ["name": .string(name), "force": .boolean(force)]
         let answer = try await NodeClient.with(node) { try await $0.call(.evict, body) }
-        result.show("Evicted \(name). Members: \(answer.strings("roster").joined(separator: ", "))", .object(answer))
+        try result.show(
+            "Evicted \(name). Members: \(answer.strings("roster").joined(separator: ", "))", .object(answer))
     }
 }

@@ -12,7 +12,9 @@ struct ExportCommand: AsyncParsableCommand {
         equal data give equal files. Writes during the export may show or not; 'backup' saves one moment.
         """, failure: "the export is incomplete")
 
-    @Argument(help: "The new file. It must not exist. With -, only the lines go to the standard output.") var file = "-"
+    @Argument(
+        help: "The new file. It must not exist. With -, only the lines go to the standard output.", completion: .file())
+    var file = "-"
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
@@ -28,6 +30,6 @@ struct ExportCommand: AsyncParsableCommand {
         }
         guard let target else { return }
         try target.finish()
-        result.show("Exported \(count) todos to \(file)", ["file": .string(file), "todo_count": .integer(count)])
+        try result.show("Exported \(count) todos to \(file)", ["file": .string(file), "todo_count": .integer(count)])
     }
 }

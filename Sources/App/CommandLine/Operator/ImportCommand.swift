@@ -11,7 +11,7 @@ struct ImportCommand: AsyncParsableCommand {
         wrong line; the lines before it are imported.
         """, failure: "the import is incomplete")
 
-    @Argument(help: "The lines, as 'export' writes them; - is the standard input.") var file = "-"
+    @Argument(help: "The lines, as 'export' writes them; - is the standard input.", completion: .file()) var file = "-"
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
@@ -22,7 +22,7 @@ struct ImportCommand: AsyncParsableCommand {
             do {
                 try await importer.run(input)
             } catch { throw CommandFailure("\(error)\nThe import is incomplete. \(importer.summary)") }
-            result.show(
+            try result.show(
                 importer.summary,
                 ["created": .integer(importer.createdCount), "skipped": .integer(importer.skippedCount)])
         }

@@ -26,7 +26,8 @@ struct KeysCommand: ParsableCommand {
             "add", "Gives every member one more key.",
             "The members accept the key, and do not seal with it yet. --url must be https, or on this machine.")
 
-        @Argument(help: "A file with the output of -keygen; - is the standard input.") var file: String
+        @Argument(help: "A file with the output of -keygen; - is the standard input.", completion: .file()) var file:
+            String
         @OptionGroup var call: Call
 
         func validate() throws {
@@ -95,24 +96,29 @@ struct KeysCommand: ParsableCommand {
         func make(_ operation: Operations.Operation, _ body: JSONValue?, heading: String?) async throws {
             let report = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let members = report.objects("members")
-            var lines = members.map(Self.line)
+            let terminal = Terminal.output
+            var table = TextTable("MEMBER", "SEALS WITH", "ALSO ACCEPTS", "PROBLEM")
+            for member in members { table.add(Self.row(member)) }
+            var lines = table.takeLines(for: terminal)
             if let heading {
                 let count = members.count { $0.boolean("followed") == true }
                 lines.insert("\(heading) on \(count) of \(members.count) members.", at: 0)
             }
-            if let name = report.string("lacks") { lines.append("This node lacks the key \(name).") }
-            result.show(lines.joined(separator: "\n"), .object(report))
+            if let name = report.string("lacks") {
+                lines.append(terminal.paint("This node lacks the key \(name).", .bad))
+            }
+            try result.show(lines: lines, .object(report))
             guard report.boolean("complete") == true else { throw ExitCode(incompleteStatus) }
         }
 
-        private static func line(of member: JSONObject) -> String {
-            var facts = member.string("problem").map { [$0] } ?? []
-            if case .array(let values) = member["keys"] {
-                let names = values.compactMap { if case .string(let name) = $0 { name } else { nil } }
-                facts += names.prefix(1).map { $0 == KeyName.clear.description ? "sends in clear" : "seals with \($0)" }
-                if names.count > 1 { facts.append("also accepts " + names.dropFirst().joined(separator: ", ")) }
-            }
-            return "\(member.string("name") ?? ""): \(facts.joined(separator: "; "))"
+        private static func row(_ member: JSONObject) -> [TextTable.Cell] {
+            let names = member.strings("keys")
+            return [
+                .init(member.string("name")),
+                .init(names.first, names.first == KeyName.clear.description ? .warning : .plain),
+                .init(names.count > 1 ? names.dropFirst().joined(separator: ",") : nil),
+                .init(member.string("problem"), .bad),
+            ]
         }
     }
 

@@ -16,6 +16,6 @@ struct LeaveCommand: AsyncParsableCommand {
     func run() async throws {
         let answer = try await NodeClient.with(node) { try await $0.call(.leave, nil) }
         let roster = answer.strings("roster").joined(separator: ", ")
-        result.show("The node has handed its data over, and stops. Members: \(roster)", .object(answer))
+        try result.show("The node has handed its data over, and stops. Members: \(roster)", .object(answer))
     }
 }

@@ -7,7 +7,7 @@ internal import NIOPosix
 internal import NIOSSL
 internal import Operations
 
-/// Calls the admin operations of a running node. The description of each error is a sentence for the operator.
+/// Calls the operations of a running node. The description of each error is a sentence for the operator.
 struct NodeClient {
     /// The node has answered with a problem.
     struct Refusal: Error, CustomStringConvertible {
@@ -15,7 +15,7 @@ struct NodeClient {
         let description: String
     }
 
-    private static let maxAnswerBytes = 1 << 20
+    private static let maxAnswerBytes = 64 << 20
 
     private let client: HTTPClient
     private let url: String
@@ -39,13 +39,25 @@ struct NodeClient {
         return try result.get()
     }
 
-    /// Sends `body`, and returns the object that the node answers with.
+    /// Sends `body`, and returns the object that the node answers with; an empty one for the status 204.
     func call(_ operation: Operation, _ body: JSONValue?) async throws -> JSONObject {
-        guard let object = await Self.object(in: try await send(operation, body)) else {
-            throw CommandFailure("the answer of \(url) cannot be read")
-        }
+        let response = try await send(operation, body)
+        guard response.status != .noContent else { return JSONObject() }
+        guard case .object(let object) = await Self.value(in: response) else { throw unreadable }
         return object
     }
+
+    /// One page of a list, and the query of the next page if there is one.
+    func page(_ operation: Operation, query: String) async throws -> (items: [JSONObject], next: String?) {
+        var operation = operation
+        operation.path += "?" + query
+        let response = try await send(operation, nil)
+        guard case .array(let items) = await Self.value(in: response) else { throw unreadable }
+        let next = response.headers.first(name: "Link")?.drop { $0 != "?" }.dropFirst().prefix { $0 != ">" }
+        return (items.compactMap { if case .object(let item) = $0 { item } else { nil } }, next.map(String.init))
+    }
+
+    private var unreadable: CommandFailure { CommandFailure("the answer of \(url) cannot be read") }
 
     /// Hands the answer to `take`, piece by piece, with its whole size if the node tells it. Throws unless the answer is
     /// complete.
@@ -77,22 +89,28 @@ struct NodeClient {
         } catch { throw CommandFailure("no answer from \(url): \(Self.reason(error))") }
         let status = response.status.code
         guard status == operation.answer.status.code else {
-            let detail = await Self.object(in: response)?.string("detail") ?? response.status.reasonPhrase
+            let detail = await Self.problem(in: response) ?? response.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" : ""
             throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
         }
         let type = operation.answer.mediaType ?? "application/json"
-        guard response.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
+        guard status == 204 || response.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
             throw CommandFailure("\(url) is no node: its answer is not \(type)")
         }
         return response
     }
 
-    private static func object(in response: HTTPClientResponse) async -> JSONObject? {
-        guard let bytes = try? await response.body.collect(upTo: maxAnswerBytes),
-            case .object(let object) = try? JSONValue(parsing: bytes.readableBytesView)
-        else { return nil }
-        return object
+    private static func value(in response: HTTPClientResponse) async -> JSONValue? {
+        try? JSONValue(parsing: await response.body.collect(upTo: maxAnswerBytes).readableBytesView)
+    }
+
+    /// The detail of a problem, and its first fault.
+    private static func problem(in response: HTTPClientResponse) async -> String? {
+        guard case .object(let problem) = await value(in: response), let detail = problem.string("detail") else {
+            return nil
+        }
+        let fault = problem.objects("errors").first
+        return [detail, fault?.string("location"), fault?.string("message")].compactMap { $0 }.joined(separator: ": ")
     }
 
     private static func tls(_ options: NodeOptions) throws -> TLSConfiguration {

@@ -9,20 +9,24 @@ struct NodeOptions: ParsableArguments {
 
     @Option(
         name: CommandLineNames.both("token-file"),
-        help: ArgumentHelp("A file whose first token is the node's admin token.", valueName: "file"))
+        help: ArgumentHelp(
+            "A file with the token: an access token for status and todos, else an admin token.", valueName: "file"),
+        completion: .file())
     var tokenFile: String?
 
     @Option(
         name: CommandLineNames.both("cacert"),
-        help: ArgumentHelp("Trust these certificates instead of the system's.", valueName: "file"))
+        help: ArgumentHelp("Trust these certificates instead of the system's.", valueName: "file"), completion: .file())
     var authorities: String?
 
     @Option(
         name: CommandLineNames.both("cert"),
-        help: ArgumentHelp("A client certificate, for a node with client_ca.", valueName: "file"))
+        help: ArgumentHelp("A client certificate, for a node with client_ca.", valueName: "file"), completion: .file())
     var certificate: String?
 
-    @Option(name: CommandLineNames.both("key"), help: ArgumentHelp("The key of --cert.", valueName: "file"))
+    @Option(
+        name: CommandLineNames.both("key"), help: ArgumentHelp("The key of --cert.", valueName: "file"),
+        completion: .file())
     var key: String?
 
     @Option(

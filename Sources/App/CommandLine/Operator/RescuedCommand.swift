@@ -72,7 +72,7 @@ struct RescuedCommand: ParsableCommand {
             let body: JSONValue = ["extern_ids": .array(externIDs.map { .string($0) }), "all": .boolean(all)]
             let answer = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let (count, remaining) = (answer.integer("count") ?? 0, answer.integer("remaining") ?? 0)
-            result.show("\(verb): \(count). Still rescued: \(remaining).", .object(answer))
+            try result.show("\(verb): \(count). Still rescued: \(remaining).", .object(answer))
             guard all ? remaining == 0 : count == Set(externIDs.map { Array($0.utf8) }).count else {
                 throw CommandFailure("some of the chosen todos \(otherwise)")
             }

@@ -11,8 +11,8 @@ struct RestoreCommand: ParsableCommand {
         others with empty databases.
         """, failure: "no database was made")
 
-    @Argument(help: "A file that 'backup' has made. It stays as it is.") var file: String
-    @Argument(help: "The new database. It must not exist.") var to: String
+    @Argument(help: "A file that 'backup' has made. It stays as it is.", completion: .file()) var file: String
+    @Argument(help: "The new database. It must not exist.", completion: .file()) var to: String
     @Flag(help: "Found a new cluster. Nodes with the data of the old one stay apart.") var newCluster = false
     @OptionGroup var result: ResultOptions
 
@@ -29,6 +29,6 @@ struct RestoreCommand: ParsableCommand {
             ? "It founds a new cluster, with another fingerprint. Give all nodes a new cluster.name.\n"
                 + "Start this node first, then the others with empty databases."
             : "Its node gets all later changes from the cluster."
-        result.show("Restored \(to) from a backup of \(backup.text)\n\(next)", backup.json(file: to))
+        try result.show("Restored \(to) from a backup of \(backup.text)\n\(next)", backup.json(file: to))
     }
 }

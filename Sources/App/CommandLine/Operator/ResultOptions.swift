@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Commands
+internal import Glibc
 internal import NIOCore
 internal import Operations
 
@@ -9,10 +10,27 @@ struct ResultOptions: ParsableArguments {
     var json = false
 
     /// Prints `text` for people, or `value` for programs.
-    func show(_ text: String, _ value: JSONValue) {
+    func show(_ text: String, _ value: JSONValue) throws {
+        try show(lines: [Terminal.output.paint(lines: text, .strong)], value)
+    }
+
+    /// The same for lines that `Terminal.output` has painted.
+    func show(lines: [String], _ value: JSONValue) throws { try show(lines: lines, each: [value]) }
+
+    /// The same with one line of JSON for each value.
+    func show(lines: [String], each values: [JSONValue]) throws {
+        guard json else { return try Self.write(lines.map { $0 + "\n" }.joined()) }
         var buffer = ByteBuffer()
-        buffer.writeJSON(value)
-        print(json ? String(buffer: buffer) : text)
+        for value in values {
+            buffer.writeJSON(value)
+            buffer.writeStaticString("\n")
+        }
+        try Self.write(String(buffer: buffer))
+    }
+
+    /// Writes to the standard output at once.
+    static func write(_ text: String) throws {
+        try ByteBuffer(string: text).write(to: STDOUT_FILENO, named: "the standard output")
     }
 }
 

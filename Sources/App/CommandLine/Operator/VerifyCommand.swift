@@ -9,11 +9,11 @@ struct VerifyCommand: ParsableCommand {
         file.
         """, failure: "the file is damaged or is no backup")
 
-    @Argument(help: "A file that 'backup' has made.") var file: String
+    @Argument(help: "A file that 'backup' has made.", completion: .file()) var file: String
     @OptionGroup var result: ResultOptions
 
     func run() throws {
         let backup = try VerifiedBackup(file, name: file)
-        result.show("\(file) is whole: \(backup.text)", backup.json(file: file))
+        try result.show("\(file) is whole: \(backup.text)", backup.json(file: file))
     }
 }

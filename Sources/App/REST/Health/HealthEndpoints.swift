@@ -3,6 +3,7 @@ internal import Hummingbird
 internal import Membership
 internal import NIOCore
 internal import Operations
+internal import Runtime
 
 extension Schema {
     static let live = object(named: "Live", [.required("live", boolean.example(.boolean(true)))])
@@ -31,6 +32,16 @@ extension Schema {
                 "clock_offset",
                 number.noted("How many seconds its wall clock is ahead of this node's.").example(.number("-0.012"))),
             .optional("rtt", number.noted("The round trip of a probe to it, in seconds.").example(.number("0.000412"))),
+            .optional(
+                "fingerprint",
+                string().noted("Its fingerprint, as of its last heartbeat.").example("00000000000000000000000000000000")
+            ),
+            .optional(
+                "differs_since",
+                string(format: "date-time").noted(
+                    "Since when its heartbeats show another fingerprint than this node has. That is normal during steady writes."
+                ).example("2026-01-02T03:04:05.678Z")),
+            .optional("obstacle", string().noted("Why its data does not arrive.").example("the peer refuses")),
         ])
 
     /// - Parameter transport: the kind of this node's transport, for the example; `nil` for a node that stands alone.
@@ -65,6 +76,11 @@ extension Schema {
                         "Two nodes with equal fingerprints have equal data. Missing until the database is read."
                     )
                     .example(.string("00000000000000000000000000000000"))),
+                .optional(
+                    "held_back",
+                    integer(0...Int64.max).noted(
+                        "Rows that another program has spoilt. They are not shown and not replicated."
+                    ).example(0)),
                 .optional("collection", CollectionStatus.schema),
             ])
     }
@@ -104,6 +120,7 @@ struct HealthEndpoints: Sendable {
     let status: @Sendable () async -> NodeStatus
     /// The kind of this node's transport; `nil` for a node that stands alone.
     var transport: String?
+    let rates = LockedBox(RateHistory())
 
     var all: [Endpoint] {
         [
@@ -118,12 +135,13 @@ struct HealthEndpoints: Sendable {
                 buffer.writeJSON(await status())
                 return .json(.ok, buffer)
             },
+            Endpoint(.healthRates) { _ in .json(.ok, rates.value.json) },
         ]
     }
 }
 
 extension ByteBuffer {
-    fileprivate mutating func writeJSON(_ status: NodeStatus) {
+    mutating func writeJSON(_ status: NodeStatus) {
         writeStaticString(#"{"node_name":"#)
         writeJSON(status.nodeName)
         writeStaticString(#","ready":"#)
@@ -160,6 +178,10 @@ extension ByteBuffer {
             writeStaticString(#","fingerprint":"#)
             writeJSON(fingerprint)
         }
+        if let count = status.heldBackCount {
+            writeStaticString(#","held_back":"#)
+            writeString(String(count))
+        }
         if let collection = status.collection {
             writeStaticString(#","collection":"#)
             writeJSON(collection.json)
@@ -194,6 +216,19 @@ extension ByteBuffer {
         if let roundTrip = member.roundTrip {
             writeStaticString(#","rtt":"#)
             writeSeconds(roundTrip, places: 6)
+        }
+        if let fingerprint = member.fingerprint {
+            writeStaticString(#","fingerprint":"#)
+            writeJSON(fingerprint)
+        }
+        if let since = member.differsSinceMilliseconds {
+            writeStaticString(#","differs_since":""#)
+            writeTimestamp(milliseconds: since)
+            writeStaticString("\"")
+        }
+        if let obstacle = member.obstacle {
+            writeStaticString(#","obstacle":"#)
+            writeJSON(obstacle)
         }
         writeStaticString("}")
     }

@@ -19,6 +19,12 @@ struct NodeStatus: Sendable, Equatable {
         var clockOffset: Duration?
         /// The median time of the last three probes; `nil` for this node itself, and for a member that is down.
         var roundTrip: Duration?
+        /// The fingerprint in the member's last heartbeat; `nil` for a member that is down or does not replicate.
+        var fingerprint: String?
+        /// Since when the member has shown another fingerprint than this node has, in milliseconds since 1970.
+        var differsSinceMilliseconds: Int64?
+        /// Why the member's data does not arrive.
+        var obstacle: String?
     }
 
     var nodeName: String
@@ -38,4 +44,6 @@ struct NodeStatus: Sendable, Equatable {
     var fingerprint: String?
     /// `nil` until the database is read.
     var collection: CollectionStatus?
+    /// See `Store.spoiltCount`; `nil` until the database is read.
+    var heldBackCount: Int?
 }

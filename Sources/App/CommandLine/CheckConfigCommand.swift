@@ -1,0 +1,36 @@
+internal import ArgumentParser
+internal import Commands
+internal import Logging
+internal import Operations
+internal import Runtime
+internal import TransportKit
+
+/// Checks a configuration by the same code as a start.
+struct CheckConfigCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check-config", abstract: "Checks a configuration file without starting a node.",
+        discussion: """
+            Also reads the certificates, tokens and keys that the file names. Binds no port and does not open the database, \
+            so the node may be running. Flags beat the file, as for a node.
+
+            Exit status: 0 for a valid configuration; 1 if a named file is unusable; 2 for faults in the configuration.
+            """, helpNames: CommandLineNames.help)
+
+    @Argument(help: "The YAML file.", completion: .file()) var file: String
+    @OptionGroup var flags: SettingFlags
+    @OptionGroup var result: ResultOptions
+
+    func run() async throws {
+        let settings = try Settings.resolve(flags.values.merging(["config": file]) { $1 }, transports: .current)
+        let logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
+        logger.noteExposedFile(of: settings)
+        try await Blocking.run {
+            _ = try HTTPCredentials(settings.http, logger: logger)
+            _ = try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
+        }
+        let role = settings.cluster.map { "is a member over \($0.transport.kind)" } ?? "stands alone"
+        try result.show(
+            "\(file) is valid: \(settings.nodeName) \(role).",
+            ["valid": true, "node_name": .string(settings.nodeName), "cluster_mode": .boolean(settings.cluster != nil)])
+    }
+}

@@ -1,0 +1,89 @@
+internal import Operations
+internal import Reports
+
+/// The answer of `/health/info`, for people.
+struct StatusText {
+    private typealias Cell = TextTable.Cell
+
+    /// Lag and clock offsets stand out from this many seconds.
+    private static let notableSeconds = 1.0
+
+    let info: JSONObject
+    let terminal: Terminal
+
+    var lines: [String] {
+        var table = TextTable("MEMBER", "ADDRESS", "STATE", "RTT", "LAG", "CLOCK", "FINGERPRINT")
+        for member in members { table.add(row(member)) }
+        let waiting = waiting.map { "  " + terminal.paint($0) }
+        return [heading, ""] + table.takeLines(for: terminal)
+            + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
+    }
+
+    private var members: [JSONObject] { info.objects("members").sorted { Self.name($0) < Self.name($1) } }
+
+    private var heading: String {
+        let facts = [
+            info.string("activity").map { Cell("not ready: \($0)", .bad) } ?? Cell("ready", .good),
+            info.boolean("synced") == true ? Cell("synced", .good) : Cell("not synced", .warning),
+            info.integer("todo_count").map { Cell(Self.count($0, "todo")) },
+        ]
+        return terminal.paint(info.string("node_name") ?? "", .strong)
+            + terminal.paint(info.string("transport").map { " over \($0): " } ?? ", standing alone: ")
+            + facts.compactMap { $0 }.map { terminal.paint($0.text, $0.style) }.joined(separator: ", ")
+    }
+
+    private func row(_ member: JSONObject) -> [Cell] {
+        let state = member.string("status")
+        let styles: [String?: Terminal.Style] = ["alive": .good, "suspect": .warning, "failed": .bad]
+        let times = ["rtt", "lag", "clock_offset"].map(member.number).map { seconds in
+            Cell(seconds.map(Self.time), abs(seconds ?? 0) < Self.notableSeconds ? .plain : .warning)
+        }
+        return [
+            Cell(Self.name(member)), Cell(member.string("addr").flatMap { $0.isEmpty ? nil : $0 }),
+            Cell(state, styles[state] ?? .faint),
+        ] + times + [fingerprint(member)]
+    }
+
+    private func fingerprint(_ member: JSONObject) -> Cell {
+        guard let whole = member.string("fingerprint") else { return Cell(nil) }
+        let short = whole.prefix(8)
+        if member["name"] == info["node_name"] { return Cell("\(short) this node", .good) }
+        if whole == info.string("fingerprint") { return Cell("\(short) equal", .good) }
+        guard let since = member.string("differs_since") else { return Cell("\(short) awaits a heartbeat", .faint) }
+        return Cell("\(short) differs since \(Self.date(since))", .warning)
+    }
+
+    private var waiting: [String] {
+        var lines: [String] = []
+        for member in members {
+            guard let lag = member.number("lag"), lag >= Self.notableSeconds else { continue }
+            let cause = member.string("obstacle").map { ": \($0)" } ?? ""
+            lines.append("changes of \(Self.name(member)), for \(Self.time(lag))\(cause)")
+        }
+        let collection = info.object("collection")
+        let counts = [
+            (info.integer("held_back"), "held-back row", "for a repair: another program has spoilt the data"),
+            (collection.integer("rescued"), "rescued todo", "for a decision: see 'auto-cluster-sync rescued'"),
+            (collection.integer("tombstones"), "tombstone", "for the next collection"),
+        ]
+        for case (let count?, let noun, let purpose) in counts where count > 0 {
+            lines.append("\(Self.count(count, noun)), \(purpose)")
+        }
+        for holdup in collection.objects("held_up_by") {
+            let (cause, since) = (holdup.string("cause") ?? "", Self.date(holdup.string("since") ?? ""))
+            lines.append("the collection of tombstones, for \(Self.name(holdup)): \(cause) since \(since)")
+        }
+        return lines
+    }
+
+    /// A timestamp of the API without its milliseconds.
+    static func date(_ timestamp: String) -> String { timestamp.prefix { $0 != "." && $0 != "Z" } + "Z" }
+
+    private static func name(_ object: JSONObject) -> String { object.string("name") ?? "" }
+
+    private static func count(_ count: Int64, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
+
+    private static func time(_ seconds: Double) -> String {
+        abs(seconds) < 1 ? "\((seconds * 1_000).fixed(1))ms" : "\(seconds.fixed(1))s"
+    }
+}

@@ -1,0 +1,31 @@
+/// The bounds and the times of an `EventStream`.
+package struct EventLimits: Sendable {
+    /// The memory of the events from which readers can resume. Half as much may wait to enter the ring.
+    var ringBytes = 8 << 20
+    /// The size of the `SharedRoom` of readers. One client may take half of it.
+    var readerCount: Int
+    /// The time between comments on a silent stream, and between checks of the readers' tokens.
+    var keepAlive = Duration.seconds(10)
+    /// The ring lasts this long after the last reader has left.
+    var retention = Duration.seconds(300)
+
+    /// The readers of one client leave a few of its connections for other requests: see `ConnectionPlaces`.
+    package init(_ http: HTTPLimits) { readerCount = max(2, http.maximumConnections * 49 / 100) }
+
+    /// The pause after a round of writes. A write costs about the same for one event as for a hundred. So the pause keeps
+    /// all readers together at about 4,000 writes a second. The first event after a silence does not wait.
+    func pause(for readerCount: Int) -> Duration { max(.milliseconds(10), .microseconds(250) * readerCount) }
+}
+
+/// The counts of an `EventStream`.
+package struct EventFigures: Sendable, Equatable {
+    /// Readers now.
+    package var readers = 0
+    /// Events that have entered the ring since the start.
+    package var events = 0
+    /// Readers that were cut off since the start, because the ring had dropped their next event.
+    package var cutReaders = 0
+
+    /// All counts are zero.
+    package init() {}
+}
