@@ -80,9 +80,10 @@ let package = Package(
                 .product(name: "Yams", package: "Yams"),
             ], exclude: ["DESIGN.md", "README.md"],
             resources: [
-                "docs.html", "docs.css", "docs-model.js", "docs-request.js", "docs-view.js",
-                "docs-answer.js", "docs-try.js", "docs-page.js",
-            ].map { .embedInCode("Reference/\($0)") }, swiftSettings: strict + inlined),
+                "Page/page.html", "Page/page.css", "Page/page.js", "Reference/docs.html", "Reference/docs.css",
+                "Reference/docs-model.js", "Reference/docs-request.js", "Reference/docs-view.js",
+                "Reference/docs-answer.js", "Reference/docs-try.js", "Reference/docs-page.js",
+            ].map { .embedInCode($0) }, swiftSettings: strict + inlined),
         .target(
             name: "Cluster", dependencies: ["Membership", "Replication", "Transport"], exclude: ["DESIGN.md"],
             swiftSettings: strict + fast),

@@ -13,7 +13,7 @@ struct DocsTests {
     private static let sample =
         #"{"openapi":"3.1.0","info":{"title":"</script><!--<script>","description":"{{script}} {{style}} \"<\" ü"}}"#
 
-    private let page = DocsPage(openAPI: ByteBuffer(string: sample))
+    private let page = DocsEndpoint(openAPI: ByteBuffer(string: sample))
 
     private var html: String { String(buffer: page.content) }
 
@@ -30,12 +30,12 @@ struct DocsTests {
 
     @Test("its policy allows exactly the style and the script that are in it")
     func policy() throws {
-        let policy = page.contentSecurityPolicy
-        for (element, directive) in [("style", "style-src"), ("script", "script-src")] {
+        let policy = try #require(page.headers[.contentSecurityPolicy])
+        for (element, tag) in [("style", "<style>"), ("script", #"<script type="module">"#)] {
             let text = try #require(
-                html.components(separatedBy: "<\(element)>").last?.components(separatedBy: "</\(element)>").first)
-            #expect(!text.isEmpty && !text.contains("</") && !text.contains("<!--"))
-            #expect(policy.contains("\(directive) 'sha256-\(try Self.sha256(text))';"))
+                html.components(separatedBy: tag).last?.components(separatedBy: "</\(element)>").first)
+            #expect(!text.isEmpty && !text.contains("</") && !text.contains("<!--") && !text.contains("\nimport "))
+            #expect(policy.contains("\(element)-src 'sha256-\(try Self.sha256(text))';"))
         }
         for directive in [
             "default-src 'none'", "connect-src 'self'", "base-uri 'none'", "form-action 'none'",
@@ -56,7 +56,7 @@ struct DocsTests {
     @Test("it is not to be framed, guessed at, or kept without asking")
     func securityHeaders() async throws {
         let answer = try await get()
-        #expect(answer.headers[.contentSecurityPolicy] == page.contentSecurityPolicy)
+        #expect(answer.headers[.contentSecurityPolicy] == page.headers[.contentSecurityPolicy])
         #expect(answer.headers[.xContentTypeOptions] == "nosniff")
         #expect(answer.headers[.cacheControl] == "no-cache")
     }
@@ -67,7 +67,7 @@ struct DocsTests {
         let answer = try await get(ifNoneMatch: tags.replacingOccurrences(of: "TAG", with: tag))
         #expect(answer.status == 304 && answer.bytes.isEmpty)
         #expect(answer.headers[.eTag] == tag && answer.headers[.contentLength] == nil)
-        #expect(answer.headers[.contentSecurityPolicy] == page.contentSecurityPolicy)
+        #expect(answer.headers[.contentSecurityPolicy] == page.headers[.contentSecurityPolicy])
     }
 
     @Test("who has another gets it", arguments: ["", "\"\"", "\"a\", W/\"b\"", ",", "W/"])

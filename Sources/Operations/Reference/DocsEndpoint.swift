@@ -10,25 +10,31 @@ extension Operation {
 
 /// Serves the reference page. The page is made once, at the start.
 struct DocsEndpoint: Sendable {
-    private let page: DocsPage
+    let content: ByteBuffer
+    let headers: HTTPFields
     private let entityTag: EntityTag
 
     /// - Parameter openAPI: the OpenAPI document as JSON.
     init(openAPI: ByteBuffer) {
-        page = DocsPage(openAPI: openAPI)
-        entityTag = EntityTag(of: page.content)
+        let page = HTMLPage(
+            title: "API reference", body: PackageResources.docs_html, style: PackageResources.docs_css,
+            modules: [
+                PackageResources.docs_model_js, PackageResources.docs_request_js, PackageResources.docs_view_js,
+                PackageResources.docs_answer_js, PackageResources.docs_try_js, PackageResources.docs_page_js,
+            ])
+        content = page.content(document: openAPI)
+        entityTag = EntityTag(of: content)
+        var headers = page.headers
+        // The browser asks each time whether the page is current. The tag spares sending the same page again.
+        headers[.cacheControl] = "no-cache"
+        headers[.eTag] = "\(entityTag)"
+        self.headers = headers
     }
 
     var endpoint: Endpoint { Endpoint(.docs) { try answer(to: try Preconditions($0)) } }
 
     private func answer(to preconditions: Preconditions) throws -> Response {
-        var headers: HTTPFields = [
-            // The browser asks each time whether the page is current. The tag spares sending the same page again.
-            .cacheControl: "no-cache", .eTag: "\(entityTag)", .contentType: "text/html; charset=utf-8",
-            .contentSecurityPolicy: page.contentSecurityPolicy,
-        ]
-        if let referrerPolicy = HTTPField.Name("Referrer-Policy") { headers[referrerPolicy] = "no-referrer" }
-        return try preconditions.answer(for: entityTag, headers)
-            ?? Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: page.content))
+        try preconditions.answer(for: entityTag, headers)
+            ?? Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: content))
     }
 }

@@ -1,5 +1,9 @@
 // Shows the answer to a request, while it arrives and when it is complete.
 
+import { make } from "../Page/page.js";
+import { bytesText, timeText } from "./docs-request.js";
+import { codeNodes } from "./docs-view.js";
+
 /** The page shows this many bytes of a body, and counts the rest. */
 const shownBytes = 256 * 1024;
 
@@ -7,7 +11,7 @@ const shownBytes = 256 * 1024;
  * Reads a body to its end. Calls `onProgress` every 100 ms and at the end, with the text to show and the count of all
  * bytes so far.
  */
-async function readBody(response, onProgress) {
+export async function readBody(response, onProgress) {
     const reader = response.body?.getReader();
     const decoder = new TextDecoder();
     let text = "";
@@ -29,7 +33,7 @@ async function readBody(response, onProgress) {
 }
 
 /** The latest answer to the requests of one operation. */
-class AnswerView {
+export class AnswerView {
     constructor(operation) {
         this.operation = operation;
         // Screen readers announce a change of the status. The figures beside it change too often for that.

@@ -1,5 +1,3 @@
-"use strict";
-
 // Reads an OpenAPI 3.1 document, and gives its content the form in which the page shows it. Nothing here needs a
 // browser.
 
@@ -9,7 +7,7 @@ function isObject(value) {
     return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function listOf(value) {
+export function listOf(value) {
     return Array.isArray(value) ? value : [];
 }
 
@@ -30,7 +28,7 @@ function lookUp(root, reference) {
 }
 
 /** Follows references, and adds the members beside them. A broken reference becomes a description that says so. */
-function resolve(root, value, followed = new Set()) {
+export function resolve(root, value, followed = new Set()) {
     const passed = new Set();
     let beside = {};
     while (isObject(value) && typeof value.$ref === "string") {
@@ -46,7 +44,7 @@ function resolve(root, value, followed = new Set()) {
 }
 
 /** The last part of a schema's reference; undefined if the schema is no reference. */
-function nameOf(schema) {
+export function nameOf(schema) {
     return typeof schema?.$ref === "string" ? schema.$ref.split("/").pop().replaceAll("~1", "/") : undefined;
 }
 
@@ -54,7 +52,7 @@ function nameOf(schema) {
  * Follows the references at the top of a schema, and merges the parts of `allOf`. Adds each followed reference to
  * `followed`, and takes each part only once, so a schema that is a part of itself ends.
  */
-function flatten(root, schema, followed = new Set()) {
+export function flatten(root, schema, followed = new Set()) {
     const flat = resolve(root, schema, followed);
     if (!isObject(flat)) return flat === false ? { not: {} } : {};
     if (!Array.isArray(flat.allOf)) return flat;
@@ -71,12 +69,12 @@ function flatten(root, schema, followed = new Set()) {
 }
 
 /** The alternatives of a schema. Most schemas have none. */
-function alternatives(flat) {
+export function alternatives(flat) {
     return [...listOf(flat.oneOf), ...listOf(flat.anyOf)];
 }
 
 /** A schema's type in words: `string or null`, `array of Todo`. */
-function typeText(root, schema, depth = 0) {
+export function typeText(root, schema, depth = 0) {
     const flat = flatten(root, schema);
     const types = [flat.type ?? []].flat().filter((type) => type !== "array");
     const words = types.map((type) => (type === "object" && nameOf(schema)) || flat.title || type);
@@ -102,7 +100,7 @@ function rangeText(low, high, unit = "") {
 }
 
 /** The limits of a value besides its type, each in words. */
-function limitsOf(flat) {
+export function limitsOf(flat) {
     // The format int64 already says these bounds, and numbers in JavaScript have too few digits for them.
     const isImplied = (bound) => flat.format === "int64" && Math.abs(bound) >= 2 ** 63;
     const [low, high] = [flat.minimum, flat.maximum].map((bound) => (isImplied(bound) ? undefined : bound));
@@ -126,7 +124,7 @@ function limitsOf(flat) {
 }
 
 /** The properties that a value may have. `*` stands for all names of a map. */
-function propertiesOf(flat) {
+export function propertiesOf(flat) {
     const required = new Set(listOf(flat.required));
     const properties = Object.entries(flat.properties ?? {}).map(([name, schema]) => (
         { name, schema, isRequired: required.has(name) }));
@@ -141,7 +139,7 @@ function propertiesOf(flat) {
  * `outer` has the references around this schema. `budget` bounds the work: schemas can contain each other in so many
  * ways that trying all of them would take for ever.
  */
-function exampleOf(root, schema, outer = new Set(), budget = { left: 1000 }) {
+export function exampleOf(root, schema, outer = new Set(), budget = { left: 1000 }) {
     budget.left -= 1;
     const followed = new Set();
     const flat = flatten(root, schema, followed);
@@ -223,7 +221,7 @@ function answerOf(root, status, raw) {
 }
 
 /** Names of the security schemes that are bearer tokens. */
-function bearerSchemes(root) {
+export function bearerSchemes(root) {
     const schemes = Object.entries(root.components?.securitySchemes ?? {});
     return schemes.filter(([, raw]) => {
         const scheme = resolve(root, raw);
@@ -232,7 +230,7 @@ function bearerSchemes(root) {
 }
 
 /** All operations of the document, in its order. */
-function operationsOf(root) {
+export function operationsOf(root) {
     const schemes = bearerSchemes(root);
     const operations = [];
     for (const [path, raw] of Object.entries(root.paths ?? {})) {
@@ -266,7 +264,7 @@ function operationsOf(root) {
  * The operations by tag, in the document's order of tags. Tags that the document does not list follow, in the order of
  * the operations.
  */
-function groupsOf(root, operations) {
+export function groupsOf(root, operations) {
     const groups = new Map(listOf(root.tags).map((tag) => [tag.name, { ...tag, operations: [] }]));
     for (const operation of operations) {
         if (!groups.has(operation.tag)) groups.set(operation.tag, { name: operation.tag, operations: [] });

@@ -1,5 +1,10 @@
 // Builds the page: the content of the document in its order, and the navigation.
 
+import { byID, embeddedDocument, make, onShortcut } from "../Page/page.js";
+import { bearerSchemes, groupsOf, operationsOf, resolve } from "./docs-model.js";
+import { DocumentView, methodBadge, pathNodes, prose } from "./docs-view.js";
+import { Session, TryPanel } from "./docs-try.js";
+
 class Page {
     constructor(root) {
         this.root = root;
@@ -98,9 +103,7 @@ class Page {
         filter.addEventListener("keydown", (event) => {
             if (event.key === "Enter") this.links.find(({ item }) => !item.hidden)?.anchor.click();
         });
-        document.addEventListener("keydown", (event) => {
-            if (event.key !== "/" || event.target.closest("input, textarea, select")) return;
-            event.preventDefault();
+        onShortcut("/", () => {
             this.openMenu(true);
             filter.focus();
         });
@@ -146,8 +149,4 @@ class Page {
     }
 }
 
-function byID(name) {
-    return document.getElementById(`page-${name}`);
-}
-
-new Page(JSON.parse(byID("document").textContent)).show();
+new Page(embeddedDocument()).show();

@@ -1,7 +1,7 @@
 // Makes requests for the browser and for curl, and lays out JSON. Nothing here needs a browser.
 
 /** The reason why a request cannot be sent; `field` is the key of the wrong value. */
-class RequestFault extends Error {
+export class RequestFault extends Error {
     constructor(message, field) {
         super(message);
         this.field = field;
@@ -9,7 +9,7 @@ class RequestFault extends Error {
 }
 
 /** The key under which a form keeps the value of a parameter. */
-function keyOf(parameter) {
+export function keyOf(parameter) {
     return `${parameter.place} ${parameter.name}`;
 }
 
@@ -26,7 +26,7 @@ function percentEncoded(text, key) {
  *
  * `values` maps keys of parameters to texts; `base` is the URL before the path.
  */
-function makeRequest(operation, values, body, base) {
+export function makeRequest(operation, values, body, base) {
     let path = operation.path;
     const query = [];
     const headers = [];
@@ -74,7 +74,7 @@ function shellQuoted(text) {
  * The request as a curl command. The command has the shell variable TOKEN instead of a bearer token, so no history
  * keeps the token.
  */
-function curlCommand(request) {
+export function curlCommand(request) {
     const words = ["curl"];
     if (request.method === "HEAD") words.push("--head");
     else if (request.method !== "GET" || request.body !== undefined) words.push("-X", request.method);
@@ -93,7 +93,7 @@ function curlCommand(request) {
  * The function works on the text itself: numbers keep their digits, which `JSON.parse` would round, and members keep
  * their order.
  */
-function layOut(text) {
+export function layOut(text) {
     try {
         JSON.parse(text);
     } catch {
@@ -130,12 +130,12 @@ function layOut(text) {
     return pieces;
 }
 
-function bytesText(count) {
+export function bytesText(count) {
     if (count < 1000) return `${count} B`;
     return count < 1e6 ? `${(count / 1e3).toFixed(1)} kB` : `${(count / 1e6).toFixed(1)} MB`;
 }
 
-function timeText(milliseconds) {
+export function timeText(milliseconds) {
     if (milliseconds >= 1000) return `${(milliseconds / 1000).toFixed(2)} s`;
     return `${milliseconds.toFixed(milliseconds < 10 ? 1 : 0)} ms`;
 }

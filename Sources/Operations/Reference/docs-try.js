@@ -1,7 +1,13 @@
 // Sends requests from the page.
 
+import { button, make } from "../Page/page.js";
+import { flatten, listOf } from "./docs-model.js";
+import { RequestFault, curlCommand, keyOf, makeRequest } from "./docs-request.js";
+import { exampleText } from "./docs-view.js";
+import { AnswerView, readBody } from "./docs-answer.js";
+
 /** The values that all forms of the page share. The event `change` reports a new token or entity tag. */
-class Session extends EventTarget {
+export class Session extends EventTarget {
     /** Kept in memory only. */
     token = "";
     /** From the last answer that had an entity tag: `{ tag, source }`. */
@@ -43,7 +49,7 @@ async function copyText(text, button) {
 }
 
 /** The form of one operation, and the latest answer. */
-class TryPanel {
+export class TryPanel {
     constructor(root, operation, session) {
         this.root = root;
         this.operation = operation;

@@ -1,30 +1,19 @@
 // Makes the parts of the page that only show something. Text becomes text nodes, never markup.
 
-/** Makes an element with attributes and children. An attribute `on…` adds a listener. Text becomes a text node. */
-function make(tag, attributes = {}, ...children) {
-    const element = document.createElement(tag);
-    for (const [name, value] of Object.entries(attributes)) {
-        if (value === undefined || value === false) continue;
-        if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
-        else element.setAttribute(name, value === true ? "" : value);
-    }
-    element.append(...children.flat(Infinity).filter((child) => child !== undefined && child !== false));
-    return element;
-}
-
-function button(title, onclick, attributes = {}) {
-    return make("button", { type: "button", onclick, ...attributes }, title);
-}
+import { make } from "../Page/page.js";
+import { alternatives, exampleOf, flatten, limitsOf, listOf, nameOf } from "./docs-model.js";
+import { propertiesOf, typeText } from "./docs-model.js";
+import { layOut } from "./docs-request.js";
 
 /** Splits a text into paragraphs. Backticks mark code. */
-function prose(text, name = "note") {
+export function prose(text, name = "note") {
     return String(text ?? "").split(/\n\s*\n/).filter((paragraph) => paragraph.trim()).map((paragraph) => (
         make("p", { class: name }, paragraph.split("`").map((part, index) => (
             index % 2 ? make("code", {}, part) : part)))));
 }
 
 /** JSON in lines and colours. Any other text stays as it is. */
-function codeNodes(text) {
+export function codeNodes(text) {
     // A node for each piece of a long text would take seconds.
     const pieces = text.length <= 64 * 1024 ? layOut(text) : null;
     if (!pieces) return [text];
@@ -35,16 +24,16 @@ function codeBlock(text, label) {
     return make("pre", { class: "code", tabindex: "0", role: "region", "aria-label": label }, codeNodes(text));
 }
 
-function exampleText(value) {
+export function exampleText(value) {
     return typeof value === "string" ? value : JSON.stringify(value, null, 2);
 }
 
-function methodBadge(method) {
+export function methodBadge(method) {
     return make("span", { class: `method ${method.toLowerCase()}` }, method);
 }
 
 /** A path with highlighted parameters. A line may break after each slash. */
-function pathNodes(path) {
+export function pathNodes(path) {
     return path.split(/(\{[^}]*\}|\/)/).map((part) => {
         if (part === "/") return [part, make("wbr")];
         return part.startsWith("{") ? make("span", { class: "variable" }, part) : part;
@@ -62,7 +51,7 @@ function disclosure(title, fill, { name = "more", isOpen = false } = {}) {
 }
 
 /** Makes the reference of schemas and operations. */
-class DocumentView {
+export class DocumentView {
     constructor(root) {
         this.root = root;
     }
