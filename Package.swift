@@ -15,6 +15,11 @@ let inlined: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .whe
 /// For the engines, the store and the simulator. Without optimisation, simulated clusters take seven times as long.
 let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
+let livePage: [Resource] = [
+    "live.html", "live.css", "live-view.js", "live-node.js", "live-cluster.js", "live-rates.js", "live-range.js",
+    "live-writes.js", "live-editor.js", "live-list.js", "live-page.js",
+].map { .embedInCode("Page/\($0)") }
+
 let package = Package(
     name: "auto-cluster-sync",
     products: [
@@ -169,7 +174,7 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
                 .product(name: "Yams", package: "Yams"),
-            ], path: "Sources/App", exclude: ["DESIGN.md"], swiftSettings: strict),
+            ], path: "Sources/App", exclude: ["DESIGN.md"], resources: livePage, swiftSettings: strict),
         .executableTarget(
             name: "Executable", dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
             swiftSettings: strict),

@@ -1,0 +1,31 @@
+internal import HTTPTypes
+internal import Hummingbird
+internal import NIOCore
+internal import Operations
+
+extension Operation {
+    /// Only a page without state may set `isOpen`. An open operation skips the check of the host name, so a stranger's
+    /// page could read the todos by DNS rebinding.
+    static let page = Operation(
+        id: "page", method: .get, path: "/", summary: "The cluster and its todos, for people",
+        answer: Answer(status: .ok, note: "A page."), isAlwaysServed: true)
+}
+
+/// The page `/`: the members, the rates and the todos, kept current by events.
+struct LivePage: Sendable {
+    private let page = HTMLPage(
+        title: "auto-cluster-sync", body: PackageResources.live_html, style: PackageResources.live_css,
+        modules: [
+            PackageResources.live_view_js, PackageResources.live_node_js, PackageResources.live_cluster_js,
+            PackageResources.live_rates_js, PackageResources.live_range_js, PackageResources.live_writes_js,
+            PackageResources.live_editor_js, PackageResources.live_list_js, PackageResources.live_page_js,
+        ])
+
+    /// - Parameter state: JSON for the first paint: `{"info":…,"rates":…,"todos":…}`, or `null` if the node wants a
+    ///   token. `todos` has the newest todos, or is `null` while the node is not ready.
+    func response(state: ByteBuffer) -> Response {
+        var headers = page.headers
+        headers[.cacheControl] = "no-store"
+        return Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: page.content(document: state)))
+    }
+}

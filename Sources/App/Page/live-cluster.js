@@ -1,0 +1,120 @@
+// Shows /health/info: this node, the members, and the work that waits.
+
+import { byID, make, makeShape } from "../../Operations/Page/page.js";
+import { counted, durationText, momentText, numberText, patch, pill } from "./live-view.js";
+
+const statusTones = { alive: "good", suspect: "warn", failed: "bad" };
+/** A smaller lag is normal under steady writes. */
+const notableLagSeconds = 1;
+/** The clocks of a cluster should agree within this time. */
+const notableOffsetSeconds = 2;
+
+export function showCluster(info, isStale) {
+    const members = [...info.members].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    patch(byID("node"), overview(info));
+    patch(byID("verdict"), isStale ? pill("calm", "Last known state") : verdict(info));
+    patch(byID("members"), members.map((member) => memberRow(member, info)));
+    patch(byID("waits"), waits(info).map(([tone, text]) => make("li", { class: tone }, text)));
+}
+
+/** A link to the page of another living member, if the member has announced a web address. */
+export function memberLink(member, info) {
+    const hasPage = member.name !== info.node_name && isAlive(member) && /^https?:\/\//.test(member.http);
+    return hasPage ? make("a", { href: member.http }, member.name) : undefined;
+}
+
+function isAlive(member) {
+    return member.status === "alive";
+}
+
+function overview(info) {
+    const fact = (title, value) => make("div", {}, make("dt", {}, title), make("dd", {}, value));
+    return [
+        make("div", {}, make("small", {}, "This node"), make("h1", {}, info.node_name)),
+        make("dl", {},
+            fact("Transport", info.transport ?? "none"),
+            fact("Members alive", `${info.members.filter(isAlive).length} of ${info.members.length}`),
+            fact("Todos", info.todo_count === undefined ? "–" : numberText(info.todo_count))),
+    ];
+}
+
+function verdict(info) {
+    const others = info.members.filter(({ name, status }) => name !== info.node_name && status !== "left");
+    const failed = others.filter(({ status }) => status === "failed");
+    const differing = others.filter((member) => member.differs_since);
+    const prints = others.map((member) => member.fingerprint).filter(Boolean);
+    if (!others.length) return pill("calm", "This node is alone");
+    if (failed.length) return pill("bad", `${counted(failed.length, "member")} failed`);
+    if (!others.every(isAlive)) return pill("warn", "A member does not answer");
+    if (differing.length) return pill("warn", counted(differing.length, "member differs", "members differ"));
+    if (!prints.length) return pill("calm", "No fingerprints to compare");
+    const areEqual = prints.every((print) => print === info.fingerprint);
+    return areEqual ? pill("good", "Fingerprints are equal") : pill("plain", "Comparing");
+}
+
+function memberRow(member, info) {
+    const figure = (title, seconds, notable = Infinity, sign = "") => {
+        if (seconds === undefined) return make("td", { class: "figure unknown" }, "–");
+        const attributes = { class: Math.abs(seconds) >= notable ? "figure warn" : "figure", "data-title": title };
+        return make("td", attributes, (seconds > 0 ? sign : "") + durationText(seconds));
+    };
+    return make("tr", {},
+        make("th", { scope: "row" }, memberLink(member, info) ?? member.name, make("small", {}, member.addr)),
+        make("td", {}, pill(statusTones[member.status] ?? "calm", member.status)),
+        figure("Round trip", member.rtt),
+        figure("Lag", member.lag, notableLagSeconds),
+        figure("Clock offset", member.clock_offset, notableOffsetSeconds, "+"),
+        make("td", {}, fingerprintView(member, info)));
+}
+
+function fingerprintView(member, info) {
+    const print = member.name === info.node_name ? info.fingerprint : member.fingerprint;
+    const remark = make("small", {}, fingerprintRemark(member, info));
+    if (!print) return remark;
+    return make("div", { class: member.differs_since ? "print warn" : "print", title: print },
+        emblem(print), make("div", {}, make("code", {}, `${print.slice(0, 4)} ${print.slice(4, 8)}`), remark));
+}
+
+function fingerprintRemark(member, info) {
+    if (member.name === info.node_name) return "this node";
+    if (member.differs_since) return `differs since ${momentText(member.differs_since)}`;
+    if (!isAlive(member) && member.last_seen) return `last heard ${momentText(member.last_seen)}`;
+    if (!member.fingerprint) return "none reported";
+    return member.fingerprint === info.fingerprint ? "equal" : "awaiting a heartbeat";
+}
+
+/** A picture of a fingerprint: a colour, and a mirrored pattern for readers who do not see colours. */
+function emblem(print) {
+    const bits = parseInt(print.slice(0, 4), 16);
+    const hue = parseInt(print.slice(4, 8), 16) % 360;
+    let squares = "";
+    for (let y = 0; y < 5; y++) {
+        for (let x = 0; x < 5; x++) {
+            if ((bits >> (3 * y + Math.abs(x - 2))) & 1) squares += `M${x + 1} ${y + 1}h1v1h-1z`;
+        }
+    }
+    return makeShape("svg", { viewBox: "0 0 7 7", "aria-hidden": "true" },
+        makeShape("rect", { width: 7, height: 7, fill: `oklch(0.55 0.13 ${hue})` }),
+        makeShape("path", { d: squares, fill: "white" }));
+}
+
+/** A tone and a sentence for each kind of work, also for a kind that does not wait. */
+function waits(info) {
+    const { tombstones = 0, held_up_by: holdups = [], rescued = 0 } = info.collection ?? {};
+    const lagging = info.members.filter((member) => member.lag >= notableLagSeconds);
+    return [
+        info.unreachable && ["bad", `No other node reaches this node at ${info.unreachable}.`],
+        !info.synced && ["warn", "The first synchronisation is not finished."],
+        !lagging.length && ["good", "No member lags."],
+        ...lagging.map(({ name, lag }) => ["warn", `Changes of ${name} are missing here for ${durationText(lag)}.`]),
+        info.held_back
+            ? ["warn", `${counted(info.held_back, "row is", "rows are")} held back, because a clock is ahead.`]
+            : ["good", "No rows are held back."],
+        tombstones
+            ? ["plain", `${counted(tombstones, "deleted todo waits", "deleted todos wait")} for collection.`]
+            : ["good", "No deleted todos wait for collection."],
+        ...holdups.map(({ name, cause, since }) => (
+            ["warn", `${name} holds up the collection: ${cause} since ${momentText(since)}.`])),
+        rescued && ["warn", `${counted(rescued, "rescued todo waits", "rescued todos wait")} for an operator.`],
+    ].filter(Boolean);
+}

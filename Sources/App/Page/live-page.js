@@ -1,0 +1,93 @@
+// Builds the live page, and shows the state of the contact with the node.
+
+import { byID, embeddedDocument, onShortcut } from "../../Operations/Page/page.js";
+import { memberLink, showCluster } from "./live-cluster.js";
+import { TodoEditor } from "./live-editor.js";
+import { TodoList } from "./live-list.js";
+import { apiRoot, NodeLink } from "./live-node.js";
+import { TodoSource } from "./live-range.js";
+import { showRates } from "./live-rates.js";
+import { momentText, notice, patch, pill, speak } from "./live-view.js";
+import { TodoWrites } from "./live-writes.js";
+
+function showHealth(node) {
+    const { contact, info, rates } = node.health;
+    const [isLocked, wasLocked] = [contact === "locked", !byID("lock").hidden];
+    const [tone, word] = contactWord(node);
+    document.title = [tone === "bad" && word, info?.node_name, "auto-cluster-sync"].filter(Boolean).join(" · ");
+    patch(byID("link"), pill(tone, word));
+    patch(byID("banner"), !isLocked && banner(node.health));
+    byID("lock").hidden = !isLocked;
+    byID("content").hidden = isLocked || !info;
+    byID("content").classList.toggle("stale", contact === "away");
+    if (isLocked !== wasLocked) byID(isLocked ? "token" : "new").focus({ preventScroll: true });
+    if (info) showCluster(info, contact === "away");
+    if (rates) showRates(rates);
+}
+
+function contactWord({ health: { contact, info }, isLive }) {
+    if (contact === "locked") return ["calm", "Locked"];
+    if (contact === "away") return ["bad", "No answer"];
+    if (!info.ready) return ["warn", "Not ready"];
+    if (isLive) return ["good", "Live"];
+    return contact === "connecting" ? ["calm", "Connecting"] : ["plain", "Polling"];
+}
+
+function banner({ contact, info, heardAt }) {
+    if (!info) return notice("bad", "The node does not answer.", "The page keeps trying.");
+    const links = info.members.map((member) => memberLink(member, info)).filter(Boolean).slice(0, 5);
+    const others = links.length > 0 && [" Other nodes:", links];
+    if (contact === "away") {
+        return notice("bad", `${info.node_name} does not answer.`,
+            `The page shows the state of ${momentText(heardAt)}, and reconnects by itself.`, others);
+    }
+    return !info.ready && notice("warn", `${info.node_name} is not ready:`, `${info.activity}.`, others);
+}
+
+function onSubmit(name, action) {
+    byID(name).addEventListener("submit", (event) => {
+        event.preventDefault();
+        action();
+    });
+}
+
+function connectTodos(node, state) {
+    const source = new TodoSource(node, state?.todos, state?.todos?.length === state?.info.todo_count);
+    const writes = new TodoWrites(node);
+    const list = new TodoList(source, writes, new TodoEditor(node));
+    const filter = () => source.restart({
+        completed: byID("kinds").querySelector(":checked").value,
+        words: byID("filter").value.toLowerCase().split(/\s+/).filter(Boolean),
+    });
+    byID("kinds").addEventListener("change", filter);
+    byID("filter").addEventListener("input", filter);
+    onSubmit("add", async () => {
+        const text = byID("new").value.trim();
+        if (!text) return;
+        byID("new").value = "";
+        if (await writes.add(text)) list.showNewest();
+        else byID("new").value ||= text;
+    });
+    onShortcut("/", () => byID("filter").focus());
+    onShortcut("n", () => byID("new").focus());
+    list.draw();
+}
+
+function startPage(state) {
+    const node = new NodeLink(state);
+    node.on("health", () => showHealth(node));
+    node.on("member", ({ name, status }) => speak(`${name}: ${status}`));
+    onSubmit("lock", async () => {
+        patch(byID("refusal"));
+        if (await node.unlock(byID("token").value.trim())) byID("token").value = "";
+        else patch(byID("refusal"), "The node does not accept this token.");
+    });
+    byID("docs").href = `${apiRoot}/docs`;
+    // A link cannot carry a token.
+    byID("docs").hidden = !state;
+    showHealth(node);
+    connectTodos(node, state);
+    node.run();
+}
+
+startPage(embeddedDocument());

@@ -1,0 +1,61 @@
+// Small parts and formats that the sections of the live page share.
+
+import { byID, make } from "../../Operations/Page/page.js";
+
+/**
+ * Makes the children of `parent` equal to `children`, and keeps the nodes that are equal already. So a redraw keeps the
+ * focus, the selection and the place of a screen reader.
+ */
+export function patch(parent, ...children) {
+    const wanted = [...make("div", {}, children).childNodes];
+    wanted.forEach((child, index) => {
+        const present = parent.childNodes[index];
+        if (!present) parent.append(child);
+        else if (!present.cloneNode().isEqualNode(child.cloneNode())) present.replaceWith(child);
+        else if (!present.isEqualNode(child)) patch(present, ...child.childNodes);
+    });
+    while (parent.childNodes.length > wanted.length) parent.lastChild.remove();
+}
+
+/** A tone is a class of live.css: good, warn, bad, calm, plain or remote. */
+export function pill(tone, text) {
+    return make("span", { class: `pill ${tone}` }, text);
+}
+
+export function notice(tone, title, ...children) {
+    return make("div", { class: `notice ${tone}` }, make("span", {}, make("strong", {}, title), " "), children);
+}
+
+/** Tells a screen reader. */
+export function speak(text) {
+    byID("spoken").textContent = text;
+}
+
+const numberFormat = new Intl.NumberFormat("en", { maximumFractionDigits: 1 });
+const timeFormat = new Intl.DateTimeFormat(undefined, { timeStyle: "medium", hourCycle: "h23" });
+const dayFormat = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
+
+export function numberText(number) {
+    return numberFormat.format(Math.abs(number) < 100 ? number : Math.round(number));
+}
+
+export function counted(count, one, many = `${one}s`) {
+    return `${numberText(count)} ${count === 1 ? one : many}`;
+}
+
+export function durationText(seconds) {
+    const units = [[86400, "d"], [3600, "h"], [60, "min"], [1, "s"]];
+    const [size, unit] = units.find(([size]) => Math.abs(seconds) >= size) ?? [0.001, "ms"];
+    return `${numberText(seconds / size)} ${unit}`;
+}
+
+/** The time of day for a moment of the last hours, and the date for other moments. */
+export function momentText(moment) {
+    const date = new Date(moment);
+    if (Number.isNaN(date.getTime())) return String(moment);
+    return (Math.abs(Date.now() - date) < 20 * 3600_000 ? timeFormat : dayFormat).format(date);
+}
+
+export function originText({ local, origin }) {
+    return local ? "this node" : origin ?? "another node";
+}

@@ -1,0 +1,104 @@
+// Adds, ticks and deletes todos. The list learns the results from the node, as it learns all other changes.
+
+import { button, byID } from "../../Operations/Page/page.js";
+import { randomID, todoPath } from "./live-node.js";
+import { notice, originText, speak } from "./live-view.js";
+
+const undoSeconds = 6;
+const maximumTroubles = 3;
+
+export class TodoWrites {
+    onChange = () => {};
+    /** The deletes that are not sent yet, by `extern_id`. So an undo leaves the todo exactly as it was. */
+    #deletes = new Map();
+    /** The last todo whose creation failed. A second attempt has the same `extern_id`, and so makes no twin. */
+    #unconfirmed;
+
+    constructor(node) {
+        this.node = node;
+        node.on("todo", (change) => {
+            const waiting = this.#deletes.get(change.todo.extern_id);
+            if (!waiting?.seconds || (change.kind !== "deleted" && change.todo.todo === waiting.todo.todo)) return;
+            this.#forget(change.todo);
+            if (change.kind === "deleted") return;
+            showTrouble(`“${waiting.todo.todo}” was edited on ${originText(change)}, and so was not deleted.`);
+        });
+        // A browser may end a hidden page without a further event.
+        document.addEventListener("visibilitychange", () => {
+            if (document.hidden) this.#deletes.forEach(({ todo }) => this.#sendDelete(todo));
+        });
+    }
+
+    /** Returns whether the node has the todo. */
+    async add(text) {
+        const todo = this.#unconfirmed?.todo === text ? this.#unconfirmed : { extern_id: randomID(), todo: text };
+        const isAdded = await this.#write("Adding", todo, this.node.request("POST", "/todos", todo), 409);
+        this.#unconfirmed = isAdded ? undefined : todo;
+        if (isAdded) speak(`Added: ${text}`);
+        return isAdded;
+    }
+
+    /** Returns whether the node has the mark. */
+    tick(todo, completed) {
+        return this.#write("Ticking", todo, this.node.request("PUT", todoPath(todo), { completed }));
+    }
+
+    /** The seconds until the delete of the todo is sent; `undefined` if no delete waits. */
+    secondsLeft(todo) {
+        return this.#deletes.get(todo.extern_id)?.seconds;
+    }
+
+    deleteOrUndo(todo) {
+        if (this.secondsLeft(todo) === 0) return;
+        if (this.#deletes.has(todo.extern_id)) {
+            this.#forget(todo);
+            speak(`Kept: ${todo.todo}`);
+            return;
+        }
+        const waiting = { todo, seconds: undoSeconds };
+        waiting.timer = setInterval(() => {
+            if (waiting.seconds > 1) waiting.seconds--;
+            else this.#sendDelete(todo);
+            this.onChange();
+        }, 1000);
+        this.#deletes.set(todo.extern_id, waiting);
+        speak(`Deleting in ${undoSeconds} seconds. Press again to undo.`);
+        this.onChange();
+    }
+
+    async #sendDelete(todo) {
+        const waiting = this.#deletes.get(todo.extern_id);
+        if (waiting.seconds === 0) return;
+        waiting.seconds = 0;
+        await this.#write("Deleting", todo, this.node.request("DELETE", todoPath(todo)), 404);
+        this.#forget(todo);
+    }
+
+    #forget(todo) {
+        clearInterval(this.#deletes.get(todo.extern_id)?.timer);
+        this.#deletes.delete(todo.extern_id);
+        this.onChange();
+    }
+
+    /** `doneStatus` is the error that shows that the write has taken place before. */
+    async #write(action, todo, request, doneStatus) {
+        try {
+            await request;
+            return true;
+        } catch (fault) {
+            if (fault.status && fault.status === doneStatus) return true;
+            showTrouble(`${action} “${todo.todo}” ${fault.status ? "failed" : "is not confirmed"}. ${fault.message}`);
+            return false;
+        }
+    }
+}
+
+/** The message stays until the reader dismisses it, or until later messages displace it. */
+function showTrouble(text) {
+    const message = notice("warn", text, button("Dismiss", () => {
+        message.remove();
+        byID("new").focus();
+    }));
+    byID("trouble").append(message);
+    if (byID("trouble").childElementCount > maximumTroubles) byID("trouble").firstChild.remove();
+}
