@@ -44,7 +44,9 @@ struct OpenAPIDocumentTests {
     @Test("The members of a todo that cannot be changed are read-only in an update, and no others")
     func readOnly() throws {
         let schemas = try document().object("components").object("schemas")
-        for member in try schemas.object("UpdateTodo").object("properties").members where member.name != "$schema" {
+        let members = schemas.object("UpdateTodo").object("properties").members
+        #expect(members.count >= 5)
+        for member in members where member.name != "$schema" {
             let isReadOnly = member.value.asObject?["readOnly"] == true
             #expect(isReadOnly == ["id", "extern_id", "created_at"].contains(member.name), "\(member.name)")
         }
@@ -80,8 +82,4 @@ extension JSONValue {
     }
 
     fileprivate func object(_ name: String) throws -> JSONObject { try #require(asObject?[name]?.asObject) }
-}
-
-extension JSONObject {
-    fileprivate func object(_ name: String) throws -> JSONObject { try #require(self[name]?.asObject) }
 }

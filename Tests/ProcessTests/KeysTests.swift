@@ -24,7 +24,7 @@ struct KeysTests {
                 try await cluster.eventually("node-3 has left") {
                     try await cluster[0].info().status(of: "node-3") == "left"
                 }
-                #expect(try await cluster.keys("add new", status: 3).contains("node-3: is down"))
+                #expect(try await cluster.keys("add new", status: 3).contains(/node-3 .* is down/))
                 try await cluster.keys("use \(Self.newName)", status: 3)
                 #expect(try await cluster.keys("remove \(Self.oldName)", status: 1).contains("node-3 is down"))
                 try cluster.start(2)
@@ -42,7 +42,8 @@ struct KeysTests {
             try cluster.start(1)
             try await cluster.allReady()
             #expect(
-                try await cluster.keys("list") == (1...3).map { "node-\($0): seals with \(Self.newName)\n" }.joined())
+                try await cluster.keys("list").matches(of: /node-\d +(\w+) +- +-/).map { String($0.1) }
+                    == Array(repeating: Self.newName, count: 3))
             for index in 0...2 {
                 let log = try cluster.process(index).output
                 #expect(!log.contains(Self.old) && !log.contains(Self.new))
@@ -72,7 +73,7 @@ struct KeysTests {
                 line = next
                 try await cluster.keys("use \(Self.newName) --force", status: ring == "KEY" ? 0 : 1)
             }
-            #expect(try await cluster.keys("list") == "node-1: sends in clear\nnode-2: sends in clear\n")
+            #expect(try await cluster.keys("list").matches(of: /node-\d +clear +- +-/).count == 2)
         }
     }
 

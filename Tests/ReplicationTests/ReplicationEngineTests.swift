@@ -158,6 +158,22 @@ struct ReplicationEngineTests {
         }
     }
 
+    @Test("a peer differs from its first unequal heartbeat on, or from its last heartbeat if it has become silent")
+    func difference() {
+        var engine = readyEngine(node: 1, peers: [2])
+        func difference(from own: TreeSummary, at time: Int) -> Duration? {
+            engine.engine.difference(of: NodeID(2), from: own, at: milliseconds(time))
+        }
+        for time in [1_000, 2_000] {
+            _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: milliseconds(time))
+        }
+        #expect(difference(from: .empty, at: 2_500) == .milliseconds(1_500))
+        engine.summary = engine.engine.peerStatus(wallMilliseconds: 0, at: milliseconds(2_500)).first?.summary ?? .empty
+        #expect(difference(from: engine.summary, at: 2_500) == nil)
+        _ = engine.receive([heartbeat(from: 2, head: 0, root: 9)], at: milliseconds(3_000))
+        #expect(difference(from: .empty, at: 3_500) == nil && difference(from: .empty, at: 9_000) == .seconds(6))
+    }
+
     @Test("walks that find nothing become rarer, down to one every 5 s")
     func backsOff() {
         var engine = readyEngine(node: 1, peers: [2])

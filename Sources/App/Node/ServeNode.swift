@@ -69,7 +69,8 @@ private func run(
     var api = API.node(
         parts, health: health, further: [feed.endpoint] + AdminEndpoints(parts, logger: logger).all, unsent: unsent,
         basePath: settings.http.basePath, isReady: { parts.isServing })
-    api.endpoints += KeyEndpoints(parts).all
+    api.endpoints +=
+        KeyEndpoints(parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]
     api.tags.append(AdminEndpoints.tag)
     api.adminTokens = credentials.adminTokens
     api = api.documented(limits: limits, wantsToken: wantsToken)

@@ -47,7 +47,7 @@ extension Problem {
 }
 
 extension Todo {
-    /// The same members as in any answer. Only problems use this: `ByteBuffer.json` is faster.
+    /// The same members as in any answer. `ByteBuffer.json` is faster.
     var json: JSONValue {
         [
             "id": .number(String(id)), "extern_id": .string(externID), "todo": .string(text),

@@ -37,11 +37,8 @@ package struct ClusterBenchmark: Sendable {
     package func run(
         machine: Machine, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> BenchmarkReport {
-        try await withTaskCancellationHandler {
-            defer { fleet.endAll() }
-            return try await measure(BenchmarkReport("cluster", machine: machine, settings: settings), progress)
-        } onCancel: {
-            fleet.endAll()
+        try await Fleet.ending([fleet]) {
+            try await measure(BenchmarkReport("cluster", machine: machine, settings: settings), progress)
         }
     }
 

@@ -1,0 +1,37 @@
+internal import NIOCore
+internal import Operations
+internal import Runtime
+internal import Store
+
+/// Serves `LivePage` with the state for its first paint.
+struct PageEndpoint: Sendable {
+    /// Made at the first request.
+    private static let page = LivePage()
+    private static let todoCount = 50
+
+    let parts: NodeParts
+    let health: HealthEndpoints
+    /// A browser cannot send a token for the page itself. So the page is open then, and has no state.
+    let wantsToken: Bool
+
+    var endpoint: Endpoint {
+        var operation = Operation.page
+        operation.isOpen = wantsToken
+        return Endpoint(operation) { _ in
+            Self.page.response(state: wantsToken ? ByteBuffer(staticString: "null") : await state())
+        }
+    }
+
+    private func state() async -> ByteBuffer {
+        // The page asks for the todos again, and shows a failure then.
+        let todos = parts.isServing ? try? await parts.page(after: nil, limit: Self.todoCount, isCompleted: nil) : nil
+        var state = ByteBuffer(staticString: #"{"info":"#)
+        state.writeJSON(await health.status())
+        state.writeStaticString(#","rates":"#)
+        state.writeJSON(health.rates.value.json)
+        state.writeStaticString(#","todos":"#)
+        state.writeJSON(todos.map { JSONValue.array($0.map(\.json)) } ?? .null)
+        state.writeStaticString("}")
+        return state
+    }
+}

@@ -1,0 +1,146 @@
+import NIOCore
+import ServiceLifecycle
+import TestSupport
+import Testing
+
+@testable import AutoClusterSync
+@testable import Operations
+
+@Suite("Streams of events")
+struct EventStreamTests {
+    private struct Note: ServerEvent {
+        let text: String
+        var name: StaticString { "note" }
+        var byteCount: Int { text.utf8.count }
+        func writeData(to buffer: inout ByteBuffer) { buffer.writeJSON(text) }
+    }
+
+    private struct Server {
+        let stream: EventStream<Note>
+        let port: Int
+
+        /// Returns after the first event, or after a problem.
+        func reader(_ fields: String..., source: String = "127.0.0.1") async throws -> RawConnection {
+            let reader = try await RawConnection(port: port, source: source, receiveBufferBytes: 64 << 10)
+            try await reader.send("GET /events HTTP/1.1\r\nHost: x\r\n" + fields.map { "\($0)\r\n" }.joined() + "\r\n")
+            try await reader.gets("}")
+            return reader
+        }
+    }
+
+    @Test("The ring gives each event once and in order from every position, within its bound")
+    func ring() throws {
+        var ring = EventRing(maxBytes: 100 << 10)
+        for count in [1, 3_000, 1, 1, 700, 2] {
+            ring.append((1...count).map { Note(text: "\(ring.head + $0)") })
+            #expect(ring.byteCount <= 100 << 10)
+        }
+        var lost = ring.tail - 1
+        #expect(lost > 0 && ring.read(after: &lost) == nil)
+        for start in [ring.tail, ring.tail + 1, 3_000, 3_001, 3_002, 3_003, 3_704] {
+            var (position, text) = (start, "")
+            while let bytes = ring.read(after: &position) { text += String(buffer: bytes) }
+            #expect(text.fields("data") == (start + 1...ring.head).map { "\"\($0)\"" })
+            let id = try #require(text.fields("id").first)
+            #expect(ring.position(of: id) == start + 1 && EventRing(maxBytes: 1).position(of: id) == nil)
+            for end in ["", "-1", "\(lost)", "3706", "99999999999999999999", "\u{301}"] {
+                #expect(ring.position(of: id.prefix { $0 != "-" } + "-" + end) == nil)
+            }
+        }
+    }
+
+    @Test("A reader resumes after its last id; an unknown id and a flood give a reset")
+    func resumes() async throws {
+        try await serve { server in
+            server.stream.send([Note(text: "unread")])
+            let first = try await server.reader()
+            server.stream.send([Note(text: "a"), Note(text: "b\nevent: forged")])
+            try await first.gets("forged")
+            #expect(first.text.fields("event") == ["ready", "note", "note"])
+            let second = try await server.reader("Last-Event-ID: \(first.text.fields("id")[1])")
+            try await second.gets("forged")
+            #expect(second.text.fields("event") == ["ready", "note"])
+            #expect(try await server.reader("Last-Event-ID: x-1").text.fields("event") == ["reset"])
+            server.stream.send([Note(text: String(repeating: "x", count: 200 << 10))])
+            try await first.gets("event: reset")
+        }
+    }
+
+    @Test("A reader that stands still is cut off, and another one misses nothing")
+    func slowReader() async throws {
+        try await serve { server in
+            let (slow, fast) = (try await server.reader(), try await server.reader())
+            var count = 0
+            while await server.stream.figures.cutReaders == 0 {
+                count += 1
+                try #require(count < 100)
+                server.stream.send([Note(text: String(repeating: "x", count: 60_000) + "<\(count)>")])
+                try await fast.gets("<\(count)>")
+            }
+            #expect(await server.stream.figures.readers == 1 && fast.text.fields("id").count == count + 1)
+            #expect(try await slow.receiveAll().fields("id").count < count && !slow.isOpen)
+        }
+    }
+
+    @Test("One client takes half of the seats; readers that have gone free their seats, and then the ring")
+    func seats() async throws {
+        try await serve { server in
+            var readers: [RawConnection] = []
+            for _ in 0..<3 { readers.append(try await server.reader()) }
+            #expect(try await server.reader().text.hasPrefix("HTTP/1.1 503"))
+            readers.append(try await server.reader(source: "127.0.0.2"))
+            let id = try #require(readers[3].text.fields("id").first)
+            for reader in readers { reader.close() }
+            try await eventually("the stream makes no more events") {
+                var isMade = false
+                server.stream.send(
+                    {
+                        isMade = true; return []
+                    }())
+                return !isMade
+            }
+            #expect(try await server.reader("Last-Event-ID: \(id)").text.fields("event") == ["reset"])
+        }
+    }
+
+    @Test("A stream ends after its token is withdrawn")
+    func token() async throws {
+        let tokens = try AccessTokens([try #require(AccessToken("the-first-of-the-tokens"))])
+        try await serve(tokens) { server in
+            let reader = try await server.reader("Authorization: Bearer the-first-of-the-tokens")
+            try await reader.gets(":\n\n")
+            try tokens.replace(with: [try #require(AccessToken("the-second-of-the-tokens"))])
+            try await reader.gets("\r\n0\r\n\r\n")
+        }
+    }
+
+    private func serve(_ tokens: AccessTokens? = nil, _ body: (Server) async throws -> Void) async throws {
+        var limits = EventLimits(HTTPLimits())
+        (limits.ringBytes, limits.readerCount) = (256 << 10, 6)
+        (limits.keepAlive, limits.retention) = (.milliseconds(50), .zero)
+        let stream = EventStream<Note>(limits)
+        let api = API(title: "", version: "", endpoints: [Endpoint(.events) { try stream.response(to: $0) }])
+        let listening = ListeningPort()
+        let server = HTTPServer(api, port: 0, tokens: tokens, logger: .silent) { listening.announce($0) }
+        let group = ServiceGroup(services: [server, stream], logger: .silent)
+        async let end: Void = group.run()
+        try await body(Server(stream: stream, port: Int(try #require(await listening.port()))))
+        await group.triggerGracefulShutdown()
+        try await end
+    }
+}
+
+extension RawConnection {
+    /// Reads until `text` is among the last bytes.
+    fileprivate func gets(_ text: String) async throws {
+        try #require(try await receive { $0.suffix(4_096).contains(text.utf8) }, "\(text)")
+    }
+}
+
+extension String {
+    /// The values of one field in a stream.
+    fileprivate func fields(_ name: String) -> [String] {
+        utf8.split(separator: 10).filter { $0.starts(with: "\(name): ".utf8) }
+            .map { String(decoding: $0.dropFirst(name.count + 2), as: UTF8.self) }
+    }
+}

@@ -1,0 +1,54 @@
+import Operations
+import Testing
+import Transport
+
+@testable import AutoClusterSync
+
+@Suite("The status for people")
+struct StatusTextTests {
+    @Test("The table shows each member, a differing fingerprint with its time, and what waits")
+    func table() {
+        let time: JSONValue = "2026-01-02T03:04:05.678Z"
+        let members: JSONValue = [
+            ["name": "c\u{1b}", "addr": "c:1", "status": "failed"],
+            ["name": "a", "addr": "a:1", "status": "alive", "lag": 0, "fingerprint": "1111111122"],
+            [
+                "name": "b", "addr": "b:1", "status": "alive", "rtt": .number("0.0004"), "lag": 12, "clock_offset": -2,
+                "fingerprint": "1111111133", "differs_since": time, "obstacle": "the peer refuses",
+            ],
+        ]
+        let fields: [(String, JSONValue)] = [
+            ("node_name", "a"), ("transport", "udp"), ("todo_count", 1), ("fingerprint", "1111111122"),
+            ("held_back", 2),
+            ("members", members),
+            (
+                "collection",
+                ["tombstones": 1, "rescued": 0, "held_up_by": [["name": "c", "cause": "down", "since": time]]]
+            ),
+        ]
+        let info = JSONObject(fields)
+        let expected = """
+            a over udp: ready, not synced, 1 todo
+
+            MEMBER  ADDRESS  STATE   RTT    LAG    CLOCK  FINGERPRINT
+            a       a:1      alive   -      0.0ms  -      11111111 this node
+            b       b:1      alive   0.4ms  12.0s  -2.0s  11111111 differs since 2026-01-02T03:04:05Z
+            c\u{fffd}      c:1      failed  -      -      -      -
+
+            Waiting:
+              changes of b, for 12.0s: the peer refuses
+              2 held-back rows, for a repair: another program has spoilt the data
+              1 tombstone, for the next collection
+              the collection of tombstones, for c: down since 2026-01-02T03:04:05Z
+            """
+        #expect(StatusText(info: info, terminal: Terminal()).lines.joined(separator: "\n") == expected)
+    }
+
+    @Test("Rates follow the time that has really passed, and the history has a bound")
+    func rates() {
+        var history = RateHistory()
+        for step in 1...100 { history.note(.init(requests: step * 25), at: .zero + .seconds(step * 10)) }
+        let rates = JSONObject([("rates", history.json)]).object("rates")
+        #expect(rates["requests"] == .array(Array(repeating: .number("2.5"), count: 60)))
+    }
+}

@@ -1,0 +1,76 @@
+import Foundation
+import TestSupport
+import Testing
+
+@Suite("Commands for people", .serialized)
+final class PeopleCommandTests: SingleNode {
+    @Test("todos adds, completes, lists in pages, and removes; a text cannot control the terminal")
+    func todos() async throws {
+        try database.fill(300)
+        let node = try await run(http())
+        func todos(_ line: String, status: Int32 = 0) throws -> String {
+            try directory.command("todos \(line) \(client.urlOption)", status: status)
+        }
+        #expect(try todos("add --id a/%ü Buy \u{1b}[2J milk") == "Added a/%ü\n")
+        #expect(try todos("add --id a/%ü again", status: 1).contains("exists"))
+        #expect(try todos("add --id .. dots", status: 1).contains("body.extern_id"))
+        #expect(try todos("done none a/%ü", status: 1) == "Completed a/%ü\nno such todo: none\n")
+        #expect(try todos("list --done").contains("Buy \u{fffd}[2J milk") && !todos("list --open").contains("a/%ü"))
+        #expect(Set(try todos("list --json").split(separator: "\n")).count == 301)
+        #expect(try todos("list --limit 260").split(separator: "\n").count == 261)
+        #expect(try todos("rm a/%ü") == "Removed a/%ü\n" && !todos("list").contains("a/%ü"))
+        node.stop()
+    }
+
+    @Test("status has colours only on a terminal and without NO_COLOR, and --watch outlives the node")
+    func status() async throws {
+        try directory.command("probe \(client.urlOption)", status: 1)
+        let watch = try NodeProcess(
+            ["status", "--watch", "--url", "http://127.0.0.1:\(port)"], in: directory, log: "watch")
+        try await watch.prints("no answer")
+        let node = try await run(http())
+        try await watch.prints("alive", "this node")
+        #expect(!watch.output.contains("\u{1b}"))
+        try directory.command("probe \(client.urlOption)")
+        #expect(
+            try await client.get("/health/info").text + "\n" == directory.command("status --json \(client.urlOption)"))
+        for (value, hasColours) in [("", true), ("1", false)] {
+            let line = "TERM=xterm NO_COLOR=\(value) '\(NodeProcess.executable.path)' status \(client.urlOption)"
+            #expect(try Companion.run(["script", "-qec", line, "/dev/null"]).contains("\u{1b}[32m") == hasColours)
+        }
+        node.stop()
+    }
+
+    @Test("check-config finds faults of the file and of the files that it names, and creates nothing")
+    func checkConfig() throws {
+        for (more, status, word) in [("", 0, "is valid"), (", prot: 1", 2, "prot"), (", tokens_file: none", 1, "none")]
+        {
+            try http(more).write(to: directory.appendingPathComponent("a.yaml"), atomically: true, encoding: .utf8)
+            #expect(try directory.command("check-config a.yaml", status: Int32(status)).contains(word))
+        }
+        #expect(!FileManager.default.fileExists(atPath: database.path))
+    }
+
+    @Test("Completions and man pages know the commands and their options")
+    func help() throws {
+        for shell in ["bash", "zsh", "fish"] {
+            #expect(try directory.command("completions \(shell)").contains("watch"))
+        }
+        try directory.command("completions csh", status: 2)
+        try directory.command("manual .")
+        for (page, option) in [("", "keygen"), ("-todos-list", "limit <count>")] {
+            let file = directory.appendingPathComponent("auto-cluster-sync\(page).1")
+            #expect(try String(contentsOf: file, encoding: .utf8).contains(#"\-\-\#(option)"#))
+        }
+    }
+
+    @Test("The log line of a request has its traceparent, and a stranger's host name gets no page")
+    func requests() async throws {
+        let node = try await run(http() + "log_level: debug\n")
+        let parent = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01"
+        _ = try await client.get("/todos", ["traceparent: \(parent)"])
+        try await node.prints("list-todos", "traceparent=\(parent)")
+        #expect(try await Curl.get("http://127.0.0.1:\(port)/", ["--header", "Host: a.example"]).status == 421)
+        node.stop()
+    }
+}
