@@ -36,7 +36,7 @@ function contactWord({ health: { contact, info }, isLive }) {
 function banner({ contact, info, heardAt }) {
     if (!info) return notice("bad", "The node does not answer.", "The page keeps trying.");
     const links = info.members.map((member) => memberLink(member, info)).filter(Boolean).slice(0, 5);
-    const others = links.length > 0 && [" Other nodes:", links];
+    const others = links.length > 0 && [" Other nodes: ", links];
     if (contact === "away") {
         return notice("bad", `${info.node_name} does not answer.`,
             `The page shows the state of ${momentText(heardAt)}, and reconnects by itself.`, others);
