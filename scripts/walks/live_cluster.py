@@ -1,0 +1,173 @@
+"""Steps of scripts/walk-page: loading, the members, a kill, and a node with a token."""
+import contextlib, datetime, re, sqlite3
+
+from .browser import PATIENCE_SECONDS
+from .checks import MARKUP, check, expect
+from .live_page import LivePage
+from .nodes import Node
+
+TOKEN = "a-token-for-the-walk"
+
+
+def load(walk):
+    node = walk.nodes[0]
+    for text in ["Water the plants", MARKUP, "Call the plumber"]:
+        node.add(text)
+    expect("the node knows all members", lambda: node.ask("GET", "/health/info")["member_count"], 3)
+    page = LivePage(walk.stage, node, blocked=["*/health/*", "*/todos*", "*/events"])
+    check("the first answer alone shows the todos", page.todos() == ["Call the plumber", MARKUP, "Water the plants"],
+          page.todos())
+    check("and the members", set(page.members()) == {one.name for one in walk.nodes}, page.members())
+    check("and the plots", len(page.shown("figure")) == 3, page.shown("figure"))
+    files = [event["request"]["url"] for event in page.events_named("Network.requestWillBeSent")
+             if event["type"] != "Fetch" and not event["request"]["url"].startswith("data:")]
+    check("the page is one file", files == [node.url + "/"], files)
+    page.check_quiet()
+
+    policies = [re.sub("sha256-[^']+", "", node.open("GET", path).headers["Content-Security-Policy"])
+                for path in ["/", "/docs"]]
+    check("the policy is that of /docs", policies[0] == policies[1] and "default-src 'none'" in policies[0], policies)
+    page.run(f"""
+        window.refused = [];
+        addEventListener("securitypolicyviolation", (event) => refused.push(event.effectiveDirective));
+        fetch("{walk.nodes[1].url}/health/live").catch(() => {{}});
+        new Image().src = "{walk.nodes[1].url}/picture";
+        try {{ document.body.innerHTML = "<b>"; }} catch {{}}""")
+    expect("the browser refuses other hosts and markup from scripts", lambda: sorted(page.run("refused")),
+           ["connect-src", "img-src", "require-trusted-types-for"])
+    page.close()
+
+
+def members(walk):
+    page, nodes = walk.first, walk.nodes
+    page.expect_live()
+    walk.second.expect_live()
+    page.expect("the page names its node", "h1", nodes[0].name)
+    page.expect("and the transport, the members and the todos", "#page-node dl", "Transport udp Members alive 3 of 3 Todos 3")
+    expect_agreement(page, nodes)
+    shown = [page.members()[node.name] for node in nodes]
+    check("each member has its address", [one["address"] for one in shown] == [node.address for node in nodes], shown)
+    check("the others link to their pages",
+          [one["link"] for one in shown] == [None] + [node.url + "/" for node in nodes[1:]], shown)
+    expect("the others have round trip, lag and clock offset",
+           lambda: [figure for node in nodes[1:] for figure in page.members()[node.name]["figures"]],
+           lambda figures: all(re.fullmatch(r"[-+]?[\d.]+ m?s", figure) for figure in figures))
+    expect("nothing waits", lambda: page.shown("#page-waits .good"),
+           ["No member lags.", "No rows are held back.", "No deleted todos wait for collection."])
+
+
+def expect_agreement(page, nodes):
+    wanted = page.node.ask("GET", "/health/info")["fingerprint"][:8]
+    expect(f"{page.node.name} shows all members alive, with its fingerprint",
+           lambda: {name: (one["state"], one["print"], one["remark"], one["standsOut"])
+                    for name, one in page.members().items()},
+           {node.name: ("alive", wanted, "this node" if node is page.node else "equal", False) for node in nodes})
+    emblems = {one["emblem"] for one in page.members().values()}
+    check("equal fingerprints have one emblem", len(emblems) == 1 and None not in emblems, emblems)
+    page.expect("the verdict says so", "#page-verdict", "Fingerprints are equal")
+
+
+def rates(walk):
+    for page, title in [(walk.first, "Requests"), (walk.first, "Changes here"), (walk.second, "From others")]:
+        expect(f"the plot “{title}” of {page.node.name} has a peak and a curve", lambda: page.run(f"""(() => {{
+            const plot = [...document.querySelectorAll("figure")].find(one => one.textContent.startsWith("{title}"));
+            return [parseFloat(plot.lastChild.textContent.slice(5)) || 0, plot.querySelector(".area")?.getBBox().height];
+        }})()"""), lambda sizes: all(sizes))
+    walk.first.audit("cluster")
+
+
+def is_recent(text, words, since):
+    """Whether `text` is `words` and a time of day between `since` and now."""
+    seconds = range(-1, int((datetime.datetime.now() - since).total_seconds()) + 2)
+    return any(text == f"{words} {since + datetime.timedelta(seconds=second):%H:%M:%S}" for second in seconds)
+
+
+def difference(walk):
+    """A node leaves a spoilt row as it is. So its fingerprint differs until the walk repairs the row."""
+    page, odd = walk.first, walk.second.node
+    expect_agreement(page, walk.nodes)
+    start = datetime.datetime.now()
+
+    def run(statement):
+        with contextlib.closing(sqlite3.connect(odd.database, timeout=PATIENCE_SECONDS)) as database, database:
+            database.execute(f"{statement} WHERE todo = 'Call the plumber'")
+
+    run("UPDATE todos SET created_at = 'x' || created_at")
+    walk.second.expect("a spoilt row is held back", "#page-waits", "1 row is held back: another program")
+    page.expect("another node sees the difference", "#page-verdict", "1 member differs")
+    shown = page.members()
+    check("only that member stands out", [name for name in shown if shown[name]["standsOut"]] == [odd.name], shown)
+    check("it has another emblem", shown[odd.name]["emblem"] != shown[page.node.name]["emblem"], shown)
+    check("the page tells since when", is_recent(shown[odd.name]["remark"], "differs since", start), shown)
+    walk.second.expect("the node with the spoilt row lags", "#page-waits", f"Changes of {page.node.name} are missing")
+    page.audit("differing")
+    run("UPDATE todos SET created_at = substr(created_at, 2)")
+    walk.second.expect("the repair frees the row", "#page-waits", "No rows are held back.")
+    expect_agreement(page, walk.nodes)
+
+
+def kill(walk):
+    watcher, orphan, (survivor, victim, _) = walk.first, walk.second, walk.nodes
+    expect("no tombstone is left", lambda: survivor.ask("GET", "/health/info")["collection"]["tombstones"], 0)
+    known = orphan.todos()
+    victim.kill()
+    killed = datetime.datetime.now()
+    orphan.expect("the page of a killed node says so", "#page-banner", f"{victim.name} does not answer.")
+    check("its title says so too", orphan.run("document.title").startswith("No answer"), orphan.run("document.title"))
+    check("it keeps the last state", orphan.todos() == known and orphan.says("#page-verdict", "Last known state"))
+    check("it links to the other nodes", orphan.says("#page-banner a", survivor.name), orphan.shown("#page-banner"))
+    orphan.add("Typed at a dead node")
+    orphan.expect("a write is not confirmed", "#page-trouble", "is not confirmed")
+    check("its text stays in the field", orphan.value("#page-new") == "Typed at a dead node", orphan.value("#page-new"))
+    orphan.audit("away")
+
+    survivor.add("Missed by the dead node")
+    survivor.delete("Water the plants")
+    expect("another page shows the member as failed", lambda: watcher.members()[victim.name]["state"], "failed")
+    watcher.expect("the verdict says so", "#page-verdict", "1 member failed")
+    expect("it tells when it last heard the member", lambda: watcher.members()[victim.name]["remark"],
+           lambda remark: is_recent(remark, "last heard", since=killed - datetime.timedelta(seconds=10)))
+    watcher.expect("the deleted todo waits", "#page-waits", "1 deleted todo waits for collection.")
+    watcher.expect("the member holds up the collection", "#page-waits", f"{victim.name} holds up the collection")
+    watcher.audit("failed")
+
+
+def recovery(walk):
+    watcher, orphan = walk.first, walk.second
+    orphan.node.start()
+    orphan.expect_live()
+    expect("the page has caught up without a reload", orphan.todos,
+           lambda todos: "Missed by the dead node" in todos and "Water the plants" not in todos)
+    check("its banner is gone", orphan.text("#page-banner") == "", orphan.text("#page-banner"))
+    orphan.click("#page-trouble button")
+    orphan.press("Enter")
+    watcher.expect("the kept text can be sent again", ".todo", "Typed at a dead node")
+    for page in [watcher, orphan]:
+        expect_agreement(page, walk.nodes)
+    expect("nothing waits any more", lambda: len(watcher.shown("#page-waits .good")), 3)
+    watcher.check_quiet()
+    orphan.check_quiet("net::ERR_", "status of 503")
+
+
+def token(walk):
+    with Node(walk.stage.directory, "guarded", token=TOKEN) as node:
+        node.add("A secret")
+        page = LivePage(walk.stage, node)
+        source = page.run("document.documentElement.outerHTML")
+        check("a locked page has no data", "A secret" not in source and "guarded" not in source)
+        check("it asks for the token", page.focus() == "Bearer token", page.focus())
+        page.type("a-wrong-token-of-some-length")
+        page.press("Enter")
+        page.expect("a wrong token is refused", "#page-refusal", "does not accept this token")
+        page.audit("locked")
+        page.fill("#page-token", TOKEN)
+        page.press("Enter")
+        page.expect_live()
+        page.add("Another secret")
+        expect("the token opens reads, writes and events", page.todos, ["Another secret", "A secret"])
+        kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage, sessionStorage,
+            document.documentElement.outerHTML, document.getElementById("page-token").value])""")
+        check("the token is only in the memory of the script", TOKEN not in kept)
+        page.expect("a node without a cluster says so", "#page-verdict", "This node is alone")
+        page.check_quiet("status of 401")
+        page.close()

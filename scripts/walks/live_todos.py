@@ -1,0 +1,217 @@
+"""Steps of scripts/walk-page: the list of todos."""
+import json, statistics, subprocess, time
+
+from .browser import PATIENCE_SECONDS, element
+from .checks import check, expect
+from .live_page import LivePage, row
+from .nodes import Node, executable
+
+PROMISED_MILLISECONDS = 100
+TRIES = 9
+MANY = 20_000
+
+
+def writes(walk):
+    page, other = walk.first, walk.second
+    page.add("Buy milk")
+    expect("an added todo is at the top", lambda: page.todos()[0], "Buy milk")
+    check("its own page does not mark it", not page.says(".todo.remote", "Buy milk"))
+    check("the field is empty again", page.value("#page-new") == "", page.value("#page-new"))
+    page.click(row("Buy milk", "input"))
+    check("a tick reaches the other page", other.wait(element(row("Buy milk", ":checked"))))
+    page.edit("Buy milk", "Buy oat milk")
+    page.click("#page-save")
+    other.expect("an edit reaches the other page", ".todo:has(:checked)", "Buy oat milk")
+    expect("the editor closes", lambda: page.shown("dialog"), [])
+
+    everything = page.todos()
+    for value, wanted in [("true", everything[:1]), ("false", everything[1:]), ("", everything)]:
+        page.click(f"#page-kinds [value='{value}']")
+        expect(f"the kind completed={value} shows its todos", page.todos, wanted)
+    page.fill("#page-filter", "PLUMBER the")
+    expect("the filter leaves the todos with all words", page.todos, ["Call the plumber"])
+    page.fill("#page-filter", "nothing like this")
+    page.expect("an empty result is explained", "#page-empty", "No todo matches.")
+    page.fill("#page-filter", "")
+
+    page.click(row("Call the plumber", ".remove"))
+    page.expect("a delete offers an undo", row("Call the plumber", ".remove"), "Undo")
+    page.click(row("Call the plumber", ".remove"))
+    page.click(row("Buy oat milk", ".remove"))
+    page.audit("deleting")
+    # The undone delete was due before the other one.
+    expect("a delete reaches the other page, and an undone one does not", other.todos, everything[1:])
+    other.expect("the other page tells of the delete", "#page-count", f"{page.node.name} deleted “Buy oat milk”")
+
+
+def passage(sender, receiver, text):
+    """The milliseconds from Enter in one page to the frame with the todo in another page, and the todo's remark."""
+    receiver.run(f"""void (window.arrival = new Promise((resolve) => {{
+        setTimeout(() => resolve([Date.now(), "missing"]), {PATIENCE_SECONDS * 1000});
+        new MutationObserver((_, observer) => {{
+            const remark = {element(row(text, "small"))};
+            if (!remark) return;
+            observer.disconnect();
+            const seen = remark.closest(".remote") && remark.textContent;
+            requestAnimationFrame(() => resolve([Date.now(), seen]));
+        }}).observe(document.getElementById("page-todos"), {{ childList: true }});
+    }}))""")
+    sender.run("addEventListener('keydown', () => { window.pressedAt = Date.now(); }, { once: true, capture: true })")
+    sender.add(text)
+    arrived, remark = receiver.run("arrival")
+    return arrived - sender.run("pressedAt"), remark
+
+
+def promptness(walk):
+    """Other tests can take both cores for a while. So a slow round is repeated, and every round is printed."""
+    end = time.monotonic() + 2 * PATIENCE_SECONDS
+    while True:
+        texts = [f"Passage {number}" for number in range(TRIES)]
+        times, remarks = zip(*(passage(walk.first, walk.second, text) for text in texts))
+        median = statistics.median(times)
+        print(f"        median {median} ms of {sorted(times)}", flush=True)
+        for text in texts:
+            walk.first.node.delete(text)
+        for page in [walk.first, walk.second]:
+            page.wait("!document.getElementById('page-todos').textContent.includes('Passage')")
+        if median <= PROMISED_MILLISECONDS or time.monotonic() > end:
+            break
+    check(f"a todo appears in the other page within {PROMISED_MILLISECONDS} ms", median <= PROMISED_MILLISECONDS, median)
+    check("it is marked with its origin", set(remarks) == {f"from {walk.first.node.name}"}, remarks)
+
+
+def conflicts(walk):
+    page, other = walk.first, walk.second
+    page.edit("Call the plumber", "Call the plumber today")
+    other.edit("Call the plumber", "Call the roofer")
+    other.press("Enter")
+    page.expect("an open edit shows another's edit", "#page-conflict", f"changed on {other.node.name} to: Call the roofer")
+    check("the draft stays", page.value("#page-draft") == "Call the plumber today", page.value("#page-draft"))
+    page.press("Enter")
+    page.audit("conflict")
+    check("Enter does not replace the other text", page.node.todo("Call the roofer") and page.shown("dialog"))
+    page.click("#page-force")
+    other.expect("the button replaces it", ".todo", "Call the plumber today")
+    expect("the editor closes", lambda: page.shown("dialog"), [])
+
+    page.edit("Call the plumber today", "Call the plumber now")
+    other.node.delete("Call the plumber today")
+    page.expect("an open edit shows another's delete", "#page-conflict", f"deleted on {other.node.name}")
+    page.click("#page-force")
+    other.expect("the button creates the todo again", ".todo", "Call the plumber now")
+
+    deaf = LivePage(walk.stage, page.node, blocked=["*/events"])
+    deaf.expect("a page without events polls", "#page-link", "Polling")
+    deaf.edit("Call the plumber now", "Call nobody")
+    page.node.change("Call the plumber now", todo="Call the plumber")
+    deaf.press("Enter")
+    deaf.expect("its save meets the edit that it has missed", "#page-conflict", "changed meanwhile to: Call the plumber")
+    deaf.click("#page-cancel")
+    expect("the other text stands", deaf.todos, lambda todos: "Call the plumber" in todos and "Call nobody" not in todos)
+    deaf.check_quiet()
+    deaf.close()
+    page.check_quiet("status of 404")
+    other.check_quiet()
+
+
+# Tells whether the focused control has a ring, and whether nothing covers the control.
+FOCUS_IS_VISIBLE = """(() => {
+    const control = document.activeElement;
+    const { outlineStyle, boxShadow } = getComputedStyle(control);
+    const box = control.getClientRects()[0];
+    const top = document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2);
+    return (outlineStyle !== "none" || boxShadow !== "none") && control.contains(top);
+})()"""
+
+
+def keyboard(walk):
+    page = LivePage(walk.stage, walk.first.node)
+    page.expect_live()
+    wanted = ["Skip to the todos", "API", *sorted(node.name for node in walk.nodes[1:]), "All", "Filter todos", "New todo",
+              "Add", *(f"{action}: {text}" for text in page.todos() for action in ["Done", "Edit", "Delete"])]
+    stops = []
+    for _ in wanted:
+        page.press("Tab")
+        stops.append((page.focus(), page.run(FOCUS_IS_VISIBLE)))
+    check("Tab reaches every control in order, and the focus is visible", stops == [(one, True) for one in wanted], stops)
+    page.press("n")
+    page.type("By keys")
+    page.press("Enter")
+    page.expect("n, a text and Enter add a todo", ".todo", "By keys")
+    page.expect("a screen reader hears of it", "#page-spoken", "Added: By keys")
+    page.press("Tab", "Tab", " ")
+    expect("Space ticks it", lambda: page.node.todo("By keys")["completed"], True)
+    page.press("Tab", "Enter")
+    check("Enter opens the editor", page.focus() == "Your text", page.focus())
+    page.press("Escape")
+    expect("Escape returns to the todo", page.focus, "Edit: By keys")
+    page.press("Enter")
+    page.type(" alone")
+    page.press("Enter")
+    expect("Enter saves, and returns to the todo", page.focus, "Edit: By keys alone")
+    page.press("ArrowDown")
+    neighbour = f"Edit: {page.todos()[1]}"
+    check("an arrow moves to the next todo", page.focus() == neighbour, page.focus())
+    page.press("ArrowUp", "Tab", "Enter")
+    expect("Enter starts a delete", page.focus, "Undo the delete: By keys alone")
+    page.press("Enter")
+    expect("Enter undoes it", page.focus, "Delete: By keys alone")
+    page.node.delete("By keys alone")
+    expect("the focus leaves a deleted todo for its neighbour", page.focus, neighbour)
+    page.press("/")
+    check("/ goes to the filter", page.focus() == "Filter todos", page.focus())
+    page.check_quiet()
+    page.close()
+
+
+# The texts of the todos at the upper and lower edge of the list.
+EDGES = """(() => {
+    const box = document.getElementById("page-scroller").getBoundingClientRect();
+    return [box.top + 4, box.bottom - 4].map((y) => (
+        document.elementFromPoint(box.left + 30, y)?.closest(".todo")?.querySelector(".text").textContent ?? null));
+})()"""
+
+
+def many(walk):
+    with Node(walk.stage.directory, "crowded") as node:
+        lines = "".join(json.dumps({"extern_id": str(n), "todo": f"Todo {n:05}"}) + "\n" for n in range(MANY))
+        subprocess.run([executable(), "import", "--url", node.url], input=lines.encode(), capture_output=True, check=True)
+        page = LivePage(walk.stage, node)
+        page.expect_live()
+        scroller = element("#page-scroller")
+        loaded = lambda: int(page.text("#page-count").split()[0].replace(",", ""))
+        expect("the page starts with one page of todos", loaded, 100)
+        page.click("#page-older")
+        expect("the button loads the next page", loaded, 1100)
+        wheel = dict(type="mouseWheel", deltaX=0, deltaY=1_000_000, **page.middle("#page-scroller"))
+        expect("the wheel reaches the oldest todo",
+               lambda: (page.call("Input.dispatchMouseEvent", **wheel), page.run(EDGES)[1])[1], "Todo 00000")
+        page.expect("the page has all todos", "#page-count", f"{MANY:,} todos")
+        check("only the rows near the viewport are elements", len(page.todos()) < 40, len(page.todos()))
+
+        height = page.run(f"{element('.todo')}.offsetHeight")
+        page.call("Performance.enable", timeDomain="threadTicks")
+        spent = lambda: next(
+            one["value"] for one in page.call("Performance.getMetrics")["metrics"] if one["name"] == "TaskDuration")
+        before, wrong, places = spent(), [], range(MANY - 100, 0, -997)
+        for index in places:
+            page.run(f"{scroller}.scrollTop = {index * height}, new Promise(requestAnimationFrame)")
+            top, bottom = page.run(EDGES)
+            if top != f"Todo {MANY - 1 - index:05}" or not bottom:
+                wrong.append((index, top, bottom))
+        check("the first frame after each jump has the right rows", wrong == [], wrong)
+        cost = (spent() - before) * 1000 / len(places)
+        check(f"a jump takes less than 50 ms of the processor ({cost:.0f} ms)", cost < 50)
+
+        edges = page.run(EDGES)
+        node.add("The newest")
+        page.expect("a new todo is counted", "#page-count", f"{MANY + 1:,} todos")
+        check("and does not move the rows", page.run(EDGES) == edges, (edges, page.run(EDGES)))
+        walk.stage.picture(page, "many")
+        page.click("#page-newest")
+        expect("a button returns to it", lambda: page.run(EDGES)[0], "The newest")
+        page.fill("#page-filter", "00007")
+        expect("the filter searches all pages", lambda: (page.todos(), page.text("#page-count")),
+               (["Todo 00007"], "1 match"))
+        page.check_quiet()
+        page.close()
