@@ -106,10 +106,10 @@ function waits(info) {
         info.unreachable && ["bad", `No other node reaches this node at ${info.unreachable}.`],
         !info.synced && ["warn", "The first synchronisation is not finished."],
         !lagging.length && ["good", "No member lags."],
-        ...lagging.map(({ name, lag, obstacle }) => (
-            ["warn", `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`])),
+        ...lagging.map(({ name, lag, obstacle }) => ["warn",
+            `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`]),
         info.held_back
-            ? ["warn", `${counted(info.held_back, "row is", "rows are")} held back: another program has spoilt the data.`]
+            ? ["warn", `${counted(info.held_back, "row is", "rows are")} held back: another program spoilt the data.`]
             : ["good", "No rows are held back."],
         tombstones
             ? ["plain", `${counted(tombstones, "deleted todo waits", "deleted todos wait")} for collection.`]

@@ -46,7 +46,7 @@ export function counted(count, one, many = `${one}s`) {
 export function durationText(seconds) {
     const units = [[86400, "d"], [3600, "h"], [60, "min"], [1, "s"]];
     const [size, unit] = units.find(([size]) => Math.abs(seconds) >= size) ?? [0.001, "ms"];
-    return `${numberText(seconds / size)} ${unit}`;
+    return `${numberText(seconds / size)}\u00a0${unit}`;
 }
 
 /** The time of day for a moment of the last hours, and the date for other moments. */
