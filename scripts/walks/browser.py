@@ -152,17 +152,15 @@ class Tab:
     def press(self, *keys):
         for key in keys:
             text = "\r" if key == "Enter" else key if len(key) == 1 else ""
-            self.call("Input.dispatchKeyEvent", type="keyDown", key=key, windowsVirtualKeyCode=KEY_CODES[key], text=text)
-            self.call("Input.dispatchKeyEvent", type="keyUp", key=key, windowsVirtualKeyCode=KEY_CODES[key])
+            for event in [{"type": "keyDown", "text": text}, {"type": "keyUp"}]:
+                self.call("Input.dispatchKeyEvent", key=key, windowsVirtualKeyCode=KEY_CODES[key], **event)
 
     def size(self, width, height, scheme="light"):
         self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
 
-    def finish_transitions(self):
-        self.run("document.getAnimations().forEach((animation) => animation.finish())")
-
     def picture(self):
         """A PNG of the viewport."""
-        self.finish_transitions()
+        self.run("""document.getAnimations().forEach((animation) => animation.finish()),
+            new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)))""")
         return base64.b64decode(self.call("Page.captureScreenshot")["data"])

@@ -5,7 +5,8 @@ from .browser import Browser, eventually
 
 # The text of a todo: markup, and characters that mean something to a shell, a URL or JSON.
 MARKUP = """<img src=x onerror=alert(1)></script><!-- it's "quoted" $HOME `id` \\ % & 🛒"""
-NAMED_ROLES = {"button", "checkbox", "combobox", "dialog", "image", "link", "radio", "radiogroup", "searchbox", "textbox"}
+NAMED_ROLES = {"button", "checkbox", "combobox", "dialog", "image", "link", "radio", "radiogroup", "searchbox",
+               "textbox"}
 FAULTS = []
 
 # Finds visible text whose contrast with its background is below 4.5 to 1 (WCAG 2.2 §1.4.3).

@@ -43,7 +43,8 @@ def members(walk):
     page.expect_live()
     walk.second.expect_live()
     page.expect("the page names its node", "h1", nodes[0].name)
-    page.expect("and the transport, the members and the todos", "#page-node dl", "Transport udp Members alive 3 of 3 Todos 3")
+    page.expect("and the transport, the members and the todos", "#page-node dl",
+                "Transport udp Members alive 3 of 3 Todos 3")
     expect_agreement(page, nodes)
     shown = [page.members()[node.name] for node in nodes]
     check("each member has its address", [one["address"] for one in shown] == [node.address for node in nodes], shown)
@@ -51,19 +52,21 @@ def members(walk):
           [one["link"] for one in shown] == [None] + [node.url + "/" for node in nodes[1:]], shown)
     expect("the others have round trip, lag and clock offset",
            lambda: [figure for node in nodes[1:] for figure in page.members()[node.name]["figures"]],
-           lambda figures: all(re.fullmatch(r"[-+]?[\d.]+ m?s", figure) for figure in figures))
+           lambda figures: all(re.fullmatch(r"[-+]?[\d.]+\sm?s", figure) for figure in figures))
     expect("nothing waits", lambda: page.shown("#page-waits .good"),
            ["No member lags.", "No rows are held back.", "No deleted todos wait for collection."])
 
 
 def expect_agreement(page, nodes):
-    wanted = page.node.ask("GET", "/health/info")["fingerprint"][:8]
-    expect(f"{page.node.name} shows all members alive, with its fingerprint",
-           lambda: {name: (one["state"], one["print"], one["remark"], one["standsOut"])
-                    for name, one in page.members().items()},
-           {node.name: ("alive", wanted, "this node" if node is page.node else "equal", False) for node in nodes})
-    emblems = {one["emblem"] for one in page.members().values()}
-    check("equal fingerprints have one emblem", len(emblems) == 1 and None not in emblems, emblems)
+    def look():
+        # A collection of tombstones changes the fingerprint at any time.
+        fingerprint, shown = page.node.ask("GET", "/health/info")["fingerprint"], page.members()
+        return len({one["emblem"] for one in shown.values()} - {None}), {
+            name: (one["state"], one["print"] == fingerprint[:8], one["remark"], one["standsOut"])
+            for name, one in shown.items()}
+
+    expect(f"{page.node.name} shows all members alive, with its fingerprint and one emblem", look,
+           (1, {node.name: ("alive", True, "this node" if node is page.node else "equal", False) for node in nodes}))
     page.expect("the verdict says so", "#page-verdict", "Fingerprints are equal")
 
 
@@ -71,8 +74,9 @@ def rates(walk):
     for page, title in [(walk.first, "Requests"), (walk.first, "Changes here"), (walk.second, "From others")]:
         expect(f"the plot “{title}” of {page.node.name} has a peak and a curve", lambda: page.run(f"""(() => {{
             const plot = [...document.querySelectorAll("figure")].find(one => one.textContent.startsWith("{title}"));
-            return [parseFloat(plot.lastChild.textContent.slice(5)) || 0, plot.querySelector(".area")?.getBBox().height];
-        }})()"""), lambda sizes: all(sizes))
+            const peak = parseFloat(plot.lastChild.textContent.replace("peak ", "")) || 0;
+            return [peak, plot.querySelector(".area")?.getBBox().height];
+        }})()"""), all)
     walk.first.audit("cluster")
 
 
@@ -85,6 +89,8 @@ def is_recent(text, words, since):
 def difference(walk):
     """A node leaves a spoilt row as it is. So its fingerprint differs until the walk repairs the row."""
     page, odd = walk.first, walk.second.node
+    expect("no tombstone is left", lambda: {
+        node.ask("GET", "/health/info")["collection"]["tombstones"] for node in walk.nodes}, {0})
     expect_agreement(page, walk.nodes)
     start = datetime.datetime.now()
 
@@ -108,7 +114,6 @@ def difference(walk):
 
 def kill(walk):
     watcher, orphan, (survivor, victim, _) = walk.first, walk.second, walk.nodes
-    expect("no tombstone is left", lambda: survivor.ask("GET", "/health/info")["collection"]["tombstones"], 0)
     known = orphan.todos()
     victim.kill()
     killed = datetime.datetime.now()

@@ -76,7 +76,8 @@ def promptness(walk):
             page.wait("!document.getElementById('page-todos').textContent.includes('Passage')")
         if median <= PROMISED_MILLISECONDS or time.monotonic() > end:
             break
-    check(f"a todo appears in the other page within {PROMISED_MILLISECONDS} ms", median <= PROMISED_MILLISECONDS, median)
+    check(f"a todo appears in the other page within {PROMISED_MILLISECONDS} ms",
+          median <= PROMISED_MILLISECONDS, median)
     check("it is marked with its origin", set(remarks) == {f"from {walk.first.node.name}"}, remarks)
 
 
@@ -85,7 +86,8 @@ def conflicts(walk):
     page.edit("Call the plumber", "Call the plumber today")
     other.edit("Call the plumber", "Call the roofer")
     other.press("Enter")
-    page.expect("an open edit shows another's edit", "#page-conflict", f"changed on {other.node.name} to: Call the roofer")
+    page.expect("an open edit shows another's edit", "#page-conflict",
+                f"changed on {other.node.name} to: Call the roofer")
     check("the draft stays", page.value("#page-draft") == "Call the plumber today", page.value("#page-draft"))
     page.press("Enter")
     page.audit("conflict")
@@ -105,9 +107,11 @@ def conflicts(walk):
     deaf.edit("Call the plumber now", "Call nobody")
     page.node.change("Call the plumber now", todo="Call the plumber")
     deaf.press("Enter")
-    deaf.expect("its save meets the edit that it has missed", "#page-conflict", "changed meanwhile to: Call the plumber")
+    deaf.expect("its save meets the edit that it has missed", "#page-conflict",
+                "changed meanwhile to: Call the plumber")
     deaf.click("#page-cancel")
-    expect("the other text stands", deaf.todos, lambda todos: "Call the plumber" in todos and "Call nobody" not in todos)
+    expect("the other text stands", deaf.todos,
+           lambda todos: "Call the plumber" in todos and "Call nobody" not in todos)
     deaf.check_quiet()
     deaf.close()
     page.check_quiet("status of 404")
@@ -127,13 +131,15 @@ FOCUS_IS_VISIBLE = """(() => {
 def keyboard(walk):
     page = LivePage(walk.stage, walk.first.node)
     page.expect_live()
-    wanted = ["Skip to the todos", "API", *sorted(node.name for node in walk.nodes[1:]), "All", "Filter todos", "New todo",
-              "Add", *(f"{action}: {text}" for text in page.todos() for action in ["Done", "Edit", "Delete"])]
+    wanted = ["Skip to the todos", "API", *sorted(node.name for node in walk.nodes[1:]), "All", "Filter todos",
+              "New todo", "Add",
+              *(f"{action}: {text}" for text in page.todos() for action in ["Done", "Edit", "Delete"])]
     stops = []
     for _ in wanted:
         page.press("Tab")
         stops.append((page.focus(), page.run(FOCUS_IS_VISIBLE)))
-    check("Tab reaches every control in order, and the focus is visible", stops == [(one, True) for one in wanted], stops)
+    check("Tab reaches every control in order, and the focus is visible",
+          stops == [(one, True) for one in wanted], stops)
     page.press("n")
     page.type("By keys")
     page.press("Enter")
@@ -175,7 +181,8 @@ EDGES = """(() => {
 def many(walk):
     with Node(walk.stage.directory, "crowded") as node:
         lines = "".join(json.dumps({"extern_id": str(n), "todo": f"Todo {n:05}"}) + "\n" for n in range(MANY))
-        subprocess.run([executable(), "import", "--url", node.url], input=lines.encode(), capture_output=True, check=True)
+        subprocess.run([executable(), "import", "--url", node.url], input=lines.encode(),
+                       capture_output=True, check=True)
         page = LivePage(walk.stage, node)
         page.expect_live()
         scroller = element("#page-scroller")

@@ -29,7 +29,7 @@ def bound(port, kind):
 
 @functools.cache
 def own_ports():
-    """Follows Tests/ProcessTests/FreePorts.swift: a process owns a thousand ports while it keeps the first one bound."""
+    """As in Tests/ProcessTests/FreePorts.swift, a process owns a thousand ports while it binds the first one."""
     for first in random.sample(range(20_000, 32_000, 1_000), 12):
         if guard := bound(first, socket.SOCK_STREAM):
             return guard, iter(range(first + 1, first + 1_000))
@@ -45,7 +45,9 @@ class Client:
         self.url, self.name, self.token = url, name, token
 
     def open(self, method, path, body=None):
-        headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {self.token}"} if self.token else {})
+        headers = {"Content-Type": "application/json"}
+        if self.token:
+            headers["Authorization"] = f"Bearer {self.token}"
         request = urllib.request.Request(self.url + path, body and json.dumps(body).encode(), headers, method=method)
         return OPENER.open(request, timeout=PATIENCE_SECONDS)
 
@@ -74,7 +76,7 @@ class Client:
 
 
 class Node(Client):
-    """A node that runs during a `with` statement. A node without `seeds` stands alone. Empty `seeds` found a cluster."""
+    """Runs during a `with` statement. A node without `seeds` stands alone. Empty `seeds` start a new cluster."""
 
     def __init__(self, directory, name, seeds=None, token=None):
         port = free_port()
