@@ -158,6 +158,10 @@ cluster:
   # read and change all todos, and stop nodes. Only for a network of the nodes alone.
   allow_clear: false
 
+  # A file with the key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at the
+  # start.
+  encrypt_key_file: null
+
   # Up to 8 keys, instead of encrypt_key: the first one seals, and all open. The word clear stands for no key, while a
   # cluster goes from clear to sealed or back. "auto-cluster-sync keys" changes the keys of a running cluster.
   encrypt_keys: null

@@ -59,6 +59,30 @@ struct KeyringFileTests {
         #expect(bytes.indices.allSatisfy { KeyringFile(Array(bytes[..<$0])) == nil })
     }
 
+    @Test("encrypt_key_file gives the key; a file without exactly one key is a fault, and shows no key")
+    func keyFile() throws {
+        let path = temporaryPath()
+        defer { unlink(path) }
+        let setting = "allow_clear: true, encrypt_key_file: \(path)"
+        #expect(throws: ConfigurationError.self) { try settings(setting) }
+        let longest = old.base64 + String(repeating: "\n", count: SettingsDraft.maxKeyFileBytes - old.base64.count)
+        for text in ["", "clear", "\(old.base64)\n\(new.base64)", longest + "\n"] {
+            try text.write(toFile: path, atomically: false, encoding: .utf8)
+            let error = #expect(throws: ConfigurationError.self) { try settings(setting) }
+            let message = error?.description ?? ""
+            #expect(message.contains("cluster.encrypt_key_file") && !message.contains(old.base64))
+        }
+        try longest.write(toFile: path, atomically: false, encoding: .utf8)
+        #expect(try settings(setting).cluster?.keyring.keys == [old])
+        chmod(path, 0o640)
+        #expect(try settings(setting).exposedFile == nil)
+        chmod(path, 0o644)
+        #expect(try settings(setting).exposedFile == path)
+        for other in ["encrypt_key: \(old.base64)", "encrypt_keys: [\(old.base64)]"] {
+            #expect(throws: ConfigurationError.self) { try settings("\(setting), \(other)") }
+        }
+    }
+
     @Test("A change that cannot be saved does not reach the transport")
     func unsaved() async throws {
         let settings = try settings("encrypt_key: \(old.base64), keyring_file: \(temporaryPath())/keys")

@@ -27,6 +27,9 @@ struct SettingRelations {
         for key in ["node.http.token", "node.http.admin_token"] where lines[key] != nil {
             faultInFile("\(key)s_file", "expected either this or \(key), found both")
         }
+        for key in ["cluster.encrypt_key", "cluster.encrypt_keys"] where lines[key] != nil {
+            faultInFile(SettingsDraft.keyFileSetting, "expected either this or \(key), found both")
+        }
         guard let plugin = draft.olderTransport, let section = plugin.olderSection else { return }
         let key = "node.\(section).bind_addr"
         if draft.bindAddress != nil {

@@ -1,8 +1,8 @@
 internal import TransportKit
 
 extension Settings {
-    /// The settings of a node: flags override the file, and the file overrides the defaults. Reads the file, and opens
-    /// or creates nothing else. Throws all faults of both at once.
+    /// The settings of a node: flags override the file, and the file overrides the defaults. Reads the file and the
+    /// file of the cluster key, and opens or creates nothing else. Throws all faults of both at once.
     ///
     /// - Parameters:
     ///   - flags: by name, without dashes. `config` names the file.
@@ -21,12 +21,16 @@ extension Settings {
             draft = try SettingsDraft(yaml: text, flags: flags, transports: transports)
         } catch { faults += error.faults }
         guard faults.isEmpty else { throw ConfigurationError(path: path, faults: faults) }
+        var exposedKeyFile: String?
+        do throws(ConfigurationFault) {
+            exposedKeyFile = try draft.readKeyFile()
+        } catch { throw ConfigurationError(path: path, faults: [error]) }
         var settings = draft.finished(hostName: hostName)
         if let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
         }
         if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
-        settings.exposedFile = isReadableByAll && draft.isFileSecret ? path : nil
+        settings.exposedFile = isReadableByAll && draft.isFileSecret ? path : exposedKeyFile
         return settings
     }
 }

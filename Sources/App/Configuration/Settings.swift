@@ -121,7 +121,7 @@ struct Settings: Sendable, Equatable {
     }
 
     var logLevel = Logger.Level.info
-    /// The path of the configuration file, if it has a secret and every user of this machine may read it.
+    /// The path of the configuration or its key file, if it has a secret and every user of this machine may read it.
     var exposedFile: String?
     var nodeName: String
     var http = HTTP()

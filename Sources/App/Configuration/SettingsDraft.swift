@@ -26,6 +26,8 @@ struct SettingsDraft: Sendable, Equatable {
     var rpcAddress: HostAndPort?
     var rpcAuth: AccessToken?
     var seeds: [HostAndPort]?
+    /// The file with the cluster key. `readKeyFile` puts the key into `cluster`.
+    var keyFile: String?
     /// Whether the file holds a key or a token itself, rather than the name of a file with one.
     var isFileSecret = false
 

@@ -4,6 +4,10 @@ internal import TransportKit
 extension SettingsTable {
     /// The settings of a keyring.
     static let keys = [
+        Setting(
+            SettingsDraft.keyFileSetting, .path.asGuard, default: "null",
+            "A file with the key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at the start."
+        ) { $0.keyFile = $1 },
         Setting.list(
             "cluster.encrypt_keys", upTo: Keyring.maxCount, "keys", .keyringEntry,
             "Up to 8 keys, instead of encrypt_key: the first one seals, and all open. The word clear stands for no key, while a "
@@ -22,6 +26,31 @@ extension ValueRule<Keyring.Entry> {
         Self(expectation: "clear, or \(ValueRule<ClusterKey>.clusterKey.expectation)", isSecret: true, isGuard: true) {
             $0 == KeyName.clear.description ? .clear : ClusterKey(base64: $0).map(Keyring.Entry.sealed)
         }
+    }
+}
+
+extension SettingsDraft {
+    static let keyFileSetting = "cluster.encrypt_key_file"
+    /// A key has 44 characters. The rest is room for blanks around it.
+    static let maxKeyFileBytes = 1_024
+
+    /// Takes the cluster key from `keyFile`. Returns the path if every user of the machine may read the file. Blocks.
+    mutating func readKeyFile() throws(ConfigurationFault) -> String? {
+        guard let path = keyFile else { return nil }
+        let file: SmallFile
+        do throws(SmallFile.Failure) {
+            file = try SmallFile(path, maximumBytes: Self.maxKeyFileBytes)
+        } catch {
+            throw ConfigurationFault(location: Self.keyFileSetting, message: "\(path): \(error.description)")
+        }
+        let rule = ValueRule<ClusterKey>.clusterKey
+        let words = String(decoding: file.bytes, as: UTF8.self).split(whereSeparator: { $0.isWhitespace })
+        let text: String = words.joined(separator: " ")
+        guard let key = rule.parse(text) else {
+            throw ConfigurationFault(location: Self.keyFileSetting, message: "\(path): \(rule.refusal(of: text))")
+        }
+        cluster.encryptKey = key
+        return file.isReadableByAll ? path : nil
     }
 }
 
