@@ -4,12 +4,14 @@
 # make fuzz     tries every decoder with a million inputs
 # make docs     writes the tables of settings and metrics into the documents
 # make build    builds the release executable
+# make dist     writes the executable without symbols into dist/, and the symbols beside it
+# make deb      writes the Debian package into dist/
 # make format   formats the Swift code
 # make clean    removes everything that was built, and the databases of make run
 #
 # All but clean first install what is missing.
 
-.PHONY: run test soak fuzz docs build format clean install install-for-tests
+.PHONY: run test soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -30,14 +32,23 @@ docs: install-for-tests
 build: install
 	swift build -c release --product auto-cluster-sync --static-swift-stdlib
 
+dist: build install-for-packages
+	scripts/make-dist
+
+deb: build install-for-packages
+	scripts/make-deb
+
 format: install
 	swift format --in-place --parallel --recursive --configuration .swift-format Package.swift Sources Tests Examples
 
 clean:
-	rm -rf .build .build-* run
+	rm -rf .build .build-* dist run
 
 install:
 	scripts/install-missing
+
+install-for-packages:
+	scripts/install-missing --for-packages
 
 install-for-tests:
 	scripts/install-missing --for-tests

@@ -1,0 +1,162 @@
+"""Machines for scripts/check-package: containers with Debian 12 and systemd, on a network of their own.
+
+Their processes, mounts, addresses and changed files exist only in the namespaces of the test. The kernel removes them
+when the test ends, even by SIGKILL. Only empty control groups stay then, and the next run removes them.
+"""
+import fcntl, os, pathlib, shlex, shutil, signal, subprocess, sys, time
+
+PROJECT = pathlib.Path(__file__).resolve().parents[2]
+CACHE = PROJECT / ".build/debian"
+ROOT = CACHE / "root"
+PACKAGES = "libsqlite3-0,libzmq5,libsodium23,systemd"
+# A file system in memory, which only the test sees. The machines can read SHARED, at /mnt.
+WORK = pathlib.Path("/run/check")
+SHARED = WORK / "shared"
+# The seconds that a condition may take. Only a failure waits so long.
+PATIENCE = 120
+
+
+class Failure(Exception):
+    pass
+
+
+def run(*command, check=True, **options):
+    """Returns the output of a command, with its errors."""
+    result = subprocess.run(
+        command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", **options)
+    if check and result.returncode != 0:
+        raise Failure(f"{shlex.join(map(str, command))} ended with status {result.returncode}:\n{result.stdout}")
+    return result.stdout.strip()
+
+
+def eventually(claim, condition):
+    """Waits until the condition returns a true value, and returns the value. A condition may fail until then."""
+    deadline = time.monotonic() + PATIENCE
+    while True:
+        try:
+            if seen := condition():
+                return seen
+        except (Failure, OSError) as error:
+            seen = error
+        if time.monotonic() > deadline:
+            raise Failure(f"not true after {PATIENCE} s: {claim}: {seen}")
+        time.sleep(0.2)
+
+
+def prepare_root():
+    """Makes the root of the machines, unless it is there. Returns a lock, which keeps other runs waiting."""
+    CACHE.mkdir(parents=True, exist_ok=True)
+    lock = open(CACHE / "lock", "w")
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    done = CACHE / "packages"
+    if done.exists() and done.read_text() == PACKAGES:
+        return lock
+    print("Making a root with Debian 12", flush=True)
+    done.unlink(missing_ok=True)
+    shutil.rmtree(ROOT, ignore_errors=True)
+    mirror = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian", "Codename: bookworm").split()
+    environment = dict(os.environ)
+    for scheme in "http", "https":
+        proxy = run("apt-config", "dump", "--format", "%v%n", f"Acquire::{scheme}::Proxy").split("\n")[0]
+        if "://" in proxy:
+            environment[f"{scheme}_proxy"] = proxy
+    # dpkg would flush each file to the disk.
+    (ROOT / "etc/dpkg/dpkg.cfg.d").mkdir(parents=True)
+    (ROOT / "etc/dpkg/dpkg.cfg.d/unsafe-io").write_text("force-unsafe-io\n")
+    run(*in_namespaces(), "debootstrap", "--variant=minbase", f"--include={PACKAGES}", "bookworm", ROOT, *mirror[:1],
+        env=environment)
+    for package in (ROOT / "var/cache/apt/archives").glob("*.deb"):
+        package.unlink()
+    # Each machine makes an id of its own.
+    (ROOT / "etc/machine-id").write_text("")
+    done.write_text(PACKAGES)
+    return lock
+
+
+def in_namespaces(*further):
+    """The start of a command whose processes and mounts end with this process."""
+    return ["setpriv", "--pdeathsig", "KILL", "unshare", "--mount", "--pid", "--mount-proc", "--kill-child", *further]
+
+
+def isolate(test):
+    """Runs this program again in namespaces, and calls `test` there. Does not return."""
+    if os.environ.pop("AUTO_CLUSTER_SYNC_IS_ISOLATED", None):
+        run("mount", "-t", "tmpfs", "tmpfs", "/run")
+        SHARED.mkdir(parents=True)
+        run("mount", "-t", "cgroup2", "cgroup2", "/sys/fs/cgroup")
+        run("ip", "link", "set", "lo", "up")
+        run("ip", "link", "add", "switch", "up", "type", "bridge")
+        run("ip", "address", "add", "192.0.2.254/24", "dev", "switch")
+        sys.exit(test())
+
+    with prepare_root():
+        mount = run("findmnt", "--types", "cgroup2", "--first-only", "--noheadings", "--output", "TARGET")
+        own = pathlib.Path("/proc/self/cgroup").read_text().split("0::")[1].strip()
+        group = pathlib.Path(f"{mount}{own}/auto-cluster-sync-check-{CACHE.stat().st_ino}")
+        eventually("the processes of an earlier run have ended", lambda: remove_group(group))
+        group.mkdir()
+        child = subprocess.Popen(
+            [*in_namespaces("--net", "--cgroup"), sys.executable, *sys.argv], preexec_fn=lambda: enter_group(group),
+            env={**os.environ, "AUTO_CLUSTER_SYNC_IS_ISOLATED": "1"})
+        for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
+            signal.signal(number, lambda *_: child.kill())
+        status = child.wait()
+        eventually("the processes of the test have ended", lambda: remove_group(group))
+    sys.exit(0 if status == 0 else 1)
+
+
+def enter_group(group):
+    (group / "cgroup.procs").write_text("0")
+
+
+def remove_group(group):
+    for directory, _, _ in os.walk(group, topdown=False):
+        os.rmdir(directory)
+    return True
+
+
+class Machine:
+    """A container that runs systemd. It has its own copy of the root, its own host name and its own address."""
+
+    def __init__(self, number):
+        self.name, self.address = f"node-{number}", f"192.0.2.{number}"
+        directory = WORK / self.name
+        self.root, self.console = directory / "root", directory / "console"
+        for name in "root", "upper", "work":
+            (directory / name).mkdir(parents=True)
+        run("mount", "-t", "overlay", "overlay", self.root,
+            "-o", f"lowerdir=.,upperdir={directory}/upper,workdir={directory}/work", cwd=ROOT)
+        (self.root / "etc/hostname").write_text(self.name + "\n")
+        (self.root / "etc/hosts").write_text("127.0.0.1 localhost\n")
+
+        run("ip", "netns", "add", self.name)
+        run("ip", "link", "add", self.name, "up", "master", "switch",
+            "type", "veth", "peer", "eth0", "netns", self.name)
+        run("ip", "-n", self.name, "address", "add", f"{self.address}/24", "dev", "eth0")
+        for link in "lo", "eth0":
+            run("ip", "-n", self.name, "link", "set", link, "up")
+
+        # Each systemd needs a control group of its own.
+        group = pathlib.Path("/sys/fs/cgroup") / self.name
+        group.mkdir()
+        self.process = subprocess.Popen(
+            ["systemd-nspawn", "--boot", "--register=no", "--keep-unit", "--link-journal=no", "--console=read-only",
+             f"--machine={self.name}", f"--directory={self.root}", f"--bind-ro={SHARED}:/mnt",
+             f"--network-namespace-path=/run/netns/{self.name}", "--", "systemd.unit=basic.target"],
+            stdin=subprocess.DEVNULL, stdout=self.console.open("w"), stderr=subprocess.STDOUT,
+            preexec_fn=lambda: enter_group(group))
+
+    def wait_for_boot(self):
+        eventually(f"{self.name} has booted", lambda: self.run("systemctl is-active basic.target"))
+
+    def run(self, script, check=True):
+        """Runs a shell script on the machine, as root."""
+        pid = self.process.pid
+        children = pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        # Until systemd runs, the child of systemd-nspawn may still have the files of this machine as its root.
+        if len(children) != 1 or pathlib.Path(f"/proc/{children[0]}/comm").read_text() != "systemd\n":
+            raise Failure(f"{self.name} does not run:\n{self.console.read_text()}")
+        return run(
+            "nsenter", "--target", children[0], "--mount", "--pid", "--net", "--uts", "--ipc", "--root", "--wd",
+            "/bin/sh", "-ec", script, check=check, stdin=subprocess.DEVNULL, timeout=PATIENCE,
+            env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "DEBIAN_FRONTEND": "noninteractive"})
