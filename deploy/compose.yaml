@@ -1,0 +1,58 @@
+# Three nodes on one machine, at http://localhost:8080 to 8082. Needs Docker Compose 2.23.1. See docs/deploy.md.
+#
+#   docker build -f deploy/Dockerfile -t auto-cluster-sync .
+#   (umask 077 && echo "CLUSTER_KEY=$(docker run --rm auto-cluster-sync -keygen)" >deploy/.env)
+#   docker compose -f deploy/compose.yaml up --detach --wait
+
+name: auto-cluster-sync
+
+x-node: &node
+  image: auto-cluster-sync
+  pull_policy: never
+  command: [-config, /etc/auto-cluster-sync/config.yaml]
+  configs:
+    - { source: node, target: /etc/auto-cluster-sync/config.yaml }
+  secrets:
+    - { source: cluster-key, target: /run/secrets/cluster-key, uid: "10001", gid: "10001", mode: 0400 }
+  restart: unless-stopped
+  # Must be more than node.http.drain and 6 s together.
+  stop_grace_period: 20s
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
+
+# The host name is the name of the node. Only this machine reaches the ports, since the nodes ask for no token.
+services:
+  node-1:
+    <<: *node
+    hostname: node-1
+    ports: ["127.0.0.1:8080:8080"]
+    volumes: ["node-1:/data"]
+  node-2:
+    <<: *node
+    hostname: node-2
+    ports: ["127.0.0.1:8081:8080"]
+    volumes: ["node-2:/data"]
+  node-3:
+    <<: *node
+    hostname: node-3
+    ports: ["127.0.0.1:8082:8080"]
+    volumes: ["node-3:/data"]
+
+configs:
+  node:
+    content: |
+      node:
+        database: { path: /data/todos.db }
+      cluster:
+        name: todos
+        seeds: ["node-1:7946", "node-2:7946", "node-3:7946"]
+        encrypt_key_file: /run/secrets/cluster-key
+
+secrets:
+  cluster-key:
+    environment: CLUSTER_KEY
+
+volumes:
+  node-1:
+  node-2:
+  node-3:

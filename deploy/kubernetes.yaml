@@ -1,0 +1,146 @@
+# Three nodes in any namespace. See docs/deploy.md. Put your image into the StatefulSet, and make the secret first:
+#
+#   kubectl create secret generic auto-cluster-sync \
+#     --from-file=cluster-key=<(auto-cluster-sync -keygen) --from-file=tokens=<(openssl rand -hex 32)
+#   kubectl apply -f deploy/kubernetes.yaml
+
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: auto-cluster-sync
+  labels: { app.kubernetes.io/name: auto-cluster-sync }
+data:
+  config.yaml: |
+    # The name of a node is the name of its pod.
+    node:
+      http:
+        port: 8080
+        # With tokens, the node also accepts every name under which clients call the Service.
+        tokens_file: /run/secrets/auto-cluster-sync/tokens
+        admin: "[::]:9090"
+        # For balancers that ask /health/ready themselves.
+        drain: 5
+      database: { path: /data/todos.db }
+    cluster:
+      name: todos
+      # This name has the addresses of all pods.
+      seeds: ["auto-cluster-sync-peers:7946"]
+      # The DNS of Kubernetes may keep an old answer for 30 s.
+      join_timeout: 45
+      encrypt_key_file: /run/secrets/auto-cluster-sync/cluster-key
+---
+# The nodes find each other by this Service.
+apiVersion: v1
+kind: Service
+metadata:
+  name: auto-cluster-sync-peers
+  labels: { app.kubernetes.io/name: auto-cluster-sync }
+spec:
+  clusterIP: None
+  # A node is ready only after it has met the others.
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: auto-cluster-sync }
+  ports:
+    - { name: peers-tcp, port: 7946, protocol: TCP }
+    - { name: peers-udp, port: 7946, protocol: UDP }
+---
+# Clients reach the ready nodes by this Service.
+apiVersion: v1
+kind: Service
+metadata:
+  name: auto-cluster-sync
+  labels: { app.kubernetes.io/name: auto-cluster-sync }
+spec:
+  selector: { app.kubernetes.io/name: auto-cluster-sync }
+  ports:
+    - { name: http, port: 8080, targetPort: http }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: auto-cluster-sync
+  labels: { app.kubernetes.io/name: auto-cluster-sync }
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: auto-cluster-sync }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: auto-cluster-sync
+  labels: { app.kubernetes.io/name: auto-cluster-sync }
+spec:
+  replicas: 3
+  serviceName: auto-cluster-sync-peers
+  # After an outage all pods start together, since any of them may have the newest data. Upgrades still take one pod at
+  # a time.
+  podManagementPolicy: Parallel
+  minReadySeconds: 10
+  selector:
+    matchLabels: { app.kubernetes.io/name: auto-cluster-sync }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: auto-cluster-sync }
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      # Must be more than the preStop hook, node.http.drain and 6 s together.
+      terminationGracePeriodSeconds: 30
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app.kubernetes.io/name: auto-cluster-sync }
+      containers:
+        - name: node
+          image: registry.example/auto-cluster-sync:VERSION
+          args: [-config, /etc/auto-cluster-sync/config.yaml]
+          ports:
+            - { name: http, containerPort: 8080 }
+            - { name: probes, containerPort: 9090 }
+            - { name: peers-tcp, containerPort: 7946, protocol: TCP }
+            - { name: peers-udp, containerPort: 7946, protocol: UDP }
+          # The node answers both probes while it still reads its database, so it needs no startup probe.
+          readinessProbe:
+            httpGet: { path: /health/ready, port: probes }
+            periodSeconds: 2
+            timeoutSeconds: 2
+          livenessProbe:
+            httpGet: { path: /health/live, port: probes }
+            periodSeconds: 10
+            timeoutSeconds: 5
+          lifecycle:
+            # Requests arrive until every machine knows that the pod has left the Service.
+            preStop:
+              exec: { command: [sleep, "5"] }
+          # docs/memory.md helps to choose a limit.
+          resources:
+            requests: { cpu: 100m, memory: 128Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            - { name: config, mountPath: /etc/auto-cluster-sync, readOnly: true }
+            - { name: secrets, mountPath: /run/secrets/auto-cluster-sync, readOnly: true }
+      volumes:
+        - name: config
+          configMap: { name: auto-cluster-sync }
+        - name: secrets
+          secret: { secretName: auto-cluster-sync, defaultMode: 0440 }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: { storage: 2Gi }

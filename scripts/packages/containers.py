@@ -1,0 +1,93 @@
+"""The part of scripts/check-deployment that no schema covers: whether the files fit each other and the program."""
+import pathlib, re, subprocess, sys, tempfile
+
+import yaml
+
+PROJECT = pathlib.Path(__file__).resolve().parents[2]
+EXECUTABLE = sys.argv[1]
+# The seconds that a node needs to stop, after its drain.
+STOP_SECONDS = 6
+
+
+def check(claim, holds):
+    if not holds:
+        sys.exit(f"  FAULT not true: {claim}")
+
+
+def check_node(source, arguments, configurations, secrets):
+    """Runs check-config with the files of a container. Both dictionaries have paths in the container as keys."""
+    check(f"{source}: the node gets its configuration", arguments[0] == "-config" and arguments[1] in configurations)
+    text = configurations[arguments[1]]
+    with tempfile.TemporaryDirectory() as directory:
+        local = text.replace("/data/", f"{directory}/")
+        for number, (path, content) in enumerate(secrets.items()):
+            file = pathlib.Path(directory, str(number))
+            file.touch(0o600)
+            file.write_text(content)
+            local = re.sub(re.escape(path) + "$", str(file), local, flags=re.MULTILINE)
+        file = pathlib.Path(directory, "config.yaml")
+        file.write_text(local)
+        result = subprocess.run([EXECUTABLE, "check-config", file], capture_output=True, text=True)
+    check(f"{source}: the configuration is that of a member\n{result.stderr}",
+          result.returncode == 0 and "a member" in result.stdout)
+    return yaml.safe_load(text)
+
+
+def check_dockerfile():
+    sent = re.findall(r"^!(.*)", (PROJECT / ".dockerignore").read_text(), re.MULTILINE)
+    for line in re.findall(r"^COPY (?!--from)(.*)", (PROJECT / "deploy/Dockerfile").read_text(), re.MULTILINE):
+        for source in line.split()[:-1]:
+            # A name with brackets is a pattern, which may match no file.
+            check(f"{source} exists", "[" in source or (PROJECT / source).exists())
+            check(f".dockerignore lets {source} through", re.sub(r"[][]", "", source) in sent)
+
+
+def check_compose(key):
+    compose = yaml.safe_load((PROJECT / "deploy/compose.yaml").read_text())
+    for name, service in compose["services"].items():
+        settings = check_node(
+            name, service["command"],
+            {entry["target"]: compose["configs"][entry["source"]]["content"] for entry in service["configs"]},
+            {entry["target"]: key for entry in service["secrets"] if entry["source"] in compose["secrets"]})
+        seeds = {seed.split(":")[0] for seed in settings["cluster"]["seeds"]}
+        check("the seeds are services", seeds <= set(compose["services"]))
+        check(f"{name} has its own name and volume",
+              service["hostname"] == name and service["volumes"] == [f"{name}:/data"] and name in compose["volumes"])
+
+
+def check_kubernetes(key):
+    documents = yaml.safe_load_all((PROJECT / "deploy/kubernetes.yaml").read_text())
+    objects = {(document["kind"], document["metadata"]["name"]): document for document in documents}
+    nodes = objects["StatefulSet", "auto-cluster-sync"]["spec"]
+    pod = nodes["template"]["spec"]
+    [container] = pod["containers"]
+    mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
+    volumes = {volume["name"]: volume for volume in pod["volumes"]}
+    files = objects["ConfigMap", volumes["config"]["configMap"]["name"]]["data"]
+    settings = check_node(
+        "Kubernetes", container["args"], {f"{mounts['config']}/{name}": text for name, text in files.items()},
+        {f"{mounts['secrets']}/cluster-key": key, f"{mounts['secrets']}/tokens": "0123456789abcdef\n"})
+
+    for (kind, name), document in objects.items():
+        if selector := document.get("spec", {}).get("selector"):
+            check(f"the {kind} {name} selects the pods",
+                  selector.get("matchLabels", selector) == nodes["template"]["metadata"]["labels"])
+    peers = objects["Service", nodes["serviceName"]]["spec"]
+    check("the seed is a headless service with unready addresses",
+          settings["cluster"]["seeds"] == [f"{nodes['serviceName']}:7946"] and peers["clusterIP"] == "None"
+          and peers["publishNotReadyAddresses"])
+    http, ports = settings["node"]["http"], {port["name"]: port["containerPort"] for port in container["ports"]}
+    check("clients reach the REST API", ports["http"] == http["port"])
+    for probe, path in ("readinessProbe", "/health/ready"), ("livenessProbe", "/health/live"):
+        request = container[probe]["httpGet"]
+        check(f"the {probe} asks the probe listener",
+              request["path"] == path and http["admin"].endswith(f":{ports[request['port']]}"))
+    pause = int(container["lifecycle"]["preStop"]["exec"]["command"][-1])
+    check("a node has time to stop", pod["terminationGracePeriodSeconds"] > pause + http["drain"] + STOP_SECONDS)
+
+
+new_key = subprocess.run([EXECUTABLE, "-keygen"], capture_output=True, text=True, check=True).stdout
+check_dockerfile()
+check_compose(new_key)
+check_kubernetes(new_key)
+print("The files for containers fit each other, and their configurations are valid")
