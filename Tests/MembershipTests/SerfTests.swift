@@ -58,6 +58,20 @@ struct SerfTests {
         }
     }
 
+    @Test("A list that has missed the return of an agent does not turn its crash into a farewell; a later list does")
+    func outdatedList() {
+        let returned = AliveBody(incarnation: 2, node: "t", address: address(of: "t"), meta: agent.meta)
+        var engine = MembershipEngine(local: local("a"), joinedWith: [agent, returned], seed: 1)
+        _ = engine.ask(state())
+        _ = engine.hear(.intent(SerfIntent(kind: .join, node: "t", time: 70)))
+        // The sender has the join intent, but not yet the alive message.
+        _ = engine.ask(state(left: ["t": 70]))
+        _ = engine.receive(.dead(accusation("t", incarnation: 2, from: "s")), from: agent.address, at: milliseconds(2))
+        #expect(engine.status(of: "t") == .failed)
+        _ = engine.ask(state(left: ["t": 71]))
+        #expect(engine.status(of: "t") == .left)
+    }
+
     @Test("A query is answered and passed on once; a stranger gets no answer")
     func queries() {
         var engine = MembershipEngine.withAgent()

@@ -88,10 +88,11 @@ extension MembershipEngine {
             let hasLeft = left.contains(name)
             let intent = SerfIntent(kind: hasLeft ? .leave : .join, node: name, time: hasLeft ? time + 1 : time)
             // An agent that has missed the return of a node lists it as left for a day, with ever later times. Such a
-            // list must not end the search for a failed node, which may hold data.
+            // list must not end the search for a failed node, which may hold data. It must not turn the next crash of a
+            // living member into a farewell either.
             if name == local.name {
                 correct(intent)
-            } else if !hasLeft || member(named: name)?.isAgent == true {
+            } else if !hasLeft || member(named: name).map({ $0.isAgent && !$0.status.isLiving }) == true {
                 _ = apply(intent)
             }
         }
