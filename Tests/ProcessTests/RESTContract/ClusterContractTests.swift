@@ -18,8 +18,7 @@ extension RESTContract {
                     info.kinds == [
                         "node_name": .text, "ready": .boolean, "synced": .boolean, "cluster_mode": .boolean,
                         "transport": .text, "member_count": .number, "members": .array, "todo_count": .number,
-                        "collection": .object,
-                        "fingerprint": .text,
+                        "collection": .object, "fingerprint": .text, "held_back": .number,
                     ])
                 #expect(info["node_name"] == .text("node-\(index + 1)") && info["cluster_mode"] == .boolean(true))
                 #expect(info["transport"] == .text(Transports.all[0]) && info["member_count"] == .number(3))
@@ -32,6 +31,9 @@ extension RESTContract {
                     kinds["lag"] = nil
                     kinds["clock_offset"] = nil
                     kinds["rtt"] = nil
+                    kinds["fingerprint"] = nil
+                    // Other tests write to this cluster.
+                    kinds["differs_since"] = nil
                     #expect(kinds == ["name": .text, "addr": .text, "status": .text, "http": .text])
                     #expect(["alive", "suspect"].contains(member["status"]?.text))
                     #expect([nil, .text].contains(member["last_seen"]?.kind))
@@ -51,6 +53,7 @@ extension RESTContract {
                     return members.count {
                         $0["last_seen"]?.kind == .text && $0["lag"]?.kind == .number
                             && $0["clock_offset"]?.kind == .number && $0["rtt"]?.kind == .number
+                            && $0["fingerprint"]?.kind == .text
                     } == 2
                 }
             }
