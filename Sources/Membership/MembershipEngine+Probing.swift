@@ -90,7 +90,9 @@ extension MembershipEngine {
     }
 
     func ping(_ name: String, _ sequence: UInt32) -> PingBody {
-        PingBody(sequence: sequence, node: name, source: local.address, sourceNode: local.name)
+        // Only agents read the name of the sender.
+        let isNode = table.slot(named: name).map { table[$0].nodeID != nil } ?? false
+        return PingBody(sequence: sequence, node: name, source: local.address, sourceNode: isNode ? "" : local.name)
     }
 
     // MARK: - Answers

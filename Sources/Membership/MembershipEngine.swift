@@ -205,6 +205,8 @@ package struct MembershipEngine: Sendable {
         if joiner.hasJustAskedEveryone(at: clock.time, isLiving: { table.livingSlot(at: $0) != nil }) {
             emit(.everyoneAsked)
         }
+        // An answered probe must not wake the node again: waking is most of the cost of an idle node.
+        while case .probeStage(let sequence)? = clock.firstTimer, !prober.isAwaited(sequence) { clock.removeFirst() }
         return outbox.takeAll()
     }
 }

@@ -41,6 +41,9 @@ struct OwnClock<Timer: Sendable>: Sendable {
     /// When the first timer is due, on this clock.
     var earliestTimer: EngineInstant? { timers.earliest }
 
+    /// The timer that is due first.
+    var firstTimer: Timer? { timers.first }
+
     /// Number of waiting timers, including obsolete ones.
     var timerCount: Int { timers.count }
 
@@ -50,6 +53,8 @@ struct OwnClock<Timer: Sendable>: Sendable {
 
     /// Removes and returns the first timer that is due.
     mutating func takeDue() -> Timer? { timers.takeDue(at: time) }
+
+    mutating func removeFirst() { _ = timers.earliest.flatMap { timers.takeDue(at: $0) } }
 
     /// Keeps only the timers that `isNeeded` holds for.
     mutating func compact(_ isNeeded: (Timer) -> Bool) { timers.compact(isNeeded) }

@@ -38,6 +38,8 @@ package struct TimerQueue<Timer: Sendable>: Sendable {
     @inlinable package var count: Int { heap.count }
     /// When the first timer is due.
     @inlinable package var earliest: EngineInstant? { heap.min?.instant }
+    /// The timer that is due first.
+    @inlinable package var first: Timer? { heap.min?.timer }
 
     /// Adds a timer, behind those of the same instant.
     @inlinable package mutating func add(_ timer: Timer, at instant: EngineInstant) {

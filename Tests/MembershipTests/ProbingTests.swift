@@ -18,6 +18,16 @@ struct ProbingTests {
         #expect(engine.answer(toStreamPing: PingBody(sequence: 5, node: "z")) == nil)
     }
 
+    @Test("An answered probe leaves no deadline before the next probe, and its ping spares a node the sender's name")
+    func quietProbe() throws {
+        var engine = MembershipEngine.joined(["b"])
+        let due = try #require(engine.nextDeadline)
+        let ping = try #require(engine.advance(to: due).pings.first)
+        #expect(ping.body.sourceNode == "" && engine.nextDeadline == due + .milliseconds(200))
+        _ = engine.receive(.ack(AckBody(sequence: ping.body.sequence)), from: ping.to, at: due)
+        #expect(engine.nextDeadline == due + engine.probePace)
+    }
+
     @Test("The asker of an indirect ping gets an ack with its own number, or a nack after 200 ms")
     func relays() throws {
         var engine = MembershipEngine.joined(["b", "c"])

@@ -218,7 +218,9 @@ actor NodeDriver {
             }
         }
         let deadline = core.nextDeadline
-        if deadline < armedDeadline {
+        // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
+        let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
+        if deadline < armedDeadline || (mayBeAck && deadline > armedDeadline) {
             armedDeadline = deadline
             alarm.move(to: deadline)
         }
