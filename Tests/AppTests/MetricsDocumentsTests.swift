@@ -33,6 +33,22 @@ struct MetricsDocumentsTests {
         #expect(Set(panels.compactMap { $0["id"] as? Int }).count == panels.count)
         let expressions = Self.strings("expr", in: root) + Self.strings("query", in: root)
         #expect(expressions.count > 30)
+        #expect(Self.checkDeclared(expressions).count > 40)
+        for panel in panels where panel["type"] as? String != "row" {
+            #expect((panel["datasource"] as? [String: Any])?["uid"] as? String == "${datasource}")
+            #expect((panel["targets"] as? [Any])?.isEmpty == false)
+        }
+    }
+
+    @Test("deploy/alerts.yml asks for declared metrics and their labels only")
+    func alerts() throws {
+        let rules = try String(
+            contentsOf: GeneratedDocument.root.appendingPathComponent("deploy/alerts.yml"), encoding: .utf8)
+        #expect(Self.checkDeclared([rules]).count > 10)
+    }
+
+    /// Checks the metrics and labels of queries against the table, and returns the families that they use.
+    private static func checkDeclared(_ expressions: [String]) -> Set<String> {
         var used: Set<String> = []
         for expression in expressions {
             let (names, labels) = Self.words(of: expression)
@@ -50,11 +66,7 @@ struct MetricsDocumentsTests {
                 #expect(NodeMetrics.all.contains { $0.labels.contains(label) }, "\(label): \(expression)")
             }
         }
-        #expect(used.count > 40)
-        for panel in panels where panel["type"] as? String != "row" {
-            #expect((panel["datasource"] as? [String: Any])?["uid"] as? String == "${datasource}")
-            #expect((panel["targets"] as? [Any])?.isEmpty == false)
-        }
+        return used
     }
 
     /// All texts under that key, however deep.

@@ -29,6 +29,8 @@ struct MetricsTests {
         #expect(writer[#"http_requests_total{operation="none",status="404"}"#] == 1)
         #expect(writer[#"http_request_duration_seconds_count{operation="create-todo"}"#] == 40)
         #expect(writer["acs_store_todos"] == 40 && writer["acs_store_rows"] == 40)
+        let digits = try await cluster[0].info().fingerprint.prefix(12)
+        #expect(writer["acs_store_fingerprint"] == Int(digits, radix: 16).map(Double.init))
         #expect(writer["acs_store_commit_rows_sum"] == 50)
         // The only client waits for each write, so that no two writes share a commit.
         #expect(writer["acs_store_commit_rows_count"] == 50)
@@ -120,6 +122,18 @@ struct MetricsTests {
         #expect(scrape["process_open_fds"] ?? 0 > 3 && scrape["process_threads"] ?? 0 > 1)
         #expect(try Promtool.complaints(["check", "metrics"], about: text) == "")
         node.stop()
+    }
+
+    @Test("each alert fires for its fault, and not for the healthy case beside it")
+    func alerts() throws {
+        let rules = Promtool.file("deploy/alerts.yml")
+        #expect(try Promtool.complaints(["check", "rules", rules]) == "")
+        let tests = Promtool.file("deploy/alerts-test.yml")
+        #expect(try Promtool.complaints(["test", "rules", tests]) == "")
+        let scenes = try String(contentsOfFile: tests, encoding: .utf8)
+        for rule in try String(contentsOfFile: rules, encoding: .utf8).matches(of: /alert: (\w+)/) {
+            #expect(scenes.contains("alertname=\"\(rule.output.1)\""), "no scene for \(rule.output.1)")
+        }
     }
 
     @Test("Prometheus' own tool accepts the example configurations, and refuses wrong ones")

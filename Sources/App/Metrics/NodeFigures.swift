@@ -9,7 +9,8 @@ struct NodeFigures: Sendable {
     /// Figures that the store has in memory; zero until the database is read.
     struct OfStore: Sendable {
         var todos = 0
-        var rows: UInt64 = 0
+        /// `nil` until the database is read.
+        var summary: TreeSummary?
         var waitingWrites = 0
         var outsideChanges = OutsideChanges()
         var tombstones = 0
@@ -44,7 +45,7 @@ extension NodeFigures {
         let (store, core) = (parts.store, parts.core)
         if let store {
             figures.store = OfStore(
-                todos: store.todoCount, rows: store.summary.count, waitingWrites: store.waitingWriteCount,
+                todos: store.todoCount, summary: store.summary, waitingWrites: store.waitingWriteCount,
                 outsideChanges: store.outsideChanges, tombstones: store.collection.tombstoneCount,
                 rescued: store.rescuedCount)
         }

@@ -1,4 +1,5 @@
 internal import Operations
+internal import Replication
 internal import Store
 internal import Runtime
 internal import Prometheus
@@ -65,8 +66,12 @@ enum NodeMetrics {
     private static let store: [Metric<NodeFigures>] = [
         .gauge("acs_store_todos", "Todos that this node shows.") { $0.store.todos },
         .gauge("acs_store_rows", "Rows in this node's hash tree: todos, and tombstones of deleted todos.") {
-            Int(clamping: $0.store.rows)
+            Int(clamping: $0.store.summary?.count ?? 0)
         },
+        .gauge(
+            "acs_store_fingerprint",
+            "The first 12 hexadecimal digits of the fingerprint, as a number. Nodes of one cluster with equal data have equal values."
+        ) { Int(($0.store.summary?.root ?? 0) >> 80) },
         .gauge("acs_store_tombstones", "Tombstones of deleted todos that are not collected yet.") {
             $0.store.tombstones
         },

@@ -1,0 +1,178 @@
+# Tests of alerts.yml: promtool test rules deploy/alerts-test.yml
+#
+# Each scene has the fault under the label "bad", and a harmless case that resembles it. Only the fault may fire.
+rule_files: [alerts.yml]
+evaluation_interval: 1m
+
+tests:
+  - name: NodeDown
+    interval: 1m
+    input_series:
+      - { series: 'up{instance="bad", job="auto-cluster-sync"}', values: 0x9 }
+      - { series: 'up{instance="restarted", job="auto-cluster-sync"}', values: 1x4 0 1x4 }
+      - { series: 'up{instance="other", job="other"}', values: 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="NodeDown", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: MemberFailed
+    interval: 1m
+    input_series:
+      - { series: 'acs_membership_members{job="bad", state="failed"}', values: 1x9 }
+      - { series: 'acs_membership_members{job="brief", state="failed"}', values: 0x4 1 0x4 }
+      - { series: 'acs_membership_members{job="stopped", state="left"}', values: 1x9 }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="MemberFailed", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{job="bad"}', value: 1 }]
+
+  - name: NodeNotReady
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_ready{instance="bad"}', values: 0x15 }
+      - { series: 'acs_replication_ready{instance="starting"}', values: _x8 0x7 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="NodeNotReady", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: NodeNotSynced
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_synced{instance="bad"}', values: 0x9 }
+      - { series: 'acs_replication_ready{instance="bad"}', values: 1x9 }
+      - { series: 'acs_replication_synced{instance="starting"}', values: 0x9 }
+      - { series: 'acs_replication_ready{instance="starting"}', values: 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="NodeNotSynced", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: FingerprintsDiffer
+    interval: 1m
+    input_series:
+      - { series: 'acs_store_fingerprint{instance="a", job="bad"}', values: 7x9 }
+      - { series: 'acs_store_fingerprint{instance="b", job="bad"}', values: 8x9 }
+      - { series: 'acs_replication_ready{instance="a", job="bad"}', values: 1x9 }
+      - { series: 'acs_replication_ready{instance="b", job="bad"}', values: 1x9 }
+      - { series: 'acs_store_fingerprint{instance="a", job="equal"}', values: 7x9 }
+      - { series: 'acs_store_fingerprint{instance="b", job="equal"}', values: 7x9 }
+      - { series: 'acs_replication_ready{instance="a", job="equal"}', values: 1x9 }
+      - { series: 'acs_replication_ready{instance="b", job="equal"}', values: 1x9 }
+      - { series: 'acs_store_fingerprint{instance="a", job="busy"}', values: 1+2x9 }
+      - { series: 'acs_store_fingerprint{instance="b", job="busy"}', values: 2+2x9 }
+      - { series: 'acs_replication_ready{instance="a", job="busy"}', values: 1x9 }
+      - { series: 'acs_replication_ready{instance="b", job="busy"}', values: 1x9 }
+      - { series: 'acs_store_fingerprint{instance="a", job="starting"}', values: 7x9 }
+      - { series: 'acs_store_fingerprint{instance="b", job="starting"}', values: 0x9 }
+      - { series: 'acs_replication_ready{instance="a", job="starting"}', values: 1x9 }
+      - { series: 'acs_replication_ready{instance="b", job="starting"}', values: 0x9 }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="FingerprintsDiffer", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{ labels: '{job="bad"}', value: 1 }]
+
+  - name: ReplicationLag
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_lag_seconds{instance="bad", peer="a"}', values: 0+60x9 }
+      - { series: 'acs_replication_lag_seconds{instance="bad", peer="b"}', values: 0+60x9 }
+      - { series: 'acs_replication_lag_seconds{instance="busy", peer="a"}', values: 2x4 30 2x4 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ReplicationLag", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: DiskFull
+    interval: 1m
+    input_series:
+      - { series: 'http_requests_total{instance="bad", status="507"}', values: 0x7 1x2 }
+      - { series: 'http_requests_total{instance="mended", status="507"}', values: 0 5x9 }
+      - { series: 'http_requests_total{instance="busy", status="201"}', values: 0+9x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="DiskFull", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: StoreFails
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_obstacles{instance="bad", cause="store"}', values: 2x9 }
+      - { series: 'acs_replication_obstacles{instance="cut", cause="no_answer"}', values: 2x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="StoreFails", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: WritesRefused
+    interval: 1m
+    input_series:
+      - { series: 'http_requests_total{instance="bad", operation="create-todo", status="503"}', values: 0+9x9 }
+      - { series: 'http_requests_total{instance="started", operation="create-todo", status="503"}', values: 0x6 9x3 }
+      - { series: 'http_requests_total{instance="probed", operation="health-ready", status="503"}', values: 0+9x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="WritesRefused", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: DatabaseDamaged
+    interval: 1m
+    input_series:
+      - { series: 'acs_store_scrub_mismatches_total{instance="bad"}', values: 0x2 1x6 }
+      - { series: 'acs_store_outside_changes_total{instance="edited", kind="edited"}', values: 0+1x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="DatabaseDamaged", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: DatabaseDamaged
+    interval: 1m
+    input_series:
+      - { series: 'acs_store_outside_changes_total{instance="bad", kind="damaged"}', values: 1x9 }
+      - { series: 'acs_store_scrub_mismatches_total{instance="sound"}', values: 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="DatabaseDamaged", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: ClockOff
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_clock_error_seconds{instance="bad"}', values: -3600x9 }
+      - { series: 'acs_replication_clock_error_seconds{instance="near"}', values: 1.5x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="ClockOff", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: CollectionHeldUp
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_holdup_start_time_seconds{peer="bad"}', values: -90000x9 }
+      - { series: 'acs_replication_holdup_start_time_seconds{peer="recent"}', values: -80000x9 }
+    promql_expr_test:
+      - expr: count by (peer) (ALERTS{alertname="CollectionHeldUp", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{peer="bad"}', value: 1 }]
+
+  - name: TodosRescued
+    interval: 1m
+    input_series:
+      - { series: 'acs_store_rescued_todos{instance="bad"}', values: 3x9 }
+      - { series: 'acs_store_rescued_todos{instance="decided"}', values: 3x3 0x6 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="TodosRescued", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: CertificateExpiring
+    interval: 1m
+    input_series:
+      - { series: 'http_certificate_end_time_seconds{instance="bad"}', values: 600000x9 }
+      - { series: 'http_certificate_end_time_seconds{instance="fresh"}', values: 700000x9 }
+      - { series: 'http_certificate_end_time_seconds{instance="plain"}', values: 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="CertificateExpiring", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]

@@ -1,0 +1,122 @@
+# Alert rules for Prometheus. Name this file in `rule_files`, and give each cluster a job of its own.
+# docs/operations.md explains the remedies. `promtool test rules deploy/alerts-test.yml` tests the rules.
+groups:
+  - name: auto-cluster-sync
+    rules:
+      - alert: NodeDown
+        expr: up{job=~"auto-cluster-sync.*"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+          description: Start the node. The other nodes go on without it.
+
+      - alert: MemberFailed
+        expr: max by (job) (acs_membership_members{state="failed"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster {{ $labels.job }} has failed members: {{ $value }}."
+          description: "`auto-cluster-sync status` names them. Start each one, or evict it if it is gone for good."
+
+      - alert: NodeNotReady
+        expr: acs_replication_ready == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} serves no todos."
+          description: /health/ready tells the reason.
+
+      - alert: NodeNotSynced
+        expr: acs_replication_synced == 0 and acs_replication_ready == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} serves todos, and may lack writes of other nodes."
+          description: The log of the node names the cause.
+
+      # Scrapes are not simultaneous, so fingerprints are comparable only while no node writes. ReplicationLag covers
+      # the other times. This rule also finds two parts of a cluster that do not know each other.
+      - alert: FingerprintsDiffer
+        expr: |
+          max by (job) (acs_store_fingerprint and acs_replication_ready == 1)
+            != min by (job) (acs_store_fingerprint and acs_replication_ready == 1)
+          unless sum by (job) (changes(acs_store_fingerprint[2m])) > 0
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: "The nodes of {{ $labels.job }} have different data, and nothing repairs it."
+          description: Compare `auto-cluster-sync status` of the nodes. Look for a cut network, or for two clusters.
+
+      - alert: ReplicationLag
+        expr: max by (job, instance) (acs_replication_lag_seconds) > 10
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} lacks changes that are {{ $value | humanizeDuration }} old."
+          description: Check the network, and the disk of the node.
+
+      - alert: DiskFull
+        expr: sum by (job, instance) (increase(http_requests_total{status="507"}[5m])) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes, since its disk is full."
+          description: Make room. The node needs no restart.
+
+      # A node without clients answers no 507.
+      - alert: StoreFails
+        expr: max by (job, instance) (acs_replication_obstacles{cause="store"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot store the changes of other nodes."
+          description: The disk is full, read-only or damaged. The log of the node names the cause.
+
+      - alert: WritesRefused
+        expr: |
+          sum by (job, instance) (increase(http_requests_total{status="503",operation=~"(create|update|delete)-.*"}[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} answers writes with 503."
+          description: The node is overloaded or not ready, or its disk fails. The log of the node names the cause.
+
+      - alert: DatabaseDamaged
+        expr: |
+          sum by (job, instance) (increase(acs_store_scrub_mismatches_total[2h])) > 0
+          or sum by (job, instance) (acs_store_outside_changes_total{kind="damaged"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has found damage in its database."
+          description: Copies of other nodes replace damaged rows. Check the disk. A restart ends this alert.
+
+      - alert: ClockOff
+        expr: abs(acs_replication_clock_error_seconds) > 2
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}."
+          description: Set the clock right. A write of a clock that is ahead can win over a later write.
+
+      - alert: CollectionHeldUp
+        expr: time() - min by (job, peer) (acs_replication_holdup_start_time_seconds) > 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "Tombstones have waited for {{ $labels.peer }} for {{ $value | humanizeDuration }}."
+          description: Start the member, or evict it if it is gone for good.
+
+      - alert: TodosRescued
+        expr: acs_store_rescued_todos > 0
+        for: 5m
+        labels: { severity: info }
+        annotations:
+          summary: "{{ $labels.instance }} has set todos aside: {{ $value }}."
+          description: Restore or drop them with `auto-cluster-sync rescued`.
+
+      # The gauge is 0 on a node without TLS.
+      - alert: CertificateExpiring
+        expr: (http_certificate_end_time_seconds > 0) - time() < 7 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} ends within a week, or has ended."
+          description: Replace its files, and send SIGHUP to the node.
