@@ -291,3 +291,11 @@ let package = Package(
             swiftSettings: strict),
     ]
 )
+
+// For `scripts/swift-for-tests`. The tests need internal declarations, and need no optimisation themselves.
+if Context.environment["AUTO_CLUSTER_SYNC_TESTABLE"] != nil {
+    for target in package.targets {
+        let isTest = target.isTest || ["TestSupport", "TransportConformance"].contains(target.name)
+        target.swiftSettings?.append(.unsafeFlags(["-enable-testing"] + (isTest ? ["-Onone"] : [])))
+    }
+}

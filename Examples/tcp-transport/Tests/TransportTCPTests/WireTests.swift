@@ -1,8 +1,7 @@
 import Testing
 import Transport
 import TransportKit
-
-@testable import TransportTCP
+import TransportTCP
 
 @Suite("The formats of the TCP transport")
 struct WireTests {
