@@ -112,7 +112,12 @@ def conflicts(walk):
     deaf.click("#page-cancel")
     expect("the other text stands", deaf.todos,
            lambda todos: "Call the plumber" in todos and "Call nobody" not in todos)
-    deaf.check_quiet()
+    page.node.add("Stay")
+    deaf.click(row("Stay", ".remove"))
+    page.node.change("Stay", todo="Stay, edited")
+    deaf.expect("its delete spares an edit that it has missed", "#page-trouble", "and so was not deleted")
+    page.node.delete("Stay, edited")
+    deaf.check_quiet("status of 412", "status of 404")
     deaf.close()
     page.check_quiet("status of 404")
     other.check_quiet()

@@ -18,10 +18,10 @@ export class TodoWrites {
         this.node = node;
         node.on("todo", (change) => {
             const waiting = this.#deletes.get(change.todo.extern_id);
-            if (!waiting?.seconds || (change.kind !== "deleted" && change.todo.todo === waiting.todo.todo)) return;
-            this.#forget(change.todo);
-            if (change.kind === "deleted") return;
-            showTrouble(`“${waiting.todo.todo}” was edited on ${originText(change)}, and so was not deleted.`);
+            if (!waiting?.seconds) return;
+            if (change.kind === "deleted") this.#forget(change.todo);
+            else if (change.todo.todo === waiting.todo.todo) this.#fetchTag(waiting);
+            else this.#spare(waiting.todo, `edited on ${originText(change)}`);
         });
         // A browser may end a hidden page without a further event.
         document.addEventListener("visibilitychange", () => {
@@ -62,15 +62,34 @@ export class TodoWrites {
             this.onChange();
         }, 1000);
         this.#deletes.set(todo.extern_id, waiting);
+        this.#fetchTag(waiting);
         speak(`Deleting in ${undoSeconds} seconds. Press again to undo.`);
         this.onChange();
+    }
+
+    /** The entity tag keeps a delete from destroying an edit whose event has not come. */
+    async #fetchTag(waiting) {
+        const { todo } = waiting;
+        const present = await this.node.request("GET", todoPath(todo)).catch(() => undefined);
+        if (!present || !waiting.seconds || this.#deletes.get(todo.extern_id) !== waiting) return;
+        if (present.value.todo === todo.todo) waiting.condition = { "If-Match": present.headers.get("ETag") };
+        else this.#spare(todo, "edited meanwhile");
+    }
+
+    #spare(todo, reason) {
+        this.#forget(todo);
+        showTrouble(`“${todo.todo}” was ${reason}, and so was not deleted.`);
     }
 
     async #sendDelete(todo) {
         const waiting = this.#deletes.get(todo.extern_id);
         if (waiting.seconds === 0) return;
         waiting.seconds = 0;
-        await this.#write("Deleting", todo, this.node.request("DELETE", todoPath(todo)), 404);
+        const request = this.node.request("DELETE", todoPath(todo), undefined, waiting.condition).catch((fault) => {
+            if (fault.status !== 412) throw fault;
+            this.#spare(todo, "changed meanwhile");
+        });
+        await this.#write("Deleting", todo, request, 404);
         this.#forget(todo);
     }
 
