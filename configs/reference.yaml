@@ -54,9 +54,8 @@ node:
     # The path under which a proxy shows the API, such as /api/todos. Links and /docs then have the path, and requests
     # may come with it or without.
     base_path:
-    # host:port of a second listener for probes and scrapes. It serves only /health/live, /health/ready, /health/info
-    # and /metrics, without TLS and tokens: bind it where only probes and scrapes reach it. The first listener serves
-    # them too.
+    # host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, without TLS and
+    # tokens: bind it where only probes and scrapes reach it. The first listener serves them too.
     admin:
     # Seconds that the node goes on serving after SIGTERM while /health/ready answers 503, so that balancers can turn
     # away first. A second signal ends the wait.

@@ -26,11 +26,16 @@ struct BasePathTests {
 
     @Test("A path that is named as one of the API's own hides nothing")
     func sameName() async throws {
-        let api = RESTFixture(basePath: "/todos")
+        let root = Operation(
+            id: "root", method: .get, path: "/", tag: "t", summary: "s", answer: .init(status: .ok, note: "n"))
+        let page = Endpoint(root) { _ in .json(.ok, JSONValue.string("page")) }
+        let api = RESTFixture(basePath: "/todos", further: [page])
         try await api.create("a")
         for path in ["/todos", "/todos/todos", "/todos/1", "/todos/todos/1"] {
-            #expect(try await api.get(path).status == 200, "\(path)")
+            #expect(try await api.get(path).text.contains(#""extern_id":"a""#), "\(path)")
         }
+        #expect(try await api.get("/todos/").text.contains("page"))
+        #expect(try await RESTFixture(basePath: "/api", further: [page]).get("/api").text.contains("page"))
     }
 
     @Test("The OpenAPI document names the path")

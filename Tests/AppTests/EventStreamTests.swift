@@ -49,6 +49,14 @@ struct EventStreamTests {
         }
     }
 
+    @Test("Comments come before the server takes a silent stream for a stalled one")
+    func shortStall() {
+        var http = HTTPLimits()
+        #expect(EventLimits(http).keepAlive == .seconds(10))
+        http.stallTimeout = .seconds(3)
+        #expect(EventLimits(http).keepAlive < .seconds(3))
+    }
+
     @Test("A reader resumes after its last id; an unknown id and a flood give a reset")
     func resumes() async throws {
         try await serve { server in

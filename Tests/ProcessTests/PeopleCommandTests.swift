@@ -19,6 +19,7 @@ final class PeopleCommandTests: SingleNode {
         #expect(Set(try todos("list --json").split(separator: "\n")).count == 301)
         #expect(try todos("list --limit 260").split(separator: "\n").count == 261)
         #expect(try todos("rm a/%ü") == "Removed a/%ü\n" && !todos("list").contains("a/%ü"))
+        #expect(try todos("add --json --id c \u{9b}31m").contains(#""\u009b31m""#))
         node.stop()
     }
 

@@ -13,7 +13,8 @@ struct CheckConfigCommand: AsyncParsableCommand {
             Also reads the certificates, tokens and keys that the file names. Binds no port and does not open the database, \
             so the node may be running. Flags beat the file, as for a node.
 
-            Exit status: 0 for a valid configuration; 1 if a named file is unusable; 2 for faults in the configuration.
+            Exit status: 0 for a valid configuration; 1 if a named file is unusable; 2 for faults in the configuration, \
+            which includes cluster.encrypt_key_file.
             """, helpNames: CommandLineNames.help)
 
     @Argument(help: "The YAML file.", completion: .file()) var file: String

@@ -28,7 +28,7 @@ extension SettingsTable {
             ) { $0.settings.http.basePath = $1 },
             Setting(
                 "node.http.admin", .address(ports: 0...UInt16.max),
-                "host:port of a second listener for probes and scrapes. It serves only /health/live, /health/ready, /health/info and /metrics, "
+                "host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, "
                     + "without TLS and tokens: bind it where only probes and scrapes reach it. The first listener serves them too."
             ) { $0.settings.http.adminAddress = $1 },
             Setting(

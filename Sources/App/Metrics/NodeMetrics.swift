@@ -51,7 +51,9 @@ enum NodeMetrics {
             "http_certificate_end_time_seconds",
             "End of the validity of the certificate in node.http.tls.cert, in seconds since 1970; 0 without TLS."
         ) { $0.certificateEnd },
-        .gauge("acs_event_readers", "Readers of /events. A reader that has gone may count for 20 s more.") {
+        .gauge(
+            "acs_event_readers", "Readers of /events. A reader counts until the node notices the end of its connection."
+        ) {
             $0.events.readers
         },
         .counter(

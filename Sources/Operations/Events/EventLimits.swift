@@ -1,3 +1,5 @@
+internal import NIOCore
+
 /// The bounds and the times of an `EventStream`.
 package struct EventLimits: Sendable {
     /// The memory of the events from which readers can resume. Half as much may wait to enter the ring.
@@ -5,12 +7,16 @@ package struct EventLimits: Sendable {
     /// The size of the `SharedRoom` of readers. One client may take half of it.
     var readerCount: Int
     /// The time between comments on a silent stream, and between checks of the readers' tokens.
-    var keepAlive = Duration.seconds(10)
+    var keepAlive: Duration
     /// The ring lasts this long after the last reader has left.
     var retention = Duration.seconds(300)
 
     /// The readers of one client leave a few of its connections for other requests: see `ConnectionPlaces`.
-    package init(_ http: HTTPLimits) { readerCount = max(2, http.maximumConnections * 49 / 100) }
+    package init(_ http: HTTPLimits) {
+        readerCount = max(2, http.maximumConnections * 49 / 100)
+        // The server takes a longer silence for a client that does not read.
+        keepAlive = min(.seconds(10), Duration(http.stallTimeout) / 2)
+    }
 
     /// The pause after a round of writes. A write costs about the same for one event as for a hundred. So the pause keeps
     /// all readers together at about 4,000 writes a second. The first event after a silence does not wait.

@@ -91,8 +91,9 @@ struct RouteTable: Sendable {
         var parts = path[...].utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
         guard parts.count > 1, parts.removeFirst().isEmpty else { return .nothing }
         if !base.isEmpty, parts.count >= base.count, zip(base, parts).allSatisfy({ $1.elementsEqual($0.utf8) }) {
-            // The base path alone means the root.
-            let match = match(method, parts.count == base.count ? [Substring().utf8] : Array(parts[base.count...]))
+            // The base path alone means the root, unless the API has that path itself.
+            if parts.count == base.count, case .nothing = match(method, parts) { parts.append(Substring().utf8) }
+            let match = match(method, Array(parts[base.count...]))
             if case .nothing = match {} else { return match }
         }
         return match(method, parts)

@@ -25,7 +25,11 @@ struct ResultOptions: ParsableArguments {
             buffer.writeJSON(value)
             buffer.writeStaticString("\n")
         }
-        try Self.write(String(buffer: buffer))
+        // JSON allows the controls from DEL on without an escape, and some terminals obey them.
+        let escaped = String(buffer: buffer).unicodeScalars.map {
+            (0x7f...0x9f).contains($0.value) ? "\\u00" + String($0.value, radix: 16) : String($0)
+        }
+        try Self.write(escaped.joined())
     }
 
     /// Writes to the standard output at once.

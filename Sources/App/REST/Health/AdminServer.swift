@@ -18,8 +18,9 @@ extension HTTPServer {
         // Strangers may reach this listener, so it gets few of the descriptors and little memory.
         limits.maximumConnections = min(64, (OpenFiles.connectionShare ?? 64) / 4)
         return HTTPServer(
-            API(title: "auto-cluster-sync", version: BuildInfo.version, endpoints: endpoints), host: address.host,
-            port: address.port, limits: limits, browsers: browsers, isTight: { Descriptors.isTight },
+            API(title: "auto-cluster-sync", version: BuildInfo.version, endpoints: endpoints),
+            host: MachineAddresses.usable(address.host), port: address.port, limits: limits, browsers: browsers,
+            isTight: { Descriptors.isTight },
             observer: observer,
             logger: logger,
             onListening: onListening)
