@@ -21,9 +21,12 @@ struct ProbingTests {
     @Test("An answered probe leaves no deadline before the next probe, and its ping spares a node the sender's name")
     func quietProbe() throws {
         var engine = MembershipEngine.joined(["b"])
-        let due = try #require(engine.nextDeadline)
-        let ping = try #require(engine.advance(to: due).pings.first)
-        #expect(ping.body.sourceNode == "" && engine.nextDeadline == due + .milliseconds(200))
+        let last = try #require(
+            engine.run(to: milliseconds(700), respond: answering()).last { $0.effect.isPing(to: "b") })
+        #expect([last.effect].pings.map(\.body.sourceNode) == [""])
+        let due = last.at + engine.probePace
+        let ping = try #require(engine.run(to: due).map(\.effect).pings.first)
+        #expect(engine.nextDeadline == due + .milliseconds(200))
         _ = engine.receive(.ack(AckBody(sequence: ping.body.sequence)), from: ping.to, at: due)
         #expect(engine.nextDeadline == due + engine.probePace)
     }

@@ -70,8 +70,8 @@ struct ApartTests {
 
     @Test(
         "A node that is left of an old cluster stays apart from the new cluster of that name",
-        arguments: StoreKind.allCases)
-    func survivor(store: StoreKind) {
+        arguments: StoreKind.allCases, [false, true])
+    func survivor(store: StoreKind, meetsFounding: Bool) {
         for seed: UInt64 in 1...5 {
             let world = world(3, .udp, seed: seed, names: ["one"], store: store)
             for index in 0..<3 { world.start(index) }
@@ -83,8 +83,13 @@ struct ApartTests {
             for index in 0..<2 { world.start(index) }
             #expect(world.reach(within: .seconds(20)) { world in (0..<2).allSatisfy { world.isServing($0) } })
             world.write(.create(text: "x"), key: "new", on: 0)
+            if !meetsFounding {
+                #expect(world.reach(within: .seconds(1)) { $0.nodes[..<2].allSatisfy(\.replica.cluster.isFounded) })
+            }
             world.start(2)
-            world.run(until: world.now + .seconds(30))
+            // The new nodes serve a moment before their founding is durable. A node that joins them in this moment is
+            // refused every walk, and opens when its first sync has stood still for 30 s.
+            world.run(until: world.now + .seconds(meetsFounding ? 35 : 30))
             #expect(world.nodes.map { $0.replica.visible("old") != nil } == [false, false, true], "seed \(seed)")
             #expect(world.nodes.map { $0.replica.visible("new") != nil } == [true, true, false], "seed \(seed)")
             #expect(world.isServing(2), "seed \(seed)")

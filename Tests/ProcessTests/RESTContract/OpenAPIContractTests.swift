@@ -106,11 +106,14 @@ extension RESTContract {
             #expect(paths.count >= 5)
             for (path, item) in paths {
                 for (method, operation) in item.members where Self.methods.contains(method) {
+                    // A stream of events has no end.
+                    let isStream = operation["responses"]?["200"]?["content"]?["text/event-stream"] != nil
                     for value in ["999999", "0", "%zz"] {
                         let address = path.replacing(/\{[^}]+\}/, with: value)
                         for body in [nil, "{}", "{"] as [String?]
                         where method == "post" || method == "put" || body == nil {
-                            let status = try await client.send(method.uppercased(), address, body).status
+                            let status = try await client.send(isStream ? "HEAD" : method.uppercased(), address, body)
+                                .status
                             #expect(
                                 operation["responses"]?[String(status)] != nil
                                     || operation["responses"]?["default"] != nil,
