@@ -292,7 +292,7 @@ let package = Package(
     ]
 )
 
-// For `scripts/swift-for-tests`. The tests need internal declarations, and need no optimisation themselves.
+// For `scripts/build-tests`. The tests need internal declarations, and need no optimisation themselves.
 if Context.environment["AUTO_CLUSTER_SYNC_TESTABLE"] != nil {
     for target in package.targets {
         let isTest = target.isTest || ["TestSupport", "TransportConformance"].contains(target.name)
