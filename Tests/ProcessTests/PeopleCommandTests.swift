@@ -35,6 +35,8 @@ final class PeopleCommandTests: SingleNode {
         try directory.command("probe \(client.urlOption)")
         #expect(
             try await client.get("/health/info").text + "\n" == directory.command("status --json \(client.urlOption)"))
+        let piped = "'\(NodeProcess.executable.path)' status --watch \(client.urlOption) | head -c 4"
+        #expect(try Companion.run(["sh", "-c", "(\(piped)) 2>&1"]) == "http")
         for (value, hasColours) in [("", true), ("1", false)] {
             let line = "TERM=xterm NO_COLOR=\(value) '\(NodeProcess.executable.path)' status \(client.urlOption)"
             #expect(try Companion.run(["script", "-qec", line, "/dev/null"]).contains("\u{1b}[32m") == hasColours)
@@ -58,6 +60,8 @@ final class PeopleCommandTests: SingleNode {
             #expect(try directory.command("completions \(shell)").contains("watch"))
         }
         try directory.command("completions csh", status: 2)
+        #expect(try directory.command("stauts", status: 2).contains("Unknown command 'stauts'"))
+        #expect(try directory.command("manual none", status: 1).hasPrefix("cannot write into none: No such file"))
         try directory.command("manual .")
         for (page, option) in [("", "keygen"), ("-todos-list", "limit <count>")] {
             let file = directory.appendingPathComponent("auto-cluster-sync\(page).1")

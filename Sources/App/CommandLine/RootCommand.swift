@@ -52,6 +52,11 @@ extension RootCommand {
         if let only = arguments.first, arguments.count == 1, ["-help", "--help", "help"].contains(only) {
             return Exit(status: 0, text: help.endingInNewline)
         }
+        let names = ["help"] + configuration.subcommands.map(name(of:))
+        if let first = arguments.first, !first.hasPrefix("-"), !names.contains(first) {
+            return Exit(
+                status: Exit.usageStatus, text: "Error: Unknown command '\(first)'. See 'auto-cluster-sync --help'.\n")
+        }
         do {
             var command = try parseAsRoot(arguments)
             if var asynchronous = command as? any AsyncParsableCommand {
@@ -68,16 +73,19 @@ extension RootCommand {
     /// The flags of a node, and the other subcommands. The library itself shows the flags only in the help of `serve`.
     private static var help: String {
         let others = configuration.subcommands.filter { $0 != ServeCommand.self && $0.configuration.shouldDisplay }
-        let lines = others.map { command in
-            let name = command.configuration.commandName ?? command._commandName
-            return "  \(name)".padded(to: 26) + command.configuration.abstract
-        }
+        let lines = others.map { "  \(name(of: $0))".padded(to: 26) + $0.configuration.abstract }
         let list = lines.isEmpty ? "" : "\nSUBCOMMANDS:\n" + lines.joined(separator: "\n") + "\n"
         return helpMessage(for: ServeCommand.self).endingInNewline + list
     }
 
+    private static func name(of command: any ParsableCommand.Type) -> String {
+        command.configuration.commandName ?? command._commandName
+    }
+
     static func exit(for error: any Error) -> Exit {
         if let error = error as? ConfigurationError { return Exit(status: Exit.usageStatus, text: "\(error)\n") }
+        // A reader such as `head` has had enough. Shells report this status for other programs then.
+        if (error as? CommandFailure)?.code == EPIPE { return Exit(status: 128 + SIGPIPE) }
         switch exitCode(for: error) {
         case .success: return Exit(status: 0, text: fullMessage(for: error).endingInNewline)
         case .validationFailure: return Exit(status: Exit.usageStatus, text: fullMessage(for: error).endingInNewline)

@@ -15,6 +15,7 @@ struct ManualCommand: ParsableCommand {
     @Argument(help: "An existing directory.", completion: .directory) var directory: String
 
     func run() throws {
+        guard access(directory + "/.", W_OK) == 0 else { throw CommandFailure.cannot("write into \(directory)") }
         guard case .object(let tool) = try JSONValue(parsing: RootCommand._dumpHelp().utf8) else {
             preconditionFailure("the description of the commands is no object")
         }

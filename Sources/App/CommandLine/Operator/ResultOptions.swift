@@ -6,7 +6,7 @@ internal import Operations
 
 /// How an operator's command prints its result.
 struct ResultOptions: ParsableArguments {
-    @Flag(name: CommandLineNames.both("json"), help: "Print the result as one line of JSON.")
+    @Flag(name: CommandLineNames.both("json"), help: "Print the result as JSON, one line for each value.")
     var json = false
 
     /// Prints `text` for people, or `value` for programs.
