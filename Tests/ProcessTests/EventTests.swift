@@ -40,16 +40,20 @@ struct EventTests {
         let document = try String(
             contentsOf: URL(fileURLWithPath: "../../docs/events.md", relativeTo: URL(fileURLWithPath: #filePath)),
             encoding: .utf8)
-        let clients = try [("python", "/usr/bin/python3", "client.py"), ("js", "node", "client.mjs")].map {
-            language, program, name in
+        let programs = [("python", "/usr/bin/python3", "client.py"), ("js", "node", "client.mjs")]
+        func start(_ language: String, _ program: String, _ name: String, token: String) throws -> NodeProcess {
             let code = try #require(document.split(separator: "```").first { $0.hasPrefix("\(language)\n") })
             let file = try files.write(String(code.dropFirst(language.count)), to: name)
             let command = [
-                "/usr/bin/env", "SSL_CERT_FILE=\(pem)", "NODE_EXTRA_CA_CERTS=\(pem)", program, file, url, token,
+                "/usr/bin/env", "SSL_CERT_FILE=\(pem)", "NODE_EXTRA_CA_CERTS=\(pem)", program, file, url + "/", token,
             ]
-            return try NodeProcess(command: command, in: node.directory, log: "\(name).log")
+            return try NodeProcess(command: command, in: node.directory, log: "\(name)-\(token).log")
         }
+        let clients = try programs.map { try start($0, $1, $2, token: token) }
         for client in clients { try await client.prints("ready {}") }
+        for (language, program, name) in programs {
+            try await start(language, program, "refused-\(name)", token: "wrong").prints("401")
+        }
         #expect(try await Curl.get("\(url)/events", ["--cacert", pem]).status == 401)
         let curl = try NodeProcess(
             command: ["/usr/bin/curl", "-siN", "--http2", "--cacert", pem, "--oauth2-bearer", token, "\(url)/events"],

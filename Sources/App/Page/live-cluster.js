@@ -113,7 +113,7 @@ function waits(info) {
             : ["good", "No rows are held back."],
         tombstones
             ? ["plain", `${counted(tombstones, "deleted todo waits", "deleted todos wait")} for collection.`]
-            : ["good", "No deleted todos wait for collection."],
+            : !holdups.length && ["good", "No deleted todos wait for collection."],
         ...holdups.map(({ name, cause, since }) => (
             ["warn", `${name} holds up the collection: ${cause} since ${momentText(since)}.`])),
         rescued && ["warn", `${counted(rescued, "rescued todo waits", "rescued todos wait")} for an operator.`],
