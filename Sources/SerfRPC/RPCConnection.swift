@@ -133,9 +133,11 @@ actor RPCConnection {
 
     /// Returns when the socket has taken the bytes, or is closed.
     private func send(_ bytes: [UInt8]) async {
-        let deadline = close(after: limits.writeTime)
-        try? await socket.channel.writeAndFlush(ByteBuffer(bytes: bytes)).get()
-        deadline.cancel()
+        // The event loop both starts and cancels the deadline. This task may run much later than the write has ended.
+        try? await socket.channel.eventLoop.flatSubmit { [self] in
+            let deadline = close(after: limits.writeTime)
+            return socket.channel.writeAndFlush(ByteBuffer(bytes: bytes)).always { _ in deadline.cancel() }
+        }.get()
     }
 
     private nonisolated func close(after time: Duration) -> Scheduled<Void> {

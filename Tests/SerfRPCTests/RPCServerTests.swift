@@ -31,7 +31,7 @@ struct RPCServerTests {
             (request("stream", [:], sequence: 3), answer(sequence: 3)),
             (request("stream", [:], sequence: 4), answer("Too many streams on this connection", sequence: 4)),
         ]
-        try await serve(RPCLimits(queryCount: 1, streamCount: 2)) {
+        try await serve(RPCLimits(queryCount: 1, streamCount: 2, admissionTime: .seconds(600))) {
             try await talk(to: $0, steps.flatMap(\.0), expecting: steps.flatMap(\.1))
         }
     }
@@ -40,8 +40,19 @@ struct RPCServerTests {
     func monitorEnds(isStopped: Bool) async throws {
         var bytes = handshake + request("monitor", ["LogLevel": .text(isStopped ? "ERR" : "DEBUG")])
         if isStopped { bytes += request("stop", ["Stop": .unsigned(1)]) }
-        try await serve(RPCLimits(recordCount: 4, writeTime: .seconds(1))) { port in
+        try await serve(RPCLimits(recordCount: 4, admissionTime: .seconds(600), writeTime: .seconds(1))) { port in
             try await talk(to: port, bytes, expecting: answer()) { for await _ in node.monitorEnd.stream {} }
+        }
+    }
+
+    @Test("The time for a write does not count how long the server's own tasks wait for a thread")
+    func busyServer() async throws {
+        let late = LateExecutor(loop: MultiThreadedEventLoopGroup.singleton.next(), delay: .milliseconds(20))
+        let steps = [(handshake, answer()), (request("stream", [:]), answer())]
+        try await withTaskExecutorPreference(late) {
+            try await serve(RPCLimits(admissionTime: .seconds(600), writeTime: .milliseconds(5))) {
+                try await talk(to: $0, steps.flatMap(\.0), expecting: steps.flatMap(\.1))
+            }
         }
     }
 
@@ -76,6 +87,19 @@ struct RPCServerTests {
             try await then()
             withExtendedLifetime(buffers) {}
         }
+    }
+}
+
+/// Runs each job after a delay, as a machine does whose threads are all busy.
+private final class LateExecutor: TaskExecutor {
+    private let loop: any EventLoop
+    private let delay: TimeAmount
+
+    init(loop: any EventLoop, delay: TimeAmount) { (self.loop, self.delay) = (loop, delay) }
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        loop.scheduleTask(in: delay) { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 }
 
