@@ -112,9 +112,9 @@ extension API {
     ///
     /// - Parameter wantsToken: whether the server asks for a token.
     package func documented(limits: HTTPLimits = HTTPLimits(), wantsToken: Bool = false) -> API {
-        let descriptions = OpenAPIEndpoints(OpenAPIDocument(self, limits: limits, wantsToken: wantsToken))
+        let descriptions = OpenAPIEndpoints { OpenAPIDocument(self, limits: limits, wantsToken: wantsToken) }
         var api = self
-        api.endpoints += descriptions.all + [DocsEndpoint(openAPI: descriptions.json).endpoint]
+        api.endpoints += descriptions.all
         return api
     }
 }

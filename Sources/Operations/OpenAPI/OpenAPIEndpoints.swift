@@ -14,25 +14,27 @@ extension Operation {
     }
 }
 
-/// Serves the OpenAPI document. Each of its two texts is made once.
+/// Serves the OpenAPI document and its page. Each text is made once, at its first request: together they would take a
+/// quarter of a server's start.
 actor OpenAPIEndpoints {
-    let json: ByteBuffer
-    /// Made at the first request: it would take a fifth of a server's start.
+    private let describe: @Sendable () -> OpenAPIDocument
+    private lazy var document = describe().json
+    private lazy var page = DocsEndpoint(openAPI: json)
     private var madeYAML: ByteBuffer?
-    private let document: JSONValue
-
-    init(_ document: OpenAPIDocument) {
+    private lazy var json: ByteBuffer = {
         var json = ByteBuffer()
-        json.writeJSON(document.json)
-        self.json = json
-        self.document = document.json
-    }
+        json.writeJSON(document)
+        return json
+    }()
+
+    init(_ describe: @escaping @Sendable () -> OpenAPIDocument) { self.describe = describe }
 
     nonisolated var all: [Endpoint] {
         [
-            Endpoint(.openAPIJSON) { _ in Self.answer(self.json, type: "application/openapi+json") },
+            Endpoint(.openAPIJSON) { _ in Self.answer(await self.json, type: "application/openapi+json") },
             // The media type of RFC 9512.
             Endpoint(.openAPIYAML) { _ in Self.answer(try await self.yaml(), type: "application/openapi+yaml") },
+            Endpoint(.docs) { try await self.page.endpoint.run($0) },
         ]
     }
 

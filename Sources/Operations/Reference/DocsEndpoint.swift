@@ -8,7 +8,7 @@ extension Operation {
         parameters: [.ifNoneMatch], answer: Answer(status: .ok, note: "A page."), isAlwaysServed: true)
 }
 
-/// Serves the reference page. The page is made once, at the start.
+/// Serves the reference page.
 struct DocsEndpoint: Sendable {
     let content: ByteBuffer
     let headers: HTTPFields

@@ -16,7 +16,13 @@ package struct TreeSummary: Hashable, Sendable {
 
     /// The root as 32 hexadecimal digits, for `/health/info`. Equal fingerprints prove equal data.
     package var fingerprint: String {
-        let digits = String(root, radix: 16)
-        return String(repeating: "0", count: 32 - digits.utf8.count) + digits
+        // The standard library takes 3 µs to format a number of 128 bits, and each list of todos names the fingerprint.
+        String(unsafeUninitializedCapacity: 32) { text in
+            for index in 0..<32 {
+                let digit = UInt8(truncatingIfNeeded: root >> (124 - 4 * index)) & 15
+                text[index] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
+            }
+            return 32
+        }
     }
 }

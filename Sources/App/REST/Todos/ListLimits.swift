@@ -7,5 +7,6 @@ struct ListLimits: Sendable {
     static let maximumWaiting = 4096
 
     let unsent: SharedRoom
+    let recent = RecentLists()
     let turns = AsyncSemaphore(maximumReading, maximumWaiting: maximumWaiting)
 }

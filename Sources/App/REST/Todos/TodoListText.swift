@@ -47,20 +47,28 @@ final class TodoListText<Service: TodoService>: AsyncSequence, AsyncIteratorProt
     /// Reads the first chunk and makes the first piece, so a failure can still be the answer. Returns the place after
     /// which the next page begins; `nil`: there is no next page.
     func begin() async throws -> TodoCursor? {
+        // One more todo than the page shows tells whether there is a next page.
+        try await read(after: list.cursor, list.limit.map { $0 + 1 } ?? TodoList.chunkCount)
+        let read = todos
         var next: TodoCursor?
-        if let limit = list.limit {
-            // One more todo than the page shows tells whether there is a next page.
-            try await read(after: list.cursor, limit + 1)
-            if todos.count > limit {
-                todos.removeLast()
-                next = todos.last.map { TodoCursor(after: $0) }
-            }
-            if todos.count > TodoList.chunkCount, heldBytes > TodoList.lightBytes { keepPlaces() }
-        } else {
-            try await read(after: list.cursor, TodoList.chunkCount)
-            cursor = todos.count < TodoList.chunkCount ? nil : todos.last.map { TodoCursor(after: $0) }
+        if let limit = list.limit, read.count > limit { next = TodoCursor(after: read[limit - 1]) }
+        if let text = room.recent.text(of: read, limit: list.limit) {
+            drop()
+            (madePiece, state) = (text, .atEnd)
+            hold(piece: 0)
+            return next
         }
-        madePiece = try makePiece()
+        if list.limit == nil {
+            cursor = todos.count < TodoList.chunkCount ? nil : todos.last.map { TodoCursor(after: $0) }
+        } else {
+            if next != nil { todos.removeLast() }
+            if todos.count > TodoList.chunkCount, heldBytes > TodoList.lightBytes { keepPlaces() }
+        }
+        let piece = try makePiece()
+        madePiece = piece
+        if state == .atEnd, list.cursor == nil, list.isCompleted == nil {
+            room.recent.keep(piece, of: read, limit: list.limit)
+        }
         return next
     }
 
