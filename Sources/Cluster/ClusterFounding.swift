@@ -51,7 +51,11 @@ struct ClusterFounding: Sendable {
     /// The next stage of the cluster, if the conditions for it hold.
     func nextStage(by membership: MembershipEngine, at now: EngineInstant) -> ClusterStage? {
         guard let tag else { return nil }
-        let others = membership.livingMembers.filter { $0.replicationPeer != nil }.map(\.tags.cluster)
+        // Most members have the same text in their tag, so each text is read once.
+        let texts = membership.livingMembers.filter { $0.replicationPeer != nil }.map {
+            $0.tags.values[MemberTags.Key.cluster]
+        }
+        let others = Set(texts).map { $0.flatMap(ClusterTag.init) }
         if others.contains(where: { $0?.id == tag.id && $0?.isFounded == true }) { return .founded }
         guard !others.isEmpty, others.allSatisfy({ $0?.id == tag.id }) else { return nil }
         // A failed member may come back as a member of another cluster.

@@ -278,13 +278,13 @@ package struct NodeCore: Sendable {
             changesPeers = changesPeers || event.changesPeers
             changesHearsay = changesHearsay || event.changesHearsay
         }
-        if changesPeers { founding.hasten(at: moment.time) }
         // Until the node is open, replication also needs to know whether other nodes may exist.
         guard changesPeers || (changesHearsay && !isReady) else { return }
         if peerChanges.note(peerCount: membership.clusterSize - 1, at: moment.time) { changePeers(moment, &out) }
     }
 
     private mutating func changePeers(_ moment: Moment, _ out: inout [Effect]) {
+        founding.hasten(at: moment.time)
         tellMembers()
         let living = membership.livingMembers
         let effects = replication.setPeers(

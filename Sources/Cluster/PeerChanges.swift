@@ -7,9 +7,9 @@ internal import Transport
 /// there are peers.
 struct PeerChanges: Sendable {
     /// Up to this number of living members each change is told at once.
-    static let maxPromptPeers = 64
+    static let maxPromptPeers = 16
     /// How long changes are gathered in a larger cluster.
-    static let delay: Duration = .milliseconds(10)
+    static let delay: Duration = .milliseconds(50)
 
     /// When the gathered changes are told; `nil` when there are none.
     private(set) var deadline: EngineInstant?

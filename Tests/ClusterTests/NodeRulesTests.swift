@@ -58,15 +58,15 @@ struct NodeRulesTests {
         check(node.pass(.milliseconds(100)).saves == 1)
     }
 
-    @Test("Up to 64 members each change is told at once; beyond that the changes of 10 ms are told together")
+    @Test("Up to 16 members each change is told at once; beyond that the changes of 50 ms are told together")
     func peerChanges() {
         var changes = PeerChanges()
-        check(changes.note(peerCount: 64, at: .zero) && changes.deadline == nil)
-        check(!changes.note(peerCount: 65, at: .zero))
-        check(!changes.note(peerCount: 66, at: .zero + .milliseconds(9)))
-        check(!changes.takeDue(at: .zero + .milliseconds(9)))
-        check(changes.takeDue(at: .zero + .milliseconds(10)))
-        check(!changes.takeDue(at: .zero + .milliseconds(20)) && changes.deadline == nil)
+        check(changes.note(peerCount: 16, at: .zero) && changes.deadline == nil)
+        check(!changes.note(peerCount: 17, at: .zero))
+        check(!changes.note(peerCount: 18, at: .zero + .milliseconds(49)))
+        check(!changes.takeDue(at: .zero + .milliseconds(49)))
+        check(changes.takeDue(at: .zero + .milliseconds(50)))
+        check(!changes.takeDue(at: .zero + .milliseconds(100)) && changes.deadline == nil)
     }
 
     @Test("An invalid message is counted and reported")

@@ -68,10 +68,10 @@ struct PeerTable: Sendable {
         var originals: [ReplicationPeer] = []
         let addresses = Set(peers.map(\.address))
         // If an original and its copy are both listed, the one that was a peer before stays.
-        func order(_ peer: ReplicationPeer) -> (NodeID, Int, PeerAddress) {
-            (peer.nodeID, addresses.contains(peer.address) ? 0 : 1, peer.address)
+        func order(_ peer: ReplicationPeer) -> (Int, PeerAddress) {
+            (addresses.contains(peer.address) ? 0 : 1, peer.address)
         }
-        for peer in newPeers.sorted(by: { order($0) < order($1) }) {
+        for peer in newPeers.sorted(by: { $0.nodeID == $1.nodeID ? order($0) < order($1) : $0.nodeID < $1.nodeID }) {
             // Stamps and streams of two nodes with one id cannot be told apart.
             if peer.nodeID == own || peer.nodeID == originals.last?.nodeID {
                 change.copies.append(peer)

@@ -8,6 +8,22 @@ extension ReplicationEngine {
         return .heartbeat(ownHeartbeat(summary, at: now), version: table.versions.spoken)
     }
 
+    /// Where no node is synced, one must hear from all others. In a large cluster that would take many rounds of random
+    /// heartbeats. So each open node that is not synced also sends its heartbeat to the node with the lowest id.
+    mutating func tellFirstPeer(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        guard isLarge, isReady, !readiness.isSynced, let first = peers.first, first.nodeID < own.id.origin else {
+            return []
+        }
+        return [heartbeat(for: first, summary, at: now)]
+    }
+
+    /// A heartbeat for one peer. It carries no clock reading.
+    private mutating func heartbeat(for peer: ReplicationPeer, _ summary: TreeSummary, at now: EngineInstant) -> Effect
+    {
+        .send(
+            ReplicationMessage.encode(ownHeartbeat(summary, at: now), version: table.versions.spoken), to: peer.address)
+    }
+
     private mutating func ownHeartbeat(
         _ summary: TreeSummary, at now: EngineInstant
     ) -> ReplicationMessage.Heartbeat {
@@ -42,11 +58,8 @@ extension ReplicationEngine {
             if own.givesWay(to: cluster) {
                 effects.append(.adopt(cluster))
             } else if let unfounded = own.unfounded, cluster.givesWay(to: unfounded), let peer = table[node] {
-                // In a large cluster, this node's next heartbeat may go to other peers. The
-                // answer carries no clock reading.
-                let answer = ownHeartbeat(summary, at: now)
-                effects.append(
-                    .send(ReplicationMessage.encode(answer, version: table.versions.spoken), to: peer.address))
+                // In a large cluster, this node's next heartbeat may go to other peers.
+                effects.append(self.heartbeat(for: peer, summary, at: now))
             }
         }
         guard follow(heartbeat, summary, at: now) else { return effects }
@@ -54,7 +67,7 @@ extension ReplicationEngine {
         // With equal roots, all data of the peer is here, even if changes were lost on the way.
         if heartbeat.summary != summary { noteHearsay(heartbeat.others, from: node, at: now) }
         // The peer may not have known this node when the last heartbeat went out, and waits for one.
-        if !table.state(node).report.isHeard {
+        if !table.state(node).report.isHeard, !isLarge {
             own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
         }
         let isUpToDate = streams[node]?.window.head == heartbeat.head && merges.isEmpty

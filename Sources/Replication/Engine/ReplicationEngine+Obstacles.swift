@@ -47,7 +47,7 @@ extension ReplicationEngine {
 
     /// A walk with a peer has failed. In a large cluster peers are busy now and then, which is no obstacle.
     mutating func noteObstacle(_ error: WalkError, with node: NodeID, at now: EngineInstant) {
-        guard error != .refused(.busy) || table.count <= Self.maxHeardPeers else { return }
+        guard error != .refused(.busy) || !isLarge else { return }
         table.update(node) { $0.standing.noteFailure(Obstacle(error), at: now) }
     }
 

@@ -67,7 +67,12 @@ extension ReplicationEngine {
 
     /// The data is known to be complete: a walk with a synced donor has ended, a synced peer has the same root, or the
     /// data of all peers is here.
-    mutating func noteSynced() -> [Effect] { readiness.noteSynced() ? [.emit(.becameSynced)] : [] }
+    mutating func noteSynced() -> [Effect] {
+        guard readiness.noteSynced() else { return [] }
+        // In a large cluster the news takes several steps to reach every node.
+        if isLarge { own.hastenHeartbeat(to: .zero) }
+        return [.emit(.becameSynced)]
+    }
 
     private mutating func becomeReady(
         isSynced: Bool, _ summary: TreeSummary, at now: EngineInstant
@@ -78,5 +83,6 @@ extension ReplicationEngine {
         for peer in peers { noteGap(peer.nodeID, at: now) }
         // The heartbeat tells the peers at once that this node can be a donor.
         return [.emit(.becameReady(isSynced: isSynced)), heartbeat(summary, at: now)]
+            + tellFirstPeer(summary, at: now)
     }
 }

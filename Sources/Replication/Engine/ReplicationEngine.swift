@@ -110,7 +110,7 @@ package struct ReplicationEngine: Sendable {
         if now >= own.nextHeartbeat {
             effects += lookForObstacles(at: now)
             effects.append(heartbeat(summary, at: now))
-            effects += advanceCollection(at: now) + askCopy(at: now)
+            effects += tellFirstPeer(summary, at: now) + advanceCollection(at: now) + askCopy(at: now)
         }
         effects += advanceSync(summary, at: now)
         effects += advancePeers(summary, at: now)
@@ -143,7 +143,7 @@ package struct ReplicationEngine: Sendable {
             }
         }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.
-        if !change.newcomers.isEmpty { effects.append(heartbeat(summary, at: now)) }
+        if !change.newcomers.isEmpty, !isLarge { effects.append(heartbeat(summary, at: now)) }
         return effects + advanceSync(summary, at: now)
     }
 
@@ -209,6 +209,9 @@ package struct ReplicationEngine: Sendable {
     /// peer then says nothing.
     static let maxHeardPeers = 30
 
+    /// Whether a heartbeat goes to only some of the peers.
+    var isLarge: Bool { table.count > Self.maxHeardPeers }
+
     /// Whether this peer has been silent for so long that its data may differ without notice.
     func isSilent(_ node: NodeID, at now: EngineInstant) -> Bool {
         isSilent(node, for: Self.usualDifference, at: now)
@@ -220,7 +223,7 @@ package struct ReplicationEngine: Sendable {
     }
 
     private func isSilent(_ node: NodeID, for time: Duration, at now: EngineInstant) -> Bool {
-        table.count <= Self.maxHeardPeers && table.state(node).report.silence(at: now) > time
+        !isLarge && table.state(node).report.silence(at: now) > time
     }
 
     private func lag(of node: NodeID, at now: EngineInstant) -> Duration? {

@@ -34,7 +34,9 @@ extension VersionChoice {
 
     /// The versions in a tag; `nil`: the tag is malformed.
     package static func versions(ofTag tag: String) -> ClosedRange<UInt8>? {
-        let bounds = tag.split(separator: "-", omittingEmptySubsequences: false).map { UInt8($0) }
+        let bounds = tag.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false).map {
+            UInt8(Substring($0))
+        }
         guard bounds.count == 2, let lowest = bounds[0], let highest = bounds[1], lowest <= highest else { return nil }
         return lowest...highest
     }
