@@ -57,8 +57,8 @@ let package = Package(
         .target(name: "CSockets"),
         // Where no Swift module imports them, nothing else tells the linker.
         .target(
-            name: "CRawLimits", dependencies: ["CLibZMQ", "CSodium"],
-            linkerSettings: ["sodium", "zmq"].map { .linkedLibrary($0) }),
+            name: "CRawLimits", dependencies: ["CLibZMQ", "CSQLite", "CSodium"],
+            linkerSettings: ["sodium", "sqlite3", "zmq"].map { .linkedLibrary($0) }),
         .target(name: "Runtime", dependencies: ["CSockets"], exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(name: "Reports", exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(name: "Prometheus", exclude: ["DESIGN.md"], swiftSettings: strict),
@@ -118,7 +118,7 @@ let package = Package(
             swiftSettings: strict + fast),
         .target(
             name: "TransportZMQ",
-            dependencies: ["CLibZMQ", "CSockets", "CSodium", "Keys", "Transport", "TransportKit", deques],
+            dependencies: ["CLibZMQ", "CSockets", "CSodium", "Keys", "Runtime", "Transport", "TransportKit", deques],
             exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
             name: "TransportUDP",
@@ -278,7 +278,7 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "SimulationTests",
-            dependencies: ["Cluster", "Membership", "Replication", "Simulation", "Store", "Transport"],
+            dependencies: ["Cluster", "Membership", "Replication", "Simulation", "Store", "TestSupport", "Transport"],
             exclude: ["regressions.txt"],
             swiftSettings: strict),
         .testTarget(

@@ -153,6 +153,10 @@ package final class SteppedStore {
         opened.queue.submit(request)
     }
 
+    /// See `Store.prove`. Not to be called while a transaction is being made.
+    @discardableResult
+    package func prove(rowCount: Int) throws(StoreError) -> Bool { try opened.core.prove(rowCount: rowCount) }
+
     /// Makes a whole pass of the scrub, with its repairs: see `Store.repair`.
     package func scrub() throws(StoreError) {
         var scrub = Scrub()

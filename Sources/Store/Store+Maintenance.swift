@@ -21,6 +21,12 @@ extension Store {
         try await chore { (core) throws(StoreError) in try core.repair(buckets: scrub?.suspects ?? []) }
     }
 
+    /// Makes a step of the first pass after a start from a saved tree. Writes wait meanwhile, for about 2 ms. Returns
+    /// whether the tree is known to be right. A wrong tree is made anew, and counts in `outsideChanges`.
+    package func prove() async throws(StoreError) -> Bool {
+        try await chore { (core) throws(StoreError) in try core.prove(rowCount: 1_024) }
+    }
+
     /// The database as it is now, with all acknowledged writes. The log cannot be reused while the snapshot lives. Use
     /// one snapshot at a time.
     package func snapshot() async throws(StoreError) -> Snapshot {
@@ -42,5 +48,4 @@ extension Store {
     /// Creates the todos in one transaction, as new writes of this node. A todo whose `externID` exists stays as it is.
     /// Returns the number of created todos.
     package func create(_ todos: [ImportedTodo]) async throws(StoreError) -> Int { try await write(.create(todos)) }
-
 }

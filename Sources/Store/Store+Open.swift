@@ -3,9 +3,9 @@ internal import Runtime
 extension Store {
     static let readerCount = 2
 
-    /// Opens, creates or takes over the database, reads all of it, and starts the threads.
+    /// Opens, creates or takes over the database, makes its tree, and starts the threads.
     ///
-    /// Blocks for about a second per million rows. Call it from a thread of your own, not from the cooperative pool. If
+    /// Without a saved tree it blocks for about a second per million rows. Call it from a thread of your own, not from the cooperative pool. If
     /// it throws, the todos are as they were: see `OpenedStore.init`.
     package static func open(_ configuration: StoreConfiguration) throws(StoreError) -> Store {
         let opened = try OpenedStore(configuration, readerCount: readerCount)

@@ -1,6 +1,7 @@
 import Replication
 @testable import Simulation
 @testable import Store
+import TestSupport
 import Testing
 import Transport
 
@@ -260,16 +261,6 @@ struct VirtualDiskTests {
         defer { lock.release() }
         try body(try Connection(path: disk.path, mode: .readWrite, vfsName: VirtualFiles().vfsName))
     }
-
-    /// Turns a file of this version into one of version 1.
-    private let toVersionOne = """
-        DROP TABLE collection; DROP TABLE rescued; DROP TRIGGER stamps_deleted;
-        DROP INDEX idx_todos_open_created_at; DROP INDEX idx_todos_completed_created_at;
-        CREATE INDEX idx_todos_created_at ON todos(created_at); CREATE INDEX idx_todos_completed ON todos(completed);
-        DROP TABLE cluster; DROP TRIGGER todos_inserted; DROP TRIGGER todos_updated; DROP TRIGGER todos_deleted; DROP TABLE removals;
-        ALTER TABLE stamps DROP COLUMN checksum; ALTER TABLE stamps DROP COLUMN edits;
-        ALTER TABLE tombstones DROP COLUMN checksum; PRAGMA user_version = 1;
-        """
 
     @Test("A read that fails at the start is reported as an I/O error, and the log stays")
     func failedReads() throws {

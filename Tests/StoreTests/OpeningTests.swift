@@ -1,6 +1,7 @@
 import Foundation
 import Replication
 @testable import Store
+import TestSupport
 import Testing
 import Transport
 

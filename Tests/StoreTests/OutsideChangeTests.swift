@@ -2,6 +2,7 @@ import CSQLite
 import Foundation
 import Replication
 @testable import Store
+import TestSupport
 import Testing
 import Transport
 

@@ -71,6 +71,9 @@ struct OtherProgram: ~Copyable {
         return rows
     }
 
+    /// Makes this connection write without running the triggers of the file.
+    func skipTriggers() { acs_disable_triggers(handle) }
+
     /// Makes SQLite leave the log when this connection is closed, as after a crash.
     func keepLog() { acs_keep_wal_on_close(handle) }
 }
@@ -175,29 +178,6 @@ let seedSchema = """
     CREATE INDEX idx_todos_created_at ON todos(created_at);
     CREATE INDEX idx_todos_completed ON todos(completed);
     CREATE UNIQUE INDEX idx_todos_extern_id ON todos(extern_id);
-    """
-
-/// Turns a file of the present version into one of version 3.
-let toVersionThree = """
-    DROP INDEX idx_todos_open_created_at;
-    CREATE INDEX idx_todos_created_at ON todos(created_at); CREATE INDEX idx_todos_completed ON todos(completed);
-    \(toVersionFour) PRAGMA user_version = 3;
-    """
-
-/// Turns a file of the present version into one of version 4.
-let toVersionFour = """
-    DROP TABLE collection; DROP TABLE rescued; DROP TRIGGER stamps_deleted;
-    ALTER TABLE removals DROP COLUMN presence_origin; PRAGMA user_version = 4;
-    """
-
-/// Turns a file of the present version into one of version 1.
-let toVersionOne = """
-    DROP INDEX idx_todos_open_created_at; DROP INDEX idx_todos_completed_created_at;
-    CREATE INDEX idx_todos_created_at ON todos(created_at); CREATE INDEX idx_todos_completed ON todos(completed);
-    \(toVersionFour)
-    DROP TABLE cluster; DROP TRIGGER todos_inserted; DROP TRIGGER todos_updated; DROP TRIGGER todos_deleted; DROP TABLE removals;
-    ALTER TABLE stamps DROP COLUMN checksum; ALTER TABLE stamps DROP COLUMN edits;
-    ALTER TABLE tombstones DROP COLUMN checksum; PRAGMA user_version = 1;
     """
 
 extension CreateOutcome {

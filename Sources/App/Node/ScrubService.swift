@@ -26,7 +26,7 @@ struct ScrubService: Service {
     func run() async {
         await cancelWhenGracefulShutdown {
             var (scrub, nextStep, pause) = (Scrub(), ContinuousClock.now, Duration.zero)
-            var tidying = tidying
+            var (tidying, isProved) = (tidying, false)
             while await SecondTick.next(after: pause) {
                 guard let store = parts.store else { continue }
                 var advanced: Scrub?
@@ -37,12 +37,13 @@ struct ScrubService: Service {
                     passes.add(scrub.passCount - passes.value)
                 }
                 let start = ContinuousClock.now
-                await repair(store, after: advanced)
+                await report(store) { () throws(StoreError) in try await store.repair(after: advanced) }
                 // Repairs that repeat hold up writes for at most a tenth of the time.
                 pause = min(start.duration(to: .now) * 9, Self.longestPause)
                 do throws(StoreError) { try await tidying.tick(store) } catch {
                     failures.note("The room of deleted todos could not be freed", reason: "\(error)")
                 }
+                if !isProved { isProved = await prove(store, &pause) }
             }
         }
         do throws(StoreError) { try await parts.store?.repair(after: nil) } catch {
@@ -50,10 +51,29 @@ struct ScrubService: Service {
         }
     }
 
-    private func repair(_ store: Store, after scrub: Scrub?) async {
+    /// Compares a saved tree with the rows, for most of a second. Returns whether the tree is known to be right.
+    private func prove(_ store: Store, _ pause: inout Duration) async -> Bool {
+        let end = ContinuousClock.now + .milliseconds(900)
+        while ContinuousClock.now < end, !Task.isCancelled {
+            let start = ContinuousClock.now
+            var isProved: Bool?
+            await report(store) { () throws(StoreError) in isProved = try await store.prove() }
+            guard let isProved else {
+                pause = min(start.duration(to: .now) * 9, Self.longestPause)
+                return false
+            }
+            if isProved { return true }
+            // The proof takes at most a third of the writer's time.
+            try? await Task.sleep(for: min(start.duration(to: .now) * 2, .milliseconds(100)))
+        }
+        return false
+    }
+
+    /// Runs a repair, and logs its failure and its findings.
+    private func report(_ store: Store, _ repair: () async throws(StoreError) -> Void) async {
         let mismatchCount = store.outsideChanges.mismatchedBuckets
         do throws(StoreError) {
-            try await store.repair(after: scrub)
+            try await repair()
         } catch .overloaded {
             // The next pass finds the same buckets.
         } catch {

@@ -48,6 +48,7 @@ extension Restamping {
             let references = try rows.references(connection)
             for reference in references { try rows.restamp(reference) }
             try rows.restampRemovals(connection)
+            try SavedTree.clear(connection)
             try CollectionRecord.change(connection) { $0.moveTimes(time) }
             let bound = HybridTime(
                 rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))

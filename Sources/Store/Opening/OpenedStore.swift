@@ -1,7 +1,7 @@
 internal import Replication
 internal import Transport
 
-/// An open database whose rows were read, with all that one writer and some readers need. It has no threads: `Store`
+/// An open database with its tree, and with all that one writer and some readers need. It has no threads: `Store`
 /// starts them, and `SteppedStore` is driven by its caller.
 ///
 /// For one thread at a time.
@@ -23,7 +23,8 @@ struct OpenedStore {
     /// Released only after the core's connection is closed.
     let lock: any DatabaseLock
 
-    /// Opens, creates or takes over the database, and reads all rows: about a second per million.
+    /// Opens, creates or takes over the database, and makes its tree. Without a saved tree that takes about a second per
+    /// million rows.
     ///
     /// If this throws, the file is as it was, even if it is of an older version or the seed's. A file of another
     /// program was not even opened for writing.
@@ -64,7 +65,7 @@ struct OpenedStore {
         core = WriterCore(
             try WriterConnection(
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion),
-            rows: rows, cluster: opening.cluster,
+            rows: rows, cluster: opening.cluster, keeper: opening.keeper,
             recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,

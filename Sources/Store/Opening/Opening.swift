@@ -1,12 +1,13 @@
 internal import Replication
 internal import Transport
 
-/// The first transactions on a file. One brings the file to this version, reads all rows, and takes over or repairs
-/// those that this node did not write. So a refused file stays as it was. The next one notes the start.
+/// The first transactions on a file. One brings the file to this version and restores the saved tree. Without one it
+/// reads all rows, and takes over or repairs those that this node did not write. So a refused file stays as it was. The next one notes the start.
 struct Opening {
     let nodeID: NodeID
     let cluster: ClusterIdentity
     private(set) var loaded = Loader.Loaded()
+    private(set) var keeper: TreeKeeper
     /// Its bound is durable.
     private(set) var clock: HybridClock
     private(set) var streamStart: UInt64 = 0
@@ -54,7 +55,10 @@ struct Opening {
             let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
             let bound = HybridTime(
                 rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
-            var opening = Self(nodeID: nodeID, cluster: cluster, clock: HybridClock(bound: bound))
+            var opening = Self(
+                nodeID: nodeID, cluster: cluster, clock: HybridClock(bound: bound),
+                keeper: TreeKeeper(minUnsavedCount: configuration.minUnsavedRows))
+            if try opening.restore(connection) { return opening }
             try opening.load(
                 Loader(
                     path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall, skipsSpoiltRows: false,
@@ -63,16 +67,27 @@ struct Opening {
         }
     }
 
-    private init(nodeID: NodeID, cluster: ClusterIdentity, clock: HybridClock) {
+    private init(nodeID: NodeID, cluster: ClusterIdentity, clock: HybridClock, keeper: TreeKeeper) {
         self.nodeID = nodeID
         self.cluster = cluster
         self.clock = clock
+        self.keeper = keeper
+    }
+
+    /// Returns `false` if the file has no usable saved tree.
+    private mutating func restore(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        guard let restored = try SavedTree.restore(of: cluster, connection) else { return false }
+        loaded.index = restored.index
+        keeper.begin(with: restored)
+        dataVersion = try connection.integer("PRAGMA data_version")
+        return true
     }
 
     private mutating func load(_ loader: borrowing Loader, _ connection: borrowing Connection) throws(StoreError) {
         let before = loaded.changes
         loaded = try loader.load(connection, &clock)
         loaded.changes += before
+        try keeper.begin(with: loaded, connection)
         dataVersion = try connection.integer("PRAGMA data_version")
         // Writes of other programs got stamps beyond the bound.
         if clock.latest > clock.bound, let bound = clock.reserve() {

@@ -90,7 +90,7 @@ final class ReaderPool: @unchecked Sendable {
         case .short: shortJobs.append(job)
         case .walk, .list: longJobs.append(job, isList: lane == .list)
         }
-        if waitingThreads > 0 { condition.signal() }
+        if waitingThreads > 0, lane == .short || longJobsRunning < maxLongJobsRunning { condition.signal() }
         return nil
     }
 
@@ -131,7 +131,8 @@ final class ReaderPool: @unchecked Sendable {
     private func longJobEnded() {
         condition.lock()
         longJobsRunning -= 1
-        condition.broadcast()
+        // This thread takes the next long job itself, unless short ones come first.
+        if isClosed || (!shortJobs.isEmpty && longJobs.count > 0) { condition.broadcast() }
         condition.unlock()
     }
 

@@ -6,7 +6,7 @@ enum Schema {
     /// "acsy": marks a database of this program (PRAGMA application_id).
     static let applicationID: Int32 = 0x6163_7379
     /// The number of the last migration (PRAGMA user_version).
-    static let version: Int32 = 5
+    static let version: Int32 = 6
 
     /// Brings a blank database, the seed's, or an older one of this program to `version`. Runs within the caller's
     /// transaction, which reads all rows before it commits, so that a refused file stays as it was. Returns `true` if
@@ -30,6 +30,7 @@ enum Schema {
             try connection.execute(collection)
             try CollectionRecord.migrate(connection)
         }
+        if found < 6 { try connection.execute(tree) }
         try connection.execute("PRAGMA application_id = \(applicationID); PRAGMA user_version = \(version)")
         return kind == .seed
     }
@@ -119,6 +120,19 @@ enum Schema {
     static let listIndexConditions = [
         "idx_todos_completed_created_at": "completed", "idx_todos_open_created_at": "NOT completed",
     ]
+
+    /// Version 6: see `SavedTree`. Any write of another program to the rows removes the header of the saved tree.
+    private static let tree =
+        "CREATE TABLE tree (part INTEGER PRIMARY KEY, value BLOB, checksum INTEGER NOT NULL);"
+        + ["todos", "stamps", "tombstones"].flatMap { table in
+            ["insert", "update", "delete"].map { write in
+                """
+                CREATE TRIGGER tree_after_\(write)_on_\(table) AFTER \(write) ON \(table) BEGIN
+                  DELETE FROM tree WHERE part = 0;
+                END;
+                """
+            }
+        }.joined()
 
     /// Version 5. `rescued` has the columns of `todos`. The triggers of version 2 delete the stamps after each removal, so
     /// the new trigger can add the origin to it.

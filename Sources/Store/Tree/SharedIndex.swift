@@ -52,10 +52,7 @@ final class SharedIndex: @unchecked Sendable {
             self.fence = fence
             rescued = rescuedCount ?? rescued
             guard !changes.isEmpty else { return }
-            for change in changes {
-                if let old = change.old { index.remove(old) }
-                if let new = change.new { index.insert(new) }
-            }
+            for change in changes { index.apply(change) }
             statistics.commitCount += 1
             statistics.rowCount += changes.count
             statistics.largestBatch = max(statistics.largestBatch, changes.count)

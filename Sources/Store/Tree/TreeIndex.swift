@@ -1,7 +1,7 @@
 internal import Replication
 
-/// The hash tree over all rows, and the references of the rows in each bucket. The store keeps it in memory: about 2
-/// MB, and 11 bytes per row. A value: do not keep a copy for longer than one read.
+/// The hash tree over all rows, and the references of the rows in each bucket. The store keeps it in memory: up to 2 MB,
+/// and about 3.5 bytes per row. A value: do not keep a copy for longer than one read.
 struct TreeIndex {
     /// A row in the tree: its digest, and its reference (see `StoredRow`).
     struct Entry {
@@ -9,36 +9,85 @@ struct TreeIndex {
         let reference: Int64
     }
 
+    /// Two sums over a set of entries. They differ if a row, its bucket or its reference differs.
+    struct Totals: Equatable {
+        fileprivate var hashes: UInt128 = 0
+        fileprivate var places: UInt64 = 0
+
+        mutating func add(_ entry: Entry) {
+            hashes &+= entry.digest.rowHash
+            places &+= Self.place(entry.reference, entry.digest.bucket)
+        }
+
+        mutating func subtract(_ entry: Entry) {
+            hashes &-= entry.digest.rowHash
+            places &-= Self.place(entry.reference, entry.digest.bucket)
+        }
+
+        fileprivate static func place(_ reference: Int64, _ bucket: UInt16) -> UInt64 {
+            UInt64(bitPattern: reference) &* (UInt64(bucket) + 1)
+        }
+    }
+
     private(set) var tree = HashTree()
-    /// References by bucket, in no order.
-    private var buckets = [[Int64]](repeating: [], count: HashTree.bucketCount)
+    private var lists = BucketArray(repeating: ReferenceList())
+    private(set) var totals = Totals()
     /// Number of todos, without tombstones.
     private(set) var todoCount = 0
 
     mutating func insert(_ entry: Entry) {
         tree.insert(entry.digest)
-        buckets[Int(entry.digest.bucket)].append(entry.reference)
+        lists[entry.digest.bucket].append(entry.reference)
+        totals.add(entry)
         if entry.reference > 0 { todoCount += 1 }
     }
 
-    /// `entry` must be in the tree.
+    /// Does nothing if the row is not in the tree. A saved tree may lack a row until `TreeProof` has noticed that.
     mutating func remove(_ entry: Entry) {
-        let bucket = Int(entry.digest.bucket)
-        guard let position = buckets[bucket].firstIndex(of: entry.reference) else {
-            preconditionFailure("row \(entry.reference) is not in bucket \(bucket) of the tree")
-        }
+        guard lists[entry.digest.bucket].remove(entry.reference) else { return }
         tree.remove(entry.digest)
-        let last = buckets[bucket].removeLast()
-        if position < buckets[bucket].count { buckets[bucket][position] = last }
-        if buckets[bucket].isEmpty { buckets[bucket] = [] }
+        totals.subtract(entry)
         if entry.reference > 0 { todoCount -= 1 }
+    }
+
+    mutating func apply(_ change: RowChange) {
+        if let old = change.old, let new = change.new, old.reference == new.reference,
+            old.digest.keyHash == new.digest.keyHash
+        {
+            // An update leaves the list of the bucket as it is.
+            tree.insert(new.digest)
+            tree.remove(old.digest)
+            totals.add(new)
+            totals.subtract(old)
+        } else {
+            if let old = change.old { remove(old) }
+            if let new = change.new { insert(new) }
+        }
     }
 
     /// The first bucket from `start` on that has rows.
     func firstUsedBucket(from start: Int) -> UInt16? {
-        tree.count == 0 ? nil : buckets[start...].firstIndex { !$0.isEmpty }.map { UInt16($0) }
+        guard tree.count > 0 else { return nil }
+        return (start..<HashTree.bucketCount).first { !lists[UInt16($0)].isEmpty }.map { UInt16($0) }
     }
 
     /// In no order.
-    func references(bucket: UInt16) -> [Int64] { buckets[Int(bucket)] }
+    func references(bucket: UInt16) -> [Int64] { lists[bucket].all }
+
+    /// The references as `ReferenceList` encodes them; empty for a bucket without rows.
+    func encodedReferences(bucket: UInt16) -> [UInt8] { lists[bucket].bytes }
+
+    /// Fills an empty bucket with its saved sum and its `encodedReferences`.
+    mutating func restore(bucket: UInt16, sum: UInt128, references: [UInt8]) {
+        var (count, todos, places) = (0, 0, UInt64(0))
+        lists[bucket] = ReferenceList(references) { reference in
+            count += 1
+            if reference > 0 { todos += 1 }
+            places &+= Totals.place(reference, bucket)
+        }
+        tree.add(sum, ofRows: count, to: bucket)
+        todoCount += todos
+        totals.hashes &+= sum
+        totals.places &+= places
+    }
 }

@@ -4,12 +4,16 @@ internal import Replication
 ///
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
+    /// What a transaction without requests does.
+    private enum Upkeep { case readAll, saveTree }
+
     private(set) var database: WriterConnection
     let rows: RowWriter
     /// The cluster, as committed.
     private var cluster: ClusterIdentity
     /// The cluster that the transaction under way takes over, and the rows as hashed with its key.
     private var adoption: (cluster: ClusterIdentity, loaded: Loader.Loaded?)?
+    private var keeper: TreeKeeper
     private let news: CommitNews
     private var recovery: FileRecovery
     private var damageReadings = DamageReadings()
@@ -19,12 +23,13 @@ final class WriterCore {
     private(set) var readingCount = 0
 
     init(
-        _ database: WriterConnection, rows: RowWriter, cluster: ClusterIdentity, recovery: FileRecovery,
-        news: CommitNews
+        _ database: WriterConnection, rows: RowWriter, cluster: ClusterIdentity, keeper: TreeKeeper,
+        recovery: FileRecovery, news: CommitNews
     ) {
         self.database = database
         self.rows = rows
         self.cluster = cluster
+        self.keeper = keeper
         self.recovery = recovery
         self.news = news
     }
@@ -53,6 +58,7 @@ final class WriterCore {
         recovery.forgetReaders()
         // This is the last moment at which a removed file can be read.
         try? recoverFiles()
+        saveTreeIfDue(isLast: true)
         // No time after `latest` was given out, so a restart need not skip ahead to the reserved bound. If one of these
         // two steps fails, nothing is lost.
         try? database.connection.transaction { () throws(StoreError) in
@@ -72,6 +78,7 @@ final class WriterCore {
         do throws(StoreError) {
             news.publish(try transactionWithRoom(work))
             for piece in work { piece.answer() }
+            saveTreeIfDue()
         } catch {
             // One request must not make the others fail, nor cost each of them a transaction.
             if work.count > 1, !error.concernsAllRequests, !isUnreadable {
@@ -103,6 +110,7 @@ final class WriterCore {
     /// Runs between transactions.
     func repair(buckets: [UInt16]) throws(StoreError) {
         try takeOutsideChanges()
+        saveTreeIfDue()
         guard !buckets.isEmpty else { return }
         let reader = try Reader(database.files)
         let count = try reader.snapshot { () throws(StoreError) in
@@ -110,9 +118,36 @@ final class WriterCore {
         }
         // A write of another program is no damage. The next call takes it over.
         guard count > 0, try database.dataVersion.current() == database.dataVersion.known else { return }
-        news.publish(OutsideChanges(mismatchedBuckets: count))
+        try readAnew(mismatchCount: count)
+    }
+
+    /// Makes a step of `TreeProof`, and reads all rows anew if the tree is wrong. Returns whether the tree is known to be
+    /// right now. Runs between transactions.
+    func prove(rowCount: Int) throws(StoreError) -> Bool {
+        guard keeper.proof != nil else { return true }
+        try keeper.proof?.step(rowCount: rowCount, cluster.hasher, database.connection)
+        // A write of another program is no damage. All rows are read after it, which ends the proof.
+        try takeOutsideChanges()
+        switch keeper.proof?.verdict {
+        case .open: return false
+        case .wrong: try readAnew(mismatchCount: 1)
+        case .right, nil: keeper.proof = nil
+        }
+        return true
+    }
+
+    private func readAnew(mismatchCount: Int) throws(StoreError) {
+        news.publish(OutsideChanges(mismatchedBuckets: mismatchCount))
         database.connection.dropCache()
-        news.publish(try transaction([], readsAnew: true))
+        news.publish(try transaction([], .readAll))
+    }
+
+    /// A save that fails loses nothing: the next start reads more rows.
+    private func saveTreeIfDue(isLast: Bool = false) {
+        guard keeper.takeDue(rowCount: news.shared.read { index, _ in index.tree.count }, isLast: isLast) else {
+            return
+        }
+        if let item = try? transaction([], .saveTree) { news.publish(item) }
     }
 
     /// On a full disk, the log itself may take the room. So it is moved into the database and
@@ -140,7 +175,7 @@ final class WriterCore {
         if !isUnreadable, damageReadings.isDue() {
             do throws(StoreError) {
                 // The repairs of this reading stay, even if the work fails again.
-                news.publish(try transaction([], readsAnew: true))
+                news.publish(try transaction([], .readAll))
                 let item = try transaction(work)
                 damageReadings.noteSuccess()
                 return item
@@ -158,7 +193,7 @@ final class WriterCore {
     /// Runs the work in one durable transaction. If it throws, nothing has changed except the
     /// clock, which does not go back.
     private func transaction(
-        _ work: [WriteQueue.Work], readsAnew: Bool = false
+        _ work: [WriteQueue.Work], _ upkeep: Upkeep? = nil
     ) throws(StoreError) -> CommitNews.Item {
         if let fault = database.files.fault {
             // The log alone may hold acknowledged writes.
@@ -174,7 +209,7 @@ final class WriterCore {
             let version = try database.dataVersion.current()
             // Another program has written while this one runs. It should not, but the tree has to stay right even then.
             isUnreadable = version != database.dataVersion.known
-            var reloaded = isUnreadable || readsAnew ? try readAll() : nil
+            var reloaded = isUnreadable || upkeep == .readAll ? try readAll() : nil
             isUnreadable = false
             for piece in work { try piece.run(self) }
             if let rehashed = adoption?.loaded {
@@ -182,6 +217,13 @@ final class WriterCore {
                 reloaded = rehashed
                 reloaded?.changes += changes
             }
+            var keeper = keeper
+            if let reloaded {
+                try keeper.begin(with: reloaded, database.connection)
+            } else if upkeep == .saveTree {
+                try keeper.save(news.shared, database.connection)
+            }
+            try keeper.note(rows.changes.tree, database.connection)
             try CollectionRecord.write(rows.fence.state, over: fence.state, database.connection)
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
@@ -191,6 +233,7 @@ final class WriterCore {
             try database.commit.run()
             database.clockBound.durable = bound
             database.dataVersion.known = version
+            self.keeper = keeper
             cluster = adoption?.cluster ?? cluster
             adoption = nil
             return CommitNews.Item(

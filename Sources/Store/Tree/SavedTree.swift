@@ -1,0 +1,168 @@
+internal import Replication
+internal import Transport
+
+/// The table `tree`: the hash tree as it was at one moment, and the changes since. See DESIGN.md, "The saved tree".
+///
+/// Each row of the table is one part with a checksum. Integers are big-endian.
+///
+///     part 0       header   cluster id u64, SQLite's schema version u64, last id u64
+///     1 to 256     leaves   of one top sum; for each bucket with rows:
+///                           low byte of the bucket u8, sum u128, length u32, `ReferenceList`
+///     from 257     changes  of one transaction; for each entry:
+///                           u8 (0 removed, 1 inserted), key hash u64, row hash u128, reference u64
+///
+/// The saved tree covers all tombstones, and the todos up to the last id. Later todos are read from their table.
+enum SavedTree {
+    /// A tree that a start has made without reading all rows.
+    struct Restored {
+        var index = TreeIndex()
+        /// The greatest id in `todos` when the tree was saved.
+        var lastID: Int64
+        /// Number of changes and of later todos.
+        var unsavedCount = 0
+        /// The totals of the rows that were not read.
+        var unread = TreeIndex.Totals()
+    }
+
+    private static let firstChange = Int64(HashTree.fanOut + 1)
+
+    // MARK: Writing, within the caller's transaction
+
+    /// Replaces the saved tree. `shared` must hold the rows of the tables. Returns the last id.
+    static func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
+        try clear(connection)
+        let lastID = try connection.integer("SELECT max(id) FROM todos")
+        try append(try header(shared.cluster, connection) + bytes(of: lastID), connection)
+        for top in 0..<HashTree.fanOut {
+            // Only the caller's thread changes the index, so other threads may have the lock in between.
+            try append(shared.read { index, _ in leaves(of: UInt16(top), in: index) }, connection)
+        }
+        return lastID
+    }
+
+    /// Notes the changes of the rows that the saved tree covers.
+    static func log(_ changes: [RowChange], lastID: Int64, _ connection: borrowing Connection) throws(StoreError) {
+        var part: [UInt8] = []
+        func note(_ entry: TreeIndex.Entry?, isInserted: Bool) {
+            guard let entry, entry.reference <= lastID else { return }
+            part.append(isInserted ? 1 : 0)
+            part.append(bigEndian: entry.digest.keyHash)
+            part.append(bigEndian: entry.digest.rowHash)
+            part.append(bigEndian: UInt64(bitPattern: entry.reference))
+        }
+        for change in changes {
+            note(change.old, isInserted: false)
+            note(change.new, isInserted: true)
+        }
+        if !part.isEmpty { try append(part, connection) }
+    }
+
+    /// The next start reads all rows.
+    static func clear(_ connection: borrowing Connection) throws(StoreError) {
+        // Without a condition SQLite would write a page even if the table is empty.
+        try connection.execute("DELETE FROM tree WHERE part >= 0")
+    }
+
+    private static func header(
+        _ cluster: ClusterIdentity, _ connection: borrowing Connection
+    ) throws(StoreError) -> [UInt8] {
+        bytes(of: Int64(bitPattern: cluster.id)) + bytes(of: try connection.integer("PRAGMA schema_version"))
+    }
+
+    private static func bytes(of value: Int64) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(bigEndian: UInt64(bitPattern: value))
+        return bytes
+    }
+
+    private static func leaves(of top: UInt16, in index: TreeIndex) -> [UInt8] {
+        var part: [UInt8] = []
+        for low in UInt8.min...UInt8.max {
+            let bucket = top << 8 | UInt16(low)
+            let references = index.encodedReferences(bucket: bucket)
+            guard !references.isEmpty else { continue }
+            part.append(low)
+            part.append(bigEndian: index.tree.sum(bucket: bucket))
+            part.append(bigEndian: UInt32(references.count))
+            part += references
+        }
+        return part
+    }
+
+    private static func append(_ part: [UInt8], _ connection: borrowing Connection) throws(StoreError) {
+        let insert = try Statement(
+            "INSERT INTO tree VALUES (coalesce((SELECT max(part) + 1 FROM tree), 0), ?1, ?2)", on: connection)
+        if part.isEmpty { try insert.bindNull(at: 1) } else { try insert.bind(blob: part, at: 1) }
+        try insert.bind(RowChecksum.of(part), at: 2)
+        try insert.run()
+    }
+
+    // MARK: Reading
+
+    /// `nil`: there is no saved tree, it is damaged, or it is not that of these tables. All rows must be read then.
+    static func restore(
+        of cluster: ClusterIdentity, _ connection: borrowing Connection
+    ) throws(StoreError) -> Restored? {
+        guard var restored = try readParts(of: cluster, connection) else { return nil }
+        restored.unread = restored.index.totals
+        let later = try Statement(RowColumns.todos + " WHERE t.id > ?1", on: connection)
+        try later.bind(restored.lastID, at: 1)
+        let hasher = cluster.hasher
+        while try later.step() {
+            guard let row = try later.vouchedRow(isTombstone: false) else { return nil }
+            restored.index.insert(TreeIndex.Entry(digest: hasher.digest(row), reference: later.integer(0)))
+            restored.unsavedCount += 1
+        }
+        return restored
+    }
+
+    private static func readParts(
+        of cluster: ClusterIdentity, _ connection: borrowing Connection
+    ) throws(StoreError) -> Restored? {
+        let header = try header(cluster, connection)
+        let parts = try Statement("SELECT part, value, checksum FROM tree ORDER BY part", on: connection)
+        var (restored, number) = (Restored(lastID: 0), Int64(0))
+        while try parts.step() {
+            let part = parts.withRawBytes(1) { Array($0) }
+            guard parts.integer(0) == number, RowChecksum.of(part) == parts.integer(2) else { return nil }
+            var reader = ByteReader(part)
+            do throws(ByteReader.Truncated) {
+                switch number {
+                case 0:
+                    guard try reader.slice(header.count).elementsEqual(header) else { return nil }
+                    restored.lastID = Int64(bitPattern: try reader.integer())
+                case ..<firstChange: try readLeaves(&reader, of: UInt16(number - 1), into: &restored.index)
+                default: try readChanges(&reader, into: &restored)
+                }
+            } catch { return nil }
+            number += 1
+        }
+        return number >= firstChange ? restored : nil
+    }
+
+    private static func readLeaves(
+        _ reader: inout ByteReader, of top: UInt16, into index: inout TreeIndex
+    ) throws(ByteReader.Truncated) {
+        while !reader.isAtEnd {
+            let (low, sum) = (try reader.integer(UInt8.self), try reader.integer(UInt128.self))
+            let references = Array(try reader.slice(Int(try reader.integer(UInt32.self))))
+            index.restore(bucket: top << 8 | UInt16(low), sum: sum, references: references)
+        }
+    }
+
+    private static func readChanges(
+        _ reader: inout ByteReader, into restored: inout Restored
+    ) throws(ByteReader.Truncated) {
+        var removed: TreeIndex.Entry?
+        while !reader.isAtEnd {
+            let isInserted = try reader.integer(UInt8.self) == 1
+            let digest = RowDigest(keyHash: try reader.integer(), rowHash: try reader.integer())
+            let entry = TreeIndex.Entry(digest: digest, reference: Int64(bitPattern: try reader.integer()))
+            // A removal and the insertion after it are one update if they have one key and one reference.
+            restored.index.apply(RowChange(old: removed, new: isInserted ? entry : nil))
+            removed = isInserted ? nil : entry
+            restored.unsavedCount += 1
+        }
+        restored.index.apply(RowChange(old: removed, new: nil))
+    }
+}

@@ -1,0 +1,53 @@
+internal import Replication
+
+/// Keeps the saved tree in step with the rows, and decides when it is saved anew. A value: the writer changes a copy in
+/// a transaction, and keeps the copy after the commit.
+struct TreeKeeper {
+    /// A start reads at most this many rows and changes besides the saved tree: about a second.
+    private static let maxUnsavedCount = 500_000
+
+    /// The proof of the tree that this start has restored; `nil`: the tree is known to be right.
+    var proof: TreeProof?
+    /// See `SavedTree.Restored.lastID`; `nil`: no tree is saved.
+    private var lastID: Int64?
+    /// Rows and changes that a start would have to read.
+    private var unsavedCount = 0
+    /// The tree leaves out spoilt rows. It is not saved then, since the next start must refuse them.
+    private var isWhole = true
+    private let minUnsavedCount: Int
+
+    /// See `StoreConfiguration.minUnsavedRows`.
+    init(minUnsavedCount: Int) { self.minUnsavedCount = minUnsavedCount }
+
+    /// The start has restored the saved tree.
+    mutating func begin(with restored: SavedTree.Restored) {
+        (proof, lastID, unsavedCount) = (TreeProof(restored), restored.lastID, restored.unsavedCount)
+    }
+
+    /// All rows were read. The saved tree may be wrong, and is removed.
+    mutating func begin(with loaded: Loader.Loaded, _ connection: borrowing Connection) throws(StoreError) {
+        try SavedTree.clear(connection)
+        (proof, lastID, unsavedCount, isWhole) = (nil, nil, loaded.index.tree.count, loaded.spoiltCount == 0)
+    }
+
+    /// Call this within the transaction that makes the changes.
+    mutating func note(_ changes: [RowChange], _ connection: borrowing Connection) throws(StoreError) {
+        unsavedCount += changes.count
+        proof?.note(changes)
+        if let lastID { try SavedTree.log(changes, lastID: lastID, connection) }
+    }
+
+    /// Whether to save now. A save costs as much as the tree is large, so larger trees are saved more rarely. `isLast`:
+    /// the store closes. After `true` the count begins anew, so that a save that fails is not repeated at once.
+    mutating func takeDue(rowCount: Int, isLast: Bool) -> Bool {
+        let share = isLast ? 0 : min(rowCount / 4, Self.maxUnsavedCount)
+        guard isWhole, unsavedCount >= max(minUnsavedCount, share) else { return false }
+        unsavedCount = 0
+        return true
+    }
+
+    /// Runs within the caller's transaction, which has changed no row.
+    mutating func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) {
+        lastID = try SavedTree.save(shared, connection)
+    }
+}
