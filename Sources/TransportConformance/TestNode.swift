@@ -51,7 +51,7 @@ public final class TestNode: @unchecked Sendable {
             switch event {
             case .connected(let address): addresses.insert(address)
             case .disconnected(let address): addresses.remove(address)
-            case .unheard, .refused, .dropped: break
+            case .unheard, .tooManyNodes, .refused, .dropped: break
             }
         }
     }

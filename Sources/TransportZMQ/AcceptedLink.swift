@@ -7,12 +7,14 @@ final class AcceptedLink {
     let id: [UInt8]
     /// The descriptor of the connection. A later connection may get the same number.
     let descriptor: CInt
+    let hello: Hello
     /// When the peer last reported that it receives this node's broadcasts.
     private(set) var subscribedAt: ContinuousClock.Instant?
     /// Since when the ROUTER has had no room for the peer's frames; `nil` while it has room.
     private(set) var fullSince: ContinuousClock.Instant?
 
-    init(_ link: Link, id: [UInt8], descriptor: CInt) {
+    init(_ link: Link, id: [UInt8], descriptor: CInt, hello: Hello) {
+        self.hello = hello
         self.link = link
         self.id = id
         self.descriptor = descriptor

@@ -14,8 +14,11 @@ final class Acceptor {
     private var losses = LossWatch()
     /// When to try the full links again.
     private var nextRetry: ContinuousClock.Instant?
+    /// Called when a link has begun or ended.
+    private let onChange: () -> Void
 
-    init(_ shared: SharedParts, router: BoundSocket, exchanges: AcceptedExchanges) {
+    init(_ shared: SharedParts, router: BoundSocket, exchanges: AcceptedExchanges, onChange: @escaping () -> Void) {
+        self.onChange = onChange
         self.shared = shared
         self.router = router
         self.exchanges = exchanges
@@ -30,7 +33,10 @@ final class Acceptor {
 
     /// Ends all links. libzmq may linger to send what it holds.
     func close() {
-        for link in links.all { link.link.failAll(.closed) }
+        for link in links.all {
+            shared.events.dropped(.unreachable, count: link.link.dropUnicasts())
+            link.link.failAll(.closed)
+        }
         router.close()
     }
 
@@ -123,17 +129,11 @@ final class Acceptor {
         link.lastHeard = now
         switch result {
         case .success(.open(let number, let channel)): accept(number, channel, over: accepted)
-        case .success(.unicast(let channel, let message)):
-            link.noteArrived(message.count)
-            shared.traffic.append(message, from: link.address, .unicast, on: channel)
-        case .success(.unicasts(let channel, let messages)):
-            link.noteArrived(messages.reduce(0) { $0 + LinkMessage.packedOverheadBytes + $1.count })
-            shared.traffic.append(unicasts: messages, from: link.address, on: channel)
         case .success(.subscribed):
             let isNews = accepted.noteSubscribed(at: now)
             if isNews, shared.peers.contains(link.address) { reportConnected(accepted) }
         case .success(let message):
-            if !link.take(message) { shared.events.dropped(.malformed) }
+            if !link.deliver(message, to: shared.traffic), !link.take(message) { shared.events.dropped(.malformed) }
         case .failure(let error): shared.events.dropped(error)
         }
         if link.hasWaiting { pump(accepted) }
@@ -152,7 +152,8 @@ final class Acceptor {
     }
 
     private func greet(_ hello: Hello, from id: [UInt8], at address: PeerAddress, _ descriptor: CInt) {
-        let link = Link(address: address, socket: router.socket, routingID: id) { [unowned exchanges] stream in
+        let link = Link(address: address, socket: router.socket, routingID: id, tally: shared.traffic.unicasts) {
+            [unowned exchanges] stream in
             exchanges.noteOver(stream)
         }
         guard hello.commonVersion(with: shared.configuration.versions) != nil else {
@@ -170,8 +171,9 @@ final class Acceptor {
             return
         }
         guard link.transmit(LinkMessage.welcome(shared.local.hello).encoded()) == .sent else { return }
-        links.insert(AcceptedLink(link, id: id, descriptor: descriptor))
+        links.insert(AcceptedLink(link, id: id, descriptor: descriptor, hello: hello))
         losses.noteLink()
+        onChange()
     }
 
     private func refuse(_ link: Link) {
@@ -182,8 +184,14 @@ final class Acceptor {
 
     // MARK: Sending
 
+    /// Number of addresses for which `link(to:)` has a link.
+    var sharedCount: Int { links.sharedCount }
+
+    /// The link that the node at `address` has made, if that node takes messages over it.
+    func link(to address: PeerAddress) -> AcceptedLink? { links.link(to: address) }
+
     /// Sends what waits for a link. A full link is tried again later, since the ROUTER does not report new room.
-    private func pump(_ link: AcceptedLink) {
+    func pump(_ link: AcceptedLink) {
         switch link.link.pump() {
         case .sent: link.note(isFull: false)
         case .full:
@@ -225,6 +233,9 @@ final class Acceptor {
     }
 
     private func forget(_ link: AcceptedLink) {
-        if links.remove(link) { link.link.failAll(.closed) }
+        guard links.remove(link) else { return }
+        shared.events.dropped(.unreachable, count: link.link.dropUnicasts())
+        link.link.failAll(.closed)
+        onChange()
     }
 }

@@ -5,12 +5,6 @@ import TransportKit
 /// The links that this node makes: dialling, the welcome, failures with their reasons, and
 /// redials. Confined to the owner thread.
 final class Dialler {
-    /// Where the unicasts to one address go.
-    enum Way {
-        case link(Dial)
-        case nowhere(DropCause)
-    }
-
     private let shared: SharedParts
     /// By the address that was dialled.
     private var dials: [PeerAddress: Dial] = [:]
@@ -19,16 +13,21 @@ final class Dialler {
     private var exchanges: [ObjectIdentifier: (stream: ExchangeStream, dial: Dial)] = [:]
     /// The earliest deadline of dials and redials.
     private var deadline = CachedDeadline()
+    private var pace = DialPace()
+    /// Whether messages to an address go over a link that its node has made.
+    private let isShared: (PeerAddress) -> Bool
     /// Called with each welcome, once the link is up.
     private let onWelcome: (PeerAddress, Hello) -> Void
     /// Called when a link ends that was up.
     private let onLoss: (PeerAddress) -> Void
 
     init(
-        _ shared: SharedParts, onWelcome: @escaping (PeerAddress, Hello) -> Void,
+        _ shared: SharedParts, isShared: @escaping (PeerAddress) -> Bool,
+        onWelcome: @escaping (PeerAddress, Hello) -> Void,
         onLoss: @escaping (PeerAddress) -> Void
     ) {
         self.shared = shared
+        self.isShared = isShared
         self.onWelcome = onWelcome
         self.onLoss = onLoss
         backOffs = BackOffTable(maxCount: shared.configuration.maxLinks)
@@ -36,6 +35,10 @@ final class Dialler {
 
     // MARK: Requests
 
+    /// Number of links, those that are not up yet included.
+    var count: Int { dials.count }
+
+    /// The peers have changed, or which of them need a link.
     func notePeersChanged() { deadline.invalidate() }
 
     /// The address no longer belongs to a peer. Its link ends unless an exchange uses it.
@@ -58,7 +61,7 @@ final class Dialler {
 
     /// The link to an address, dialled if there is none; `nil` when no link can be made now.
     @discardableResult
-    func dial(_ address: PeerAddress) -> Dial? {
+    private func dial(_ address: PeerAddress) -> Dial? {
         if let dial = dials[address] { return dial }
         do throws(TransportError) {
             guard dials.count < shared.configuration.maxLinks else { throw .failed(reason: "too many links") }
@@ -74,14 +77,13 @@ final class Dialler {
         }
     }
 
-    /// Where messages to an address go. A link counts as used from now on.
-    func way(to address: PeerAddress, on channel: Channel) -> Way {
-        if shared.peers.takes(channel, address) == false { return .nowhere(.unsupported) }
+    /// The link for a message to an address, which counts as used from now on; `nil`: the address cannot be reached.
+    func dial(forMessageTo address: PeerAddress) -> Dial? {
         // Messages do not dial an address during its back-off.
-        if dials[address] == nil, let end = backOffs.end(of: address), end > .now { return .nowhere(.unreachable) }
-        guard let dial = dial(address) else { return .nowhere(.unreachable) }
-        dial.lastUsed = .now
-        return .link(dial)
+        if dials[address] == nil, let end = backOffs.end(of: address), end > .now { return nil }
+        let dial = dial(address)
+        dial?.lastUsed = .now
+        return dial
     }
 
     /// Tells a peer that this node receives its broadcasts, if there is a link to the peer.
@@ -161,6 +163,7 @@ final class Dialler {
         }
         let dial = Dial(link, over: connection, until: end)
         do throws(TransportError) {
+            if shared.peers.isLarge { for option in SocketKind.rarePings { try connection.socket.set(option) } }
             try connection.connect(
                 to: address, from: shared.local,
                 onEvent: { [unowned self, unowned dial] event in note(event, of: dial) },
@@ -206,7 +209,9 @@ final class Dialler {
         if dials[dial.address] === dial { dials[dial.address] = nil }
         deadline.invalidate()
         if wasUp {
-            if shared.peers.contains(dial.address) { shared.events.queue.append([.disconnected(dial.address)]) }
+            if !isWanted, shared.peers.contains(dial.address) {
+                shared.events.queue.append([.disconnected(dial.address)])
+            }
             backOffs.reset(dial.address)
             onLoss(dial.address)
         }
@@ -242,12 +247,12 @@ final class Dialler {
         for (address, dial) in dials {
             if let deadline = dial.deadline {
                 earliest = earlier(earliest, deadline)
-            } else if !shared.peers.contains(address) {
-                earliest = earlier(earliest, dial.lastUsed + shared.configuration.strangerTimeout)
+            } else if let limit = idleLimit(of: address) {
+                earliest = earlier(earliest, dial.lastUsed + limit)
             }
         }
-        for address in shared.peers.addresses where dials[address] == nil {
-            earliest = earlier(earliest, backOffs.end(of: address) ?? .now)
+        for address in shared.peers.addresses where dials[address] == nil && !isShared(address) {
+            earliest = earlier(earliest, max(backOffs.end(of: address) ?? pace.next, pace.next))
         }
         return earliest
     }
@@ -256,20 +261,26 @@ final class Dialler {
     func advance(to now: ContinuousClock.Instant) {
         if deadline.isDue(at: now) {
             deadline.invalidate()
-            for (address, dial) in dials { advance(dial, isPeer: shared.peers.contains(address), to: now) }
-            for address in shared.peers.addresses where dials[address] == nil {
-                if backOffs.end(of: address) ?? now <= now { dial(address) }
+            for dial in dials.values { advance(dial, to: now) }
+            for address in shared.peers.addresses where dials[address] == nil && !isShared(address) {
+                if backOffs.end(of: address) ?? now <= now, pace.take(at: now) { dial(address) }
             }
         }
         backOffs.advance(to: now)
     }
 
-    private func advance(_ dial: Dial, isPeer: Bool, to now: ContinuousClock.Instant) {
+    private func advance(_ dial: Dial, to now: ContinuousClock.Instant) {
         if let deadline = dial.deadline {
             if deadline <= now { lose(dial, .noAnswer) }
-        } else if !isPeer, dial.lastUsed + shared.configuration.strangerTimeout <= now {
+        } else if let limit = idleLimit(of: dial.address), dial.lastUsed + limit <= now {
             if dial.link.hasStreams { dial.lastUsed = now } else { lose(dial, .closed, isWanted: true) }
         }
+    }
+
+    /// How long a link may be unused; `nil`: for ever.
+    private func idleLimit(of address: PeerAddress) -> Duration? {
+        if isShared(address) { return shared.configuration.spareTimeout }
+        return shared.peers.contains(address) ? nil : shared.configuration.strangerTimeout
     }
 
     // MARK: What happens to a link
@@ -339,6 +350,8 @@ final class Dialler {
             if case .accepted(let number) = message {
                 guard let stream = dial.link.stream(number), !stream.opened() else { return }
                 dial.link.note(stream)
+            } else if dial.hello?.sharesLinks == true, dial.link.deliver(message, to: shared.traffic) {
+                return
             } else if !dial.link.take(message) {
                 shared.events.dropped(.malformed)
             }

@@ -9,6 +9,7 @@ internal import Transport
 ///     publish port  u16                            where its XPUB listens
 ///     publish host  length u8 (0, 4 or 16), bytes  where its XPUB listens; 0: on the host of this connection
 ///     cluster       length u8 (1 to 64), bytes     the name of the sender's cluster
+///     features      u8, may be missing             bit 0: it takes relays, and unicasts over links that it made
 ///
 /// This layout never changes. Readers ignore what follows the last field, which is reserved for later versions: nodes
 /// of any two versions can tell each other that they have none in common. A port is 0 where the sender does not listen.
@@ -30,11 +31,13 @@ package struct Hello: Hashable, Sendable {
     let publishHost: PeerAddress.Host?
     /// The sender's cluster.
     let cluster: ClusterName
+    /// Whether the sender takes relays, and unicasts over the links that it has made itself. Older builds do not.
+    let sharesLinks: Bool
 
     /// `stream` must not be 0, `versions` must not contain 0.
     init(
         versions: ClosedRange<UInt8> = Hello.versions, stream: UInt64, port: UInt16, publishPort: UInt16,
-        publishHost: PeerAddress.Host? = nil, cluster: ClusterName = .standard
+        publishHost: PeerAddress.Host? = nil, cluster: ClusterName = .standard, sharesLinks: Bool = false
     ) {
         precondition(stream != 0, "the stream id of a hello is 0")
         precondition(versions.lowerBound > 0, "the versions of a hello are \(versions)")
@@ -44,6 +47,7 @@ package struct Hello: Hashable, Sendable {
         self.publishPort = publishPort
         self.publishHost = publishHost.map { PeerAddress(host: $0, port: 0).host }
         self.cluster = cluster
+        self.sharesLinks = sharesLinks
     }
 
     /// The highest version that the sender and `other` both speak; `nil` when there is none.
@@ -64,9 +68,11 @@ package struct Hello: Hashable, Sendable {
             guard let address = PeerAddress(hostBytes: hostBytes[...], port: 0) else { throw .malformed }
             publishHost = address.host
         }
+        let cluster = try Self.readCluster(from: &reader)
+        let features: UInt8 = reader.isAtEnd ? 0 : try reader.integer()
         self.init(
             versions: versions, stream: stream, port: port, publishPort: publishPort, publishHost: publishHost,
-            cluster: try Self.readCluster(from: &reader))
+            cluster: cluster, sharesLinks: features & 1 == 1)
     }
 
     /// Appends everything behind the type byte.
@@ -79,6 +85,7 @@ package struct Hello: Hashable, Sendable {
         bytes.append(UInt8(hostBytes.count))
         bytes += hostBytes
         Self.append(cluster, to: &bytes)
+        if sharesLinks { bytes.append(1) }
     }
 
     /// Appends the name of a cluster. A refusal contains it too.

@@ -47,7 +47,9 @@ final class Link {
     func enqueue(_ message: LinkMessage) { outbox.append(message) }
 
     /// Returns how many older messages were dropped.
-    func enqueue(unicast message: [UInt8], on channel: Channel) -> Int { outbox.append(unicast: message, on: channel) }
+    func enqueue(unicast message: [UInt8], on channel: Channel, isRelay: Bool = false) -> Int {
+        outbox.append(unicast: message, on: channel, isRelay: isRelay)
+    }
 
     /// See `LinkOutbox.isOverwhelmed`.
     var isOverwhelmed: Bool { outbox.isOverwhelmed }
@@ -162,13 +164,30 @@ final class Link {
         case .reset(let number, _):
             streams[number]?.fail(.closed)
             forget(number)
-        case .hello, .welcome, .refusal, .unicast, .unicasts, .subscribed, .open, .accepted: return false
+        case .hello, .welcome, .refusal, .unicast, .unicasts, .relays, .subscribed, .open, .accepted: return false
+        }
+        return true
+    }
+
+    /// Hands unicasts and relays to `traffic`. Returns `false` for any other message.
+    func deliver(_ message: LinkMessage, to traffic: Traffic) -> Bool {
+        func deliver(_ messages: [[UInt8]], _ delivery: Arrival.Delivery, on channel: Channel) {
+            noteArrived(messages.reduce(0) { $0 + LinkMessage.packedOverheadBytes + $1.count })
+            traffic.append(messages, from: address, delivery, on: channel)
+        }
+        switch message {
+        case .unicast(let channel, let message):
+            noteArrived(message.count)
+            traffic.append(message, from: address, .unicast, on: channel)
+        case .unicasts(let channel, let messages): deliver(messages, .unicast, on: channel)
+        case .relays(let channel, let messages): deliver(messages, .broadcast(reachedEveryone: false), on: channel)
+        default: return false
         }
         return true
     }
 
     /// A frame has arrived with `bytes` bytes behind its channel or flags.
-    func noteArrived(_ bytes: Int) {
+    private func noteArrived(_ bytes: Int) {
         if let report = window.noteArrived(bytes) { enqueue(.arrived(bytes: report)) }
     }
 

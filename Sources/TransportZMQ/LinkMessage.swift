@@ -13,6 +13,7 @@ import TransportKit
 ///     arrived     u8 07, bytes u32                    what arrived since the last such message
 ///     unicasts    u8 08, channel u8, messages, two or more, to the end:
 ///                 length u32, `length` bytes          several unicasts that waited together, in order
+///     relays      u8 09, as unicasts, one or more     broadcasts that the receiver passes on; see `Overlay`
 ///     open        u8 10, exchange u32, channel u8     the sender wants an exchange
 ///     accepted    u8 11, exchange u32
 ///     reset       u8 12, exchange u32, reason u8 (1 busy, 2 closed)
@@ -20,7 +21,7 @@ import TransportKit
 ///     credit      u8 14, exchange u32, bytes u32      what was read
 ///     end         u8 15, exchange u32                 the sender neither sends nor reads any more
 ///
-/// `arrived` counts the frames of unicast, unicasts and data: the bytes behind channel or flags,
+/// `arrived` counts the frames of unicast, unicasts, relays and data: the bytes behind channel or flags,
 /// and `frameCost` for each frame.
 ///
 /// Types are hexadecimal. Hello, welcome and refusal never change. The other layouts belong to the version that both
@@ -33,6 +34,8 @@ package enum LinkMessage: Hashable, Sendable {
     case unicast(Channel, message: [UInt8])
     /// Two messages or more.
     case unicasts(Channel, messages: [[UInt8]])
+    /// One message or more.
+    case relays(Channel, messages: [[UInt8]])
     case subscribed
     case ping
     case arrived(bytes: UInt32)
@@ -59,6 +62,7 @@ package enum LinkMessage: Hashable, Sendable {
         case ping = 0x06
         case arrived = 0x07
         case unicasts = 0x08
+        case relays = 0x09
         case open = 0x10
         case accepted = 0x11
         case reset = 0x12
@@ -91,6 +95,7 @@ package enum LinkMessage: Hashable, Sendable {
                 $0 += message
             }
         case .unicasts(let channel, let messages): return Self.packed(messages, channel)
+        case .relays(let channel, let messages): return Self.packed(messages, channel, areRelays: true)
         case .subscribed: return Self.frame(.subscribed) { _ in }
         case .ping: return Self.frame(.ping) { _ in }
         case .arrived(let bytes): return Self.frame(.arrived) { $0.append(bigEndian: bytes) }
@@ -108,11 +113,11 @@ package enum LinkMessage: Hashable, Sendable {
         }
     }
 
-    /// Encodes `unicasts`. There must be at least two messages.
-    static func packed(_ messages: some Collection<[UInt8]>, _ channel: Channel) -> [UInt8] {
-        precondition(messages.count >= 2, "\(messages.count) messages are packed")
+    /// Encodes `unicasts`, of at least two messages, or `relays`, of at least one.
+    static func packed(_ messages: some Collection<[UInt8]>, _ channel: Channel, areRelays: Bool = false) -> [UInt8] {
+        precondition(messages.count >= (areRelays ? 1 : 2), "\(messages.count) messages are packed")
         let bytes = messages.reduce(0) { $0 + packedOverheadBytes + $1.count }
-        return frame(.unicasts, capacity: bytes + 1) {
+        return frame(areRelays ? .relays : .unicasts, capacity: bytes + 1) {
             $0.append(channel.rawValue)
             for message in messages {
                 $0.append(bigEndian: UInt32(message.count))
@@ -134,7 +139,8 @@ package enum LinkMessage: Hashable, Sendable {
         case .refusal:
             return .refusal(
                 versions: try Hello.readVersions(from: &reader), cluster: try Hello.readCluster(from: &reader))
-        case .unicast, .unicasts, .subscribed, .ping, .arrived, .open, .accepted, .reset, .data, .credit, .end: break
+        case .unicast, .unicasts, .relays, .subscribed, .ping, .arrived, .open, .accepted, .reset, .data, .credit, .end:
+            break
         }
         let message = try read(kind, from: &reader)
         guard reader.isAtEnd else { throw .malformed }
@@ -155,13 +161,14 @@ package enum LinkMessage: Hashable, Sendable {
         switch kind {
         case .hello, .welcome, .refusal: throw .malformed
         case .unicast: return .unicast(try reader.channel(), message: reader.rest())
-        case .unicasts:
+        case .unicasts, .relays:
             let channel = try reader.channel()
             var messages: [[UInt8]] = []
             repeat {
                 guard let length = Int(exactly: try reader.integer(UInt32.self)) else { throw .malformed }
                 messages.append(try reader.run(length))
             } while !reader.isAtEnd
+            if kind == .relays { return .relays(channel, messages: messages) }
             // A single message must be a `unicast`.
             guard messages.count >= 2 else { throw .malformed }
             return .unicasts(channel, messages: messages)

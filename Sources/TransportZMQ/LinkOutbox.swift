@@ -15,17 +15,18 @@ struct LinkOutbox {
     static let maxWaitingControl = 8_192
 
     private var control = Deque<[UInt8]>()
-    private var membership: UnicastQueue
-    private var replication: UnicastQueue
+    /// In the order in which they go out: unicasts and relays of membership, then those of replication.
+    private var queues: [UnicastQueue]
     /// The frame that libzmq had no room for.
     private var refused: Frame?
 
     init(tally: UnicastTally) {
-        membership = UnicastQueue(.membership, tally: tally)
-        replication = UnicastQueue(.replication, tally: tally)
+        queues = [Channel.membership, .replication].flatMap { channel in
+            [false, true].map { UnicastQueue(channel, areRelays: $0, tally: tally) }
+        }
     }
 
-    var isEmpty: Bool { refused == nil && control.isEmpty && membership.isEmpty && replication.isEmpty }
+    var isEmpty: Bool { refused == nil && control.isEmpty && queues.allSatisfy(\.isEmpty) }
 
     /// More control frames wait than the peer can cause if it reads the answers to its requests.
     var isOverwhelmed: Bool { control.count > Self.maxWaitingControl }
@@ -33,11 +34,8 @@ struct LinkOutbox {
     mutating func append(_ message: LinkMessage) { control.append(message.encoded()) }
 
     /// Returns how many older messages were dropped.
-    mutating func append(unicast message: [UInt8], on channel: Channel) -> Int {
-        switch channel {
-        case .membership: membership.append(message)
-        case .replication: replication.append(message)
-        }
+    mutating func append(unicast message: [UInt8], on channel: Channel, isRelay: Bool = false) -> Int {
+        queues[(channel == .membership ? 0 : 2) + (isRelay ? 1 : 0)].append(message)
     }
 
     /// Takes back a frame that libzmq had no room for. It goes out next.
@@ -53,20 +51,18 @@ struct LinkOutbox {
             return frame
         }
         if let bytes = control.popFirst() { return Frame(bytes: bytes) }
-        if let (bytes, count, cost) = membership.nextFrame() {
-            return Frame(bytes: bytes, unicastCount: count, cost: cost)
-        }
-        guard window.hasRoom(for: UnicastQueue.maxFrameBytes), let (bytes, count, cost) = replication.nextFrame()
+        guard let index = queues.firstIndex(where: { !$0.isEmpty }),
+            queues[index].channel == .membership || window.hasRoom(for: UnicastQueue.maxFrameBytes),
+            let (bytes, count, cost) = queues[index].nextFrame()
         else { return nil }
         return Frame(bytes: bytes, unicastCount: count, cost: cost)
     }
 
     /// Drops the unicasts that wait for a lost connection. Returns their number.
     mutating func dropUnicasts() -> Int {
-        let count = (refused?.unicastCount ?? 0) + membership.count + replication.count
+        let count = (refused?.unicastCount ?? 0) + queues.reduce(0) { $0 + $1.count }
         refused = nil
-        membership.removeAll()
-        replication.removeAll()
+        for index in queues.indices { queues[index].removeAll() }
         return count
     }
 }

@@ -1,3 +1,4 @@
+internal import Runtime
 import Transport
 
 /// What this start of the node tells its peers, and the address that its links come from.
@@ -25,7 +26,7 @@ struct LocalEnd {
         let isElsewhere = !published.isUnspecified && published.host != router.host
         return Hello(
             versions: configuration.versions, stream: streamID, port: router.port, publishPort: published.port,
-            publishHost: isElsewhere ? published.host : nil, cluster: configuration.cluster)
+            publishHost: isElsewhere ? published.host : nil, cluster: configuration.cluster, sharesLinks: true)
     }
 
     /// The local address for a connection to `address`; `nil` leaves the choice to the system. A node that is bound to
@@ -37,7 +38,11 @@ struct LocalEnd {
 
     /// The endpoint that libzmq connects to.
     func endpoint(of address: PeerAddress) -> String {
-        guard let source = source(towards: address) else { return "tcp://\(address)" }
+        // Naming the source binds a port for this connection alone. With thousands of connections on a machine, the
+        // search for a free one costs more than all the rest. So the source is named only if the system would take another.
+        guard let source = source(towards: address),
+            SourceAddress.towards(address.hostBytes, port: address.port) != source.hostBytes
+        else { return "tcp://\(address)" }
         return "tcp://\(source);\(address)"
     }
 }

@@ -19,6 +19,8 @@ final class PeerTable {
     }
 
     private var entries: [PeerAddress: Entry] = [:]
+    /// Whether links are shared, and broadcasts go over the overlay. `Mesh` decides.
+    var isLarge = false
 
     /// Replaces the list. Returns the addresses that have left it, and those that are new.
     func replace(with list: [Peer]) -> (gone: [PeerAddress], newcomers: [PeerAddress]) {
@@ -32,6 +34,11 @@ final class PeerTable {
         }
         return (gone, newcomers)
     }
+
+    var count: Int { entries.count }
+
+    /// Whether no welcome has shown a peer that takes no relays.
+    var allShareLinks: Bool { entries.values.allSatisfy { $0.hello?.sharesLinks != false } }
 
     var addresses: some Sequence<PeerAddress> { entries.keys }
 

@@ -42,10 +42,11 @@ final class Publisher {
 
     // MARK: Messages
 
-    /// Begins a batch for the current peers.
-    func begin(on channel: Channel) -> Batch {
+    /// Begins a batch. `forPeers`: the peers subscribe, so each message counts as sent to each of them.
+    func begin(on channel: Channel, forPeers: Bool) -> Batch {
         let versions = shared.configuration.versions
-        let audience = shared.peers.audience(of: channel, versions: versions)
+        var audience = shared.peers.audience(of: channel, versions: versions)
+        if !forPeers { audience.listenerCount = 0 }
         let packer = BroadcastPacker(
             channel: channel, version: audience.version, stream: shared.local.streamID,
             maxFrameBytes: Self.maxFrameBytes)

@@ -100,6 +100,11 @@ enum SocketKind {
     /// machine without IPv6 refuses. Set before each bind and connect.
     static func family(of address: PeerAddress) -> Option { Option(name: ZMQ_IPV6, value: address.isV6 ? 1 : 0) }
 
+    /// For the DEALERs of a large cluster, where pings are most of the work of an idle node. The ROUTER still pings every
+    /// 3 s, and its ping tells the DEALER to close after 6 s of silence. Only a connection that falls silent directly after
+    /// a message waits for the DEALER's own ping.
+    static let rarePings = [Option(name: ZMQ_HEARTBEAT_IVL, value: 30_000), Option(name: ZMQ_HEARTBEAT_TTL, value: 0)]
+
     /// Maximum time of a connect: long enough for a SYN and its first repetition after 1 s, and short enough that the
     /// next attempt begins soon after a network failure.
     static let connectTimeoutMilliseconds: CInt = 1_500

@@ -96,6 +96,7 @@ final class Subscriber {
     func close() {
         for entry in entries.values { entry.subscription?.connection.close() }
         entries = [:]
+        deadline.invalidate()
     }
 
     private func makeSubscription(

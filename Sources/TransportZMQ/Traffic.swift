@@ -4,7 +4,7 @@ import TransportKit
 /// Counts of the messages that this node has sent and received, and the messages that arrived in this
 /// turn. Confined to the owner thread.
 final class Traffic {
-    /// Counts of the unicasts over all links that this node makes.
+    /// Counts of the unicasts and relays over all links.
     let unicasts = UnicastTally()
     private var broadcasts = PerChannel(repeating: TransportStats.Traffic())
     private var received = PerChannel(repeating: TransportStats.Traffic())
@@ -16,11 +16,9 @@ final class Traffic {
         arrivals[channel].append(Arrival(message: message, sender: sender, delivery: delivery))
     }
 
-    /// Adds unicasts that arrived in one frame.
-    func append(unicasts: [[UInt8]], from sender: PeerAddress, on channel: Channel) {
-        arrivals[channel] += unicasts.lazy.map {
-            Arrival(message: $0, sender: sender, delivery: .unicast)
-        }
+    /// Adds messages that arrived in one frame.
+    func append(_ messages: [[UInt8]], from sender: PeerAddress, _ delivery: Arrival.Delivery, on channel: Channel) {
+        arrivals[channel] += messages.lazy.map { Arrival(message: $0, sender: sender, delivery: delivery) }
     }
 
     /// Counts a broadcast, which goes out once, for each of its `count` receivers.

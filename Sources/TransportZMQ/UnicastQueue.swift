@@ -19,7 +19,7 @@ final class UnicastTally {
     }
 }
 
-/// Unicasts of one channel that wait for a connection. The queue is bounded by bytes and drops the oldest first.
+/// Unicasts, or relays, of one channel that wait for a connection. The queue is bounded by bytes and drops the oldest first.
 /// Messages that wait together go out together, in frames of a bounded size; a single one has a frame of its own.
 struct UnicastQueue {
     /// Maximum size of all waiting messages, in bytes, with `messageCost` added for each.
@@ -30,11 +30,13 @@ struct UnicastQueue {
     static let messageCost = 32
 
     let channel: Channel
+    private let areRelays: Bool
     private let tally: UnicastTally
     private var messages = Deque<[UInt8]>()
     private var bytes = 0
 
-    init(_ channel: Channel, tally: UnicastTally = UnicastTally()) {
+    init(_ channel: Channel, areRelays: Bool = false, tally: UnicastTally = UnicastTally()) {
+        self.areRelays = areRelays
         self.channel = channel
         self.tally = tally
     }
@@ -68,8 +70,9 @@ struct UnicastQueue {
             size = grown
         }
         let frame =
-            packed.count == 1
-            ? LinkMessage.unicast(channel, message: first).encoded() : LinkMessage.packed(packed, channel)
+            packed.count == 1 && !areRelays
+            ? LinkMessage.unicast(channel, message: first).encoded()
+            : LinkMessage.packed(packed, channel, areRelays: areRelays)
         return (frame, packed.count, frame.count - LinkMessage.unicastHeaderBytes + LinkMessage.frameCost)
     }
 

@@ -23,17 +23,8 @@ final class ZMQLoop {
 
     private let port: ZMQPort
     private let shared: SharedParts
-    private let acceptor: Acceptor
-    private let publisher: Publisher
-    // Each of these two notifies the other through this class.
-    private lazy var dialler: Dialler = Dialler(shared) { [unowned self] address, hello in
-        noteWelcome(hello, of: address)
-    } onLoss: { [unowned self] address in
-        subscriber.noteLinkLost(address)
-    }
-    private lazy var subscriber: Subscriber = Subscriber(shared) { [unowned self] address in
-        dialler.tellSubscribed(address)
-    }
+    private let mesh: Mesh
+    private let courier: Courier
     private var hasOrders = true
     private var nextSweep: ContinuousClock.Instant?
 
@@ -55,8 +46,8 @@ final class ZMQLoop {
         let addresses = LocalEnd.Addresses(router: bound[0].address, publisher: bound[1].address)
         self.port = port
         shared = SharedParts(reactor: reactor, local: LocalEnd(configuration, addresses: addresses), traffic: traffic)
-        acceptor = Acceptor(shared, router: bound[0], exchanges: AcceptedExchanges(port: port))
-        publisher = Publisher(shared, publisher: bound[1])
+        mesh = Mesh(shared, router: bound[0], publisher: bound[1], exchanges: AcceptedExchanges(port: port))
+        courier = Courier(shared, mesh: mesh)
     }
 
     var addresses: LocalEnd.Addresses { shared.local.addresses }
@@ -68,9 +59,9 @@ final class ZMQLoop {
         let poller = shared.reactor.poller
         _ = try poller.add(port.orders.wakeDescriptor) { [unowned self] in hasOrders = true }
         try shared.reactor.watch()
-        try acceptor.watch()
-        try publisher.watch()
-        setPeers(peers)
+        try mesh.acceptor.watch()
+        try mesh.publisher.watch()
+        mesh.setPeers(peers)
         while true {
             if hasOrders {
                 hasOrders = false
@@ -91,35 +82,32 @@ final class ZMQLoop {
     /// Ends every socket, the context and its threads. libzmq may linger to send what it holds. Only for a loop that
     /// never ran: `run` closes the loop itself.
     func close() {
-        acceptor.close()
-        dialler.close()
-        subscriber.close()
-        publisher.close()
+        mesh.close()
         shared.reactor.close()
     }
 
     // MARK: Orders
 
     private func apply(_ orders: ZMQOrders.Batch) -> Succession? {
-        if let list = orders.peers { setPeers(list) }
+        if let list = orders.peers { mesh.setPeers(list) }
         let succession = orders.keyring.flatMap { setKeyring($0) }
         for channel in Channel.allCases {
             let batch = orders.commands[channel]
             shared.events.dropped(.sendQueueFull, count: batch.lost)
-            if !batch.commands.isEmpty { carryOut(batch.commands, on: channel) }
+            if !batch.commands.isEmpty { courier.carryOut(batch.commands, on: channel) }
         }
         for opening in orders.openings {
-            dialler.open(ExchangeStream(opening.pipe, on: opening.channel), with: opening.peer)
+            mesh.dialler.open(ExchangeStream(opening.pipe, on: opening.channel), with: opening.peer)
         }
-        for pipe in orders.changed where !acceptor.noteChange(of: pipe) { dialler.noteChange(of: pipe) }
-        for pipe in orders.dropped { acceptor.noteDropped(pipe) }
+        for pipe in orders.changed where !mesh.acceptor.noteChange(of: pipe) { mesh.dialler.noteChange(of: pipe) }
+        for pipe in orders.dropped { mesh.acceptor.noteDropped(pipe) }
         return succession
     }
 
     /// Returns `nil` if this loop can go on with the ring.
     private func setKeyring(_ ring: Keyring) -> Succession? {
-        dialler.keepLinks(of: ring)
-        subscriber.keepSubscriptions(of: ring)
+        mesh.dialler.keepLinks(of: ring)
+        mesh.subscriber.keepSubscriptions(of: ring)
         guard ring.first != shared.reactor.ownKeys.entry else {
             shared.reactor.setKeyring(ring)
             return nil
@@ -130,80 +118,14 @@ final class ZMQLoop {
         return Succession(configuration: configuration, peers: shared.peers.list, traffic: shared.traffic)
     }
 
-    /// Dials new peers, and disconnects the peers that have left the list.
-    private func setPeers(_ list: [Peer]) {
-        let (gone, newcomers) = shared.peers.replace(with: list)
-        for address in gone {
-            subscriber.leave(address)
-            dialler.release(address)
-        }
-        for address in newcomers {
-            if let hello = dialler.hello(of: address) {
-                note(hello, of: address)
-            } else {
-                dialler.dial(address)
-            }
-        }
-        dialler.notePeersChanged()
-        acceptor.reportConnected(newcomers)
-    }
-
-    /// Sends the messages that tasks have queued on one channel, in order.
-    private func carryOut(_ commands: CommandQueue.Commands, on channel: Channel) {
-        var broadcasts = publisher.begin(on: channel)
-        var used: [Dial] = []
-        var lost: [DropCause: Int] = [:]
-        // Consecutive messages often have the same address.
-        var last: (address: PeerAddress, way: Dialler.Way)?
-        for case let command? in commands {
-            switch command {
-            case .send(let message, let address):
-                let way: Dialler.Way
-                if let last, last.address == address {
-                    way = last.way
-                } else {
-                    way = dialler.way(to: address, on: channel)
-                    last = (address, way)
-                    if case .link(let dial) = way, !used.contains(where: { $0 === dial }) { used.append(dial) }
-                }
-                switch way {
-                case .link(let dial):
-                    let count = dial.link.enqueue(unicast: message, on: channel)
-                    if count > 0 { lost[.sendQueueFull, default: 0] += count }
-                case .nowhere(let cause): lost[cause, default: 0] += 1
-                }
-            case .broadcast(let message, let options): publisher.add(message, options, to: &broadcasts)
-            }
-        }
-        publisher.finish(&broadcasts)
-        for (cause, count) in lost { shared.events.dropped(cause, count: count) }
-        for dial in used { dialler.pump(dial) }
-    }
-
-    // MARK: Calls between the parts
-
-    private func noteWelcome(_ hello: Hello, of address: PeerAddress) {
-        note(hello, of: address)
-        // The earlier link may have been lost before it could tell the peer.
-        if subscriber.isHeard(address) { dialler.tellSubscribed(address) }
-    }
-
-    /// A peer has told where it broadcasts.
-    private func note(_ hello: Hello, of address: PeerAddress) {
-        guard shared.peers.note(hello, of: address), let keys = dialler.keys(of: address) else { return }
-        subscriber.subscribe(to: address, hello, with: keys)
-    }
-
     // MARK: Time
 
     /// Hands over what has arrived in this turn, and does what is due.
     private func finishTurn() {
         shared.traffic.handOverArrivals(to: port)
         let now = ContinuousClock.now
-        dialler.advance(to: now)
-        subscriber.advance(to: now)
-        acceptor.advance(to: now)
-        publisher.advance(to: now)
+        courier.advance(to: now)
+        mesh.advance(to: now)
         sweep(at: now)
         shared.events.report()
         shared.traffic.publishStats(to: port)
@@ -217,19 +139,16 @@ final class ZMQLoop {
             let limits = ExchangeStream.Limits(
                 answer: configuration.answerTimeout, idle: configuration.idleTimeout,
                 linger: configuration.lingerTimeout)
-            acceptor.endStuckExchanges(at: now, limits)
-            dialler.endStuckExchanges(at: now, limits)
+            mesh.acceptor.endStuckExchanges(at: now, limits)
+            mesh.dialler.endStuckExchanges(at: now, limits)
         }
-        let hasExchanges = acceptor.hasExchanges || dialler.hasExchanges
+        let hasExchanges = mesh.acceptor.hasExchanges || mesh.dialler.hasExchanges
         nextSweep = hasExchanges ? nextSweep ?? now + Self.sweepInterval : nil
     }
 
     /// Time until the next deadline; `nil` without one, so that an idle node does not wake up.
     private var timeout: Duration? {
-        let deadlines = [
-            dialler.nextDeadline, subscriber.nextDeadline, acceptor.nextDeadline, publisher.nextDeadline, nextSweep,
-            shared.events.reportDue,
-        ]
+        let deadlines = [mesh.nextDeadline, courier.nextDeadline, nextSweep, shared.events.reportDue]
         return deadlines.reduce(nil, earlier).map { max(.zero, $0 - .now) }
     }
 }

@@ -53,6 +53,8 @@ package struct ZMQTransportConfiguration: Sendable {
     package var lingerTimeout: Duration = .seconds(5)
     /// A link to an address that is not a peer's is closed when unused for this long. Default 30 s.
     package var strangerTimeout: Duration = .seconds(30)
+    /// In a large cluster, the second link between two nodes is closed when unused for this long. Default 5 s.
+    package var spareTimeout: Duration = .seconds(5)
 
     /// The default settings.
     package init() {}
@@ -73,7 +75,7 @@ package struct ZMQTransportConfiguration: Sendable {
         }
         let times = [
             ("answerTimeout", answerTimeout), ("idleTimeout", idleTimeout), ("lingerTimeout", lingerTimeout),
-            ("strangerTimeout", strangerTimeout),
+            ("strangerTimeout", strangerTimeout), ("spareTimeout", spareTimeout),
         ]
         for (key, value) in times where value <= .zero || value > .seconds(3_600) {
             faults.append("\(key) is \(value), it must be positive and at most an hour")

@@ -44,7 +44,8 @@ struct ImportTests {
             "TransportKit",
         ],
         "TransportZMQ": [
-            "CLibZMQ", "CSockets", "CSodium", "DequeModule", "Foundation", "Glibc", "Keys", "Transport", "TransportKit",
+            "CLibZMQ", "CSockets", "CSodium", "DequeModule", "Foundation", "Glibc", "Keys", "Runtime", "Transport",
+            "TransportKit",
         ],
         "TransportConformance": ["Foundation", "Testing", "Transport", "TransportKit"],
         // The engines. Membership uses the C library's logarithm.

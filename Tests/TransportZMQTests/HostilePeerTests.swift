@@ -55,7 +55,8 @@ extension FaultTests {
                 let input = mutator.next()
                 switch Result(catching: { try LinkMessage.decode(input) }) {
                 case .success(.refusal): continue
-                case .failure, .success(.hello), .success(.unicast), .success(.unicasts), .success(.subscribed),
+                case .failure, .success(.hello), .success(.unicast), .success(.unicasts), .success(.relays),
+                    .success(.subscribed),
                     .success(.open):
                     expected += 1
                 case .success: break

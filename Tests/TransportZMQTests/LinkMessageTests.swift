@@ -32,6 +32,10 @@ struct LinkMessageTests {
             name: "hello", message: .hello(Hello(stream: stream, port: 7946, publishPort: 40_000)),
             hex: "01 4143535a 02 02 0123456789abcdef 1f0a 9c40 00 07 64656661756c74", leastBytes: 28),
         Example(
+            name: "hello of a node that shares links",
+            message: .hello(Hello(stream: stream, port: 7946, publishPort: 40_000, sharesLinks: true)),
+            hex: "01 4143535a 02 02 0123456789abcdef 1f0a 9c40 00 07 64656661756c74 01", leastBytes: 28),
+        Example(
             name: "hello with IPv4",
             message: .hello(Hello(stream: stream, port: 7946, publishPort: 1, publishHost: .v4(0x0a00_0203))),
             hex: "01 4143535a 02 02 0123456789abcdef 1f0a 0001 04 0a000203 07 64656661756c74", leastBytes: 32),
@@ -56,6 +60,8 @@ struct LinkMessageTests {
         Example(
             name: "empty unicasts", message: .unicasts(.membership, messages: [[], []]),
             hex: "08 00 00000000 00000000", leastBytes: 10),
+        Example(
+            name: "relay", message: .relays(.replication, messages: [[0xaa]]), hex: "09 01 00000001 aa", leastBytes: 7),
         Example(name: "subscribed", message: .subscribed, hex: "05", leastBytes: 1),
         Example(name: "ping", message: .ping, hex: "06", leastBytes: 1),
         Example(name: "arrived", message: .arrived(bytes: 0x0001_0203), hex: "07 00010203", leastBytes: 5),
@@ -104,7 +110,7 @@ struct LinkMessageTests {
         switch example.message {
         case .hello, .welcome, .refusal: #expect(try LinkMessage.decode(longer) == example.message)
         case .unicast, .data: #expect(try LinkMessage.decode(longer).encoded() == longer)
-        case .unicasts, .subscribed, .ping, .arrived, .open, .accepted, .reset, .credit, .end:
+        case .unicasts, .relays, .subscribed, .ping, .arrived, .open, .accepted, .reset, .credit, .end:
             #expect(throws: WireError.malformed) { try LinkMessage.decode(longer) }
         }
     }
@@ -112,7 +118,7 @@ struct LinkMessageTests {
     @Test("All other types are unsupported")
     func unknownTypes() {
         let known = Set(Self.examples.map { $0.bytes[0] })
-        #expect(known.count == 14)
+        #expect(known.count == 15)
         for type in UInt8.min...UInt8.max where !known.contains(type) {
             for rest in [[], [0], [UInt8](repeating: 0xff, count: 40)] {
                 #expect(throws: WireError.unsupported(.type(type))) { try LinkMessage.decode([type] + rest) }

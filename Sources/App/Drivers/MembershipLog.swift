@@ -200,6 +200,12 @@ struct MembershipLog {
                 .warning,
                 "This node cannot reach the address on which a peer publishes its changes, so they arrive late: check its publish_addr, or publish_advertise_addr",
                 [.peerAddress: peer, .publisherAddress: publisher, .repeats: repeats])
+        case .tooManyNodes(let limit):
+            guard let repeats = repeated.note("too many nodes", at: now) else { return }
+            logger.log(
+                .warning,
+                "This transport does not support a cluster of more nodes than this count: see docs/scale.md",
+                [.count: limit, .repeats: repeats])
         case .refused(.outOfDescriptors, _):
             guard let repeats = repeated.note("descriptors", at: now) else { return }
             logger.log(

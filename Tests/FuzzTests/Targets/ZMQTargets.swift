@@ -63,11 +63,11 @@ extension RandomValues {
         let lowest = UInt8(1 + int(255))
         return Hello(
             versions: lowest...UInt8(Int(lowest) + int(256 - Int(lowest))), stream: max(1, number()), port: number(),
-            publishPort: number(), publishHost: maybe(address().host), cluster: pick(clusters))
+            publishPort: number(), publishHost: maybe(address().host), cluster: pick(clusters), sharesLinks: bool())
     }
 
     fileprivate mutating func linkMessage() -> LinkMessage {
-        switch int(13) {
+        switch int(14) {
         case 0: .hello(hello())
         case 1: .welcome(hello())
         case 2: .refusal(versions: hello().versions, cluster: pick(clusters))
@@ -80,6 +80,7 @@ extension RandomValues {
         case 9: .data(exchange: number(), endsMessage: bool(), bytes: bytes(upTo: 200))
         case 10: .credit(exchange: number(), bytes: number())
         case 11: .unicasts(pick(Channel.allCases), messages: (0..<(2 + int(5))).map { _ in bytes(upTo: 60) })
+        case 12: .relays(pick(Channel.allCases), messages: (0..<(1 + int(5))).map { _ in bytes(upTo: 60) })
         default: .end(exchange: number())
         }
     }

@@ -12,6 +12,7 @@ enum LinkMessageSamples {
             .unicast(.replication, message: [UInt8](repeating: 4, count: 200)), .subscribed, .ping,
             .unicasts(.membership, messages: [[1], [], [2, 3]]),
             .unicasts(.replication, messages: [[UInt8](repeating: 4, count: 200), [5], [6, 7]]),
+            .relays(.membership, messages: [[1]]), .relays(.replication, messages: [[4], [], [6, 7]]),
             .arrived(bytes: 300_000), .open(exchange: 1, .membership), .open(exchange: 2, .replication),
             .accepted(exchange: 1), .reset(exchange: 2, .busy), .data(exchange: 1, endsMessage: false, bytes: [5, 6]),
             .data(exchange: 2, endsMessage: true, bytes: [UInt8](repeating: 7, count: 2_000)),

@@ -1,0 +1,146 @@
+import Keys
+import Transport
+import TransportKit
+
+/// The connections of this node. Confined to the owner thread.
+///
+/// In a small cluster a node has a link and a subscription to every peer. In a large one a pair of nodes shares one link,
+/// whichever of the two has made it, and broadcasts go over the links of an `Overlay`.
+final class Mesh {
+    /// The largest cluster that is tested. Each node has a connection to every other one.
+    static let maxNodes = 128
+    /// How long a node with many links waits for its next peer, before it takes the cluster for a small one.
+    private static let crowdTime: Duration = .seconds(3)
+
+    private let shared: SharedParts
+    private let router: (socket: BoundSocket, exchanges: AcceptedExchanges)
+    let publisher: Publisher
+    // These parts notify each other through this class.
+    private(set) lazy var acceptor = Acceptor(shared, router: router.socket, exchanges: router.exchanges) {
+        [unowned self] in if shared.peers.isLarge { noteLinksChanged() }
+    }
+    private(set) lazy var dialler: Dialler = Dialler(shared) { [unowned self] address in
+        sharedLink(to: address) != nil
+    } onWelcome: { [unowned self] address, hello in
+        noteWelcome(hello, of: address)
+    } onLoss: { [unowned self] address in
+        subscriber.noteLinkLost(address)
+        overlays = PerChannel(repeating: nil)
+    }
+    private(set) lazy var subscriber: Subscriber = Subscriber(shared) { [unowned self] address in
+        dialler.tellSubscribed(address)
+    }
+    /// Until when the cluster counts as large although few peers are known; see `noteCrowd`.
+    private var crowdEnd: ContinuousClock.Instant?
+    /// Made when a broadcast needs one.
+    private var overlays = PerChannel<Overlay?>(repeating: nil)
+
+    init(_ shared: SharedParts, router: BoundSocket, publisher: BoundSocket, exchanges: AcceptedExchanges) {
+        self.shared = shared
+        self.router = (router, exchanges)
+        self.publisher = Publisher(shared, publisher: publisher)
+    }
+
+    // MARK: Peers
+
+    /// Connects new peers, and disconnects the peers that have left the list.
+    func setPeers(_ list: [Peer]) {
+        let wasTooLarge = shared.peers.count >= Self.maxNodes
+        let (gone, newcomers) = shared.peers.replace(with: list)
+        if !wasTooLarge, shared.peers.count >= Self.maxNodes {
+            shared.events.queue.append([.tooManyNodes(limit: Self.maxNodes)])
+        }
+        for address in gone {
+            subscriber.leave(address)
+            dialler.release(address)
+        }
+        for address in newcomers {
+            if let hello = dialler.hello(of: address) { _ = shared.peers.note(hello, of: address) }
+        }
+        if !newcomers.isEmpty { noteCrowd() }
+        review(subscribingTo: newcomers)
+        acceptor.reportConnected(newcomers)
+    }
+
+    /// A node that joins a large cluster has links to many nodes before they become its peers one by one. It must not
+    /// subscribe to the first of them: these subscriptions would end a moment later, and all nodes may be starting.
+    private func noteCrowd() {
+        guard max(dialler.count, acceptor.sharedCount) > Overlay.maxDirectPeers else { return }
+        crowdEnd = .now + Self.crowdTime
+    }
+
+    private func noteWelcome(_ hello: Hello, of address: PeerAddress) {
+        if shared.peers.note(hello, of: address) { review(subscribingTo: [address]) }
+        // The earlier link may have been lost before it could tell the peer.
+        if subscriber.isHeard(address) { dialler.tellSubscribed(address) }
+    }
+
+    /// Decides whether the cluster is large, and makes or ends subscriptions. A peer of an older build passes nothing on,
+    /// so a cluster with such a peer never counts as large.
+    private func review(subscribingTo addresses: [PeerAddress]) {
+        let wasLarge = shared.peers.isLarge
+        shared.peers.isLarge =
+            (shared.peers.count > Overlay.maxDirectPeers || crowdEnd != nil) && shared.peers.allShareLinks
+        noteLinksChanged()
+        guard !shared.peers.isLarge else { return subscriber.close() }
+        for address in wasLarge ? Array(shared.peers.addresses) : addresses {
+            guard let hello = dialler.hello(of: address), let keys = dialler.keys(of: address) else { continue }
+            subscriber.subscribe(to: address, hello, with: keys)
+        }
+    }
+
+    private func noteLinksChanged() {
+        overlays = PerChannel(repeating: nil)
+        dialler.notePeersChanged()
+    }
+
+    // MARK: Time
+
+    /// When `advance` has something to do.
+    var nextDeadline: ContinuousClock.Instant? {
+        [dialler.nextDeadline, subscriber.nextDeadline, acceptor.nextDeadline, publisher.nextDeadline, crowdEnd]
+            .reduce(nil, earlier)
+    }
+
+    /// Does what is due.
+    func advance(to now: ContinuousClock.Instant) {
+        if let end = crowdEnd, end <= now {
+            crowdEnd = nil
+            review(subscribingTo: [])
+        }
+        dialler.advance(to: now)
+        subscriber.advance(to: now)
+        acceptor.advance(to: now)
+        publisher.advance(to: now)
+    }
+
+    /// Ends all connections. libzmq may linger to send what it holds.
+    func close() {
+        acceptor.close()
+        dialler.close()
+        subscriber.close()
+        publisher.close()
+    }
+
+    /// The link that the node at `address` has made, if messages to that node go over it. Of two links between a pair,
+    /// both nodes use the one that the node with the lower stream id has made.
+    func sharedLink(to address: PeerAddress) -> AcceptedLink? {
+        guard shared.peers.isLarge, let link = acceptor.link(to: address) else { return nil }
+        guard let welcome = dialler.hello(of: address) else { return link }
+        return welcome.stream == link.hello.stream && welcome.stream < shared.local.streamID ? link : nil
+    }
+
+    /// The peers that take the channel, and that a link leads to.
+    func overlay(of channel: Channel) -> Overlay {
+        if let overlay = overlays[channel] { return overlay }
+        let linked = shared.peers.addresses.compactMap { address -> (address: PeerAddress, stream: UInt64)? in
+            guard shared.peers.takes(channel, address) == true,
+                let hello = dialler.hello(of: address) ?? acceptor.link(to: address)?.hello, hello.sharesLinks
+            else { return nil }
+            return (address, hello.stream)
+        }
+        let overlay = Overlay(own: shared.local.streamID, peers: linked)
+        overlays[channel] = overlay
+        return overlay
+    }
+}

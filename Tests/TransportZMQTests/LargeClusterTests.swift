@@ -1,0 +1,111 @@
+import Foundation
+import TestSupport
+import Testing
+import Transport
+
+@testable import TransportZMQ
+
+@Suite("The overlay")
+struct OverlayTests {
+    private func address(_ number: Int) -> PeerAddress { PeerAddress(host: .v4(0x7f00_0001), port: UInt16(1 + number)) }
+
+    @Test("A broadcast reaches all in few steps, also past two nodes that are down", arguments: [32, 81, 100, 128])
+    func reach(count: Int) {
+        var generator = SeededGenerator(seed: UInt64(count))
+        let nodes = (0..<count).map { (address: address($0), stream: generator.next()) }
+        var targets: [PeerAddress: [PeerAddress]] = [:]
+        for node in nodes {
+            let overlay = Overlay(own: node.stream, peers: nodes.filter { $0.address != node.address })
+            targets[node.address] = overlay.targets(for: BroadcastOptions(), using: &generator)
+        }
+        #expect(targets.values.allSatisfy { $0.count <= 5 })
+        for address in (targets[address(0)] ?? []).prefix(2) { targets[address] = [] }
+        var reached: Set = [address(0)]
+        for _ in 0..<10 { reached.formUnion(reached.flatMap { targets[$0] ?? [] }) }
+        #expect(reached.count == count)
+    }
+
+    @Test("The first news goes out at once; later news waits, and replaces older news of its key")
+    func news() {
+        var batch = NewsBatch()
+        let now = ContinuousClock.now
+        batch.append([1], BroadcastOptions(replacing: "a"))
+        #expect(batch.take(at: now).map(\.message) == [[1]])
+        for (byte, key) in [(2, "a"), (3, "b"), (4, "a")] {
+            batch.append([UInt8(byte)], BroadcastOptions(replacing: key))
+        }
+        #expect(batch.take(at: now + .milliseconds(199)).isEmpty)
+        #expect(batch.take(at: now + .milliseconds(200)).map(\.message) == [[4], [3]])
+    }
+
+    @Test("The peers of a small cluster are dialled at once, further ones 50 a second")
+    func pace() {
+        var pace = DialPace()
+        let now = ContinuousClock.now + .seconds(10)
+        #expect((0..<200).count { _ in pace.take(at: now) } == 31)
+        #expect((1...1_000).count { pace.take(at: now + .milliseconds($0)) } == 50)
+    }
+}
+
+extension FaultTests {
+    @Suite("A node with many peers", .timeLimit(.minutes(1)))
+    struct LargeClusterTests {
+        /// Peers at which no node listens.
+        private func absent(_ count: Int) -> [PeerAddress] {
+            (0..<count).map { PeerAddress(host: .v4(0x7f00_0100 + UInt32($0)), port: 1) }
+        }
+
+        @Test("Broadcasts go as relays over one shared link, and by subscription again when the cluster has shrunk")
+        func relays() async throws {
+            // The first node tells a port at which nothing listens, so no other node can dial it.
+            let hidden = PeerAddress(host: .v4(0x7f00_0001), port: 1)
+            let (caller, called) = (try RunningNode { $0.advertiseAddress = hidden }, try RunningNode())
+            caller.setPeers([called.address] + absent(30))
+            called.setPeers([hidden] + absent(30))
+            func arrives(_ delivery: Arrival.Delivery, at node: RunningNode, _ send: () -> Void) async throws {
+                try await eventually("\(delivery) arrives") {
+                    send()
+                    return node.transport.arrivals(on: .replication).takeNow().contains { $0.delivery == delivery }
+                }
+            }
+            try await arrives(.broadcast(reachedEveryone: false), at: called) { caller.broadcast(1, bytes: 20) }
+            try await arrives(.broadcast(reachedEveryone: false), at: caller) { called.broadcast(2, bytes: 20) }
+            try await arrives(.unicast, at: caller) { called.transport.send([3], on: .replication, to: hidden) }
+            #expect(called.count(.connected(hidden)) == 0)
+            caller.setPeers([called.address])
+            called.setPeers([hidden])
+            try await arrives(.broadcast(reachedEveryone: true), at: caller) { called.broadcast(4, bytes: 20) }
+        }
+
+        @Test("Of two links between a pair, one ends, and messages still pass both ways")
+        func spareLink() async throws {
+            let nodes = try await settledPair { $0.spareTimeout = .milliseconds(50) }
+            let ports = nodes.map { String(format: ":%04X", $0.address.port) }
+            // The kernel lists each established connection with its remote address in the third column.
+            func linkCount() throws -> Int {
+                let table = try FileHandle(forReadingAtPath: "/proc/net/tcp")?.readToEnd() ?? Data()
+                return String(decoding: table, as: UTF8.self).split(separator: "\n").count { line in
+                    let columns = line.split(separator: " ")
+                    return columns.count > 3 && columns[3] == "01" && ports.contains { columns[2] == "0100007F" + $0 }
+                }
+            }
+            try await eventually("both have dialled") { (try? linkCount()) == 2 }
+            for (node, other) in zip(nodes, nodes.reversed()) { node.setPeers([other.address] + absent(30)) }
+            try await eventually("one link is left") { (try? linkCount()) == 1 }
+            for (node, other) in zip(nodes, nodes.reversed()) {
+                try await eventually("a broadcast arrives") {
+                    node.broadcast(77)
+                    return other.numbers().contains(77)
+                }
+                #expect(node.count(.disconnected(other.address)) == 0)
+            }
+        }
+
+        @Test("A cluster above the supported size is reported")
+        func tooMany() async throws {
+            let node = try RunningNode()
+            node.setPeers(absent(Mesh.maxNodes))
+            try await eventually("it is reported") { node.count(.tooManyNodes(limit: Mesh.maxNodes)) == 1 }
+        }
+    }
+}
