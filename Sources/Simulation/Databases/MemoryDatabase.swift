@@ -89,6 +89,8 @@ final class MemoryDatabase: NodeDatabase {
 
     func scrub(at wall: WallReading) {}
 
+    func prove(rowCount: Int, at wall: WallReading) -> Bool { true }
+
     func integrityFault() -> String? { nil }
 
     func words(for error: StoreError) -> String { error.description }

@@ -79,6 +79,8 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.newCluster = { [firstCluster] _ in firstCluster }
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.checkpointPages = checkpointPages
+        // The tree is saved often, so that crashes, full disks and flipped bits meet it.
+        configuration.minUnsavedRows = checkpointPages / 2
         return configuration
     }
 
@@ -161,6 +163,13 @@ final class SQLiteDatabase: NodeDatabase {
         self.wall.value = wall
         contents.forget()
         try store?.scrub()
+    }
+
+    func prove(rowCount: Int, at wall: WallReading) throws(StoreError) -> Bool {
+        self.wall.value = wall
+        let before = store?.summary
+        defer { if store?.summary != before { contents.forget() } }
+        return try store?.prove(rowCount: rowCount) ?? true
     }
 
     func integrityFault() -> String? {

@@ -24,7 +24,7 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case standing
     /// Rows have checksums beside their stamps, with `StoreKind.sqlite`.
     case checksums
-    /// A running node compares its tree with its tables, with `StoreKind.sqlite`.
+    /// A running node compares its tree with its tables, first after a start from a saved tree, with `StoreKind.sqlite`.
     case scrub
     /// The todo endpoints wait for the first sync.
     case readiness

@@ -8,6 +8,8 @@ struct Network: Sendable {
         var state = State.down
         /// While up: when the connection opened. While down: when it may be tried again.
         var changesAt = EngineInstant.zero
+        /// Whether the receiver has paid for a subscription, which is a second connection.
+        var isSubscribed = false
         /// When the last frame arrives. No later frame overtakes it.
         var lastArrival = EngineInstant.zero
         /// Since when nothing passes, although the connection is up.
@@ -35,6 +37,8 @@ struct Network: Sendable {
     private var cutCount = 0
     private var lastMend: EngineInstant?
     var connections: [Connection]
+    /// When the processor has set up all connections that were begun.
+    var setUpsEnd = EngineInstant.zero
 
     init(count: Int, hasConnections: Bool) {
         self.count = count

@@ -69,7 +69,8 @@ struct DatagramModel: TransportModel {
     }
 }
 
-/// ZeroMQ: frames of the plugin's layout, sent to every peer directly over connections that can break.
+/// ZeroMQ: frames of the plugin's layout, over connections that can break. A small cluster sends a broadcast to every
+/// peer directly, a large one over the plugin's overlay.
 struct StreamModel: TransportModel {
     private static let maxFrameBytes = 64 * 1024
     /// Frames on their way to the sockets. They are taken after each input.
@@ -84,7 +85,15 @@ struct StreamModel: TransportModel {
     /// Frames that a publisher has sent and that never arrived.
     private(set) var lostCount = 0
 
-    init(stream: UInt64) {
+    /// The way of broadcasts in a large cluster.
+    private var overlay: Overlay?
+    private let place: UInt64?
+    private var generator: SeededGenerator
+
+    /// Without `hasOverlay` every cluster is treated as a small one.
+    init(stream: UInt64, at address: PeerAddress, hasOverlay: Bool) {
+        place = hasOverlay ? Self.place(of: address) : nil
+        generator = SeededGenerator(seed: stream)
         self.stream = max(1, stream)
         packers = PerChannel {
             BroadcastPacker(
@@ -103,10 +112,27 @@ struct StreamModel: TransportModel {
     }
 
     mutating func broadcast(_ message: [UInt8], on channel: Channel, options: BroadcastOptions) {
-        if let frame = packers[channel].add(message, sequence: &heads[channel]) { publish(frame) }
+        if let overlay {
+            let frame = LinkMessage.relays(channel, messages: [message]).encoded()
+            let targets = overlay.targets(for: options, using: &generator)
+            outgoing += targets.map { ModelPacket(destination: $0, content: frame) }
+        } else if let frame = packers[channel].add(message, sequence: &heads[channel]) {
+            publish(frame)
+        }
     }
 
-    mutating func setPeers(_ peers: [Peer]) { self.peers = peers }
+    mutating func setPeers(_ peers: [Peer]) {
+        self.peers = peers
+        guard let place, peers.count > Overlay.maxDirectPeers else { return overlay = nil }
+        overlay = Overlay(own: place, peers: peers.map { ($0.address, Self.place(of: $0.address)) })
+    }
+
+    /// The model has no hellos. So a node's place in the ring follows from its address, not from its stream id.
+    private static func place(of address: PeerAddress) -> UInt64 {
+        var generator = SeededGenerator(
+            seed: address.hostBytes.reduce(UInt64(address.port)) { $0 &* 257 &+ UInt64($1) })
+        return generator.next()
+    }
 
     mutating func take(at now: EngineInstant) -> [ModelPacket] {
         for channel in Channel.allCases {
@@ -119,9 +145,16 @@ struct StreamModel: TransportModel {
     mutating func receive(_ content: [UInt8], from sender: PeerAddress) -> [(channel: Channel, arrival: Arrival)] {
         // Messages of a link begin with their type, and broadcasts with their channel. Here one connection carries
         // both.
-        if content.first == 0x04 || content.first == nil {
-            guard case .unicast(let channel, let message)? = try? LinkMessage.decode(content) else { return [] }
-            return [(channel, Arrival(message: message, sender: sender, delivery: .unicast))]
+        if content.first.flatMap(Channel.init) == nil {
+            switch try? LinkMessage.decode(content) {
+            case .unicast(let channel, let message):
+                return [(channel, Arrival(message: message, sender: sender, delivery: .unicast))]
+            case .relays(let channel, let messages):
+                return messages.map {
+                    (channel, Arrival(message: $0, sender: sender, delivery: .broadcast(reachedEveryone: false)))
+                }
+            default: return []
+            }
         }
         guard let frame = try? BroadcastFrame.decode(content),
             case .messages(let channel, let sequence, let messages) = frame.content

@@ -188,6 +188,15 @@ extension World {
         do throws(StoreError) { try node.replica.scrub(at: reading(node)) } catch { noteFailure(error, of: node.index) }
     }
 
+    /// Compares a saved tree with the rows, in small steps between the commits, as the service does after a start.
+    func prove(_ node: SimulatedNode, epoch: Int) {
+        guard node.process != nil, node.epoch == epoch, !options.without.contains(.scrub) else { return }
+        do throws(StoreError) {
+            if !node.isPausedNow, try node.replica.prove(rowCount: 16, at: reading(node)) { return }
+        } catch { noteFailure(error, of: node.index) }
+        perform(in: .milliseconds(20)) { $0.prove(node, epoch: epoch) }
+    }
+
     /// Exempts the writes that only the database `lost` holds: the checkers no longer expect them.
     func exempt(_ lost: any Replica, of index: Int, replacement: (any Replica)? = nil) {
         nodes[index].discardedAt = now

@@ -1,5 +1,6 @@
 internal import Cluster
 internal import Transport
+internal import TransportZMQ
 
 /// Packets on their way. Datagrams are lost, delayed, doubled or cut off. Connections hold frames back, or break.
 extension World {
@@ -106,8 +107,13 @@ extension World {
     /// broadcasts.
     func connectPeers(of index: Int, _ peers: [Peer]) {
         guard options.transport == .zmq else { return }
+        let subscribes = !isLarge(index)
         for peer in peers {
             guard let peer = SimulatedNode.index(peer.address), peer < nodes.count else { continue }
+            if subscribes, !network.connections[network.place(peer, index)].isSubscribed {
+                network.connections[network.place(peer, index)].isSubscribed = true
+                _ = setUpConnection()
+            }
             dial(index, peer, in: generator.duration(in: .milliseconds(1)...(.milliseconds(20))))
             dial(peer, index, in: generator.duration(in: .milliseconds(1)...(.milliseconds(20))))
         }
@@ -116,8 +122,33 @@ extension World {
     private func dial(_ from: Int, _ to: Int, in delay: Duration) {
         let place = network.place(from, to)
         guard case .down = network.connections[place].state, network.connections[place].changesAt <= now else { return }
-        network.connections[place].changesAt = now + delay
-        schedule(.connection(from: from, to: to), in: delay)
+        let end = max(now + delay, setUpLink(from, to))
+        network.connections[place].changesAt = end
+        schedule(.connection(from: from, to: to), at: end)
+    }
+
+    /// Sets up the link for one direction of a pair, and returns when the processor is done with it. In a large cluster the
+    /// link of the other direction serves both.
+    private func setUpLink(_ from: Int, _ to: Int) -> EngineInstant {
+        let back = network.connections[network.place(to, from)]
+        guard isLarge(from), back.state == .up || back.changesAt > now else { return setUpConnection() }
+        return back.state == .up ? now : back.changesAt
+    }
+
+    private func setUpConnection() -> EngineInstant {
+        stats.connections += 1
+        network.setUpsEnd = max(network.setUpsEnd, now) + options.setUpCost
+        return network.setUpsEnd
+    }
+
+    /// As in the plugin, a node with many links takes the cluster for large before it has many peers.
+    private func isLarge(_ index: Int) -> Bool {
+        guard options.hasOverlay, nodes.count > Overlay.maxDirectPeers else { return false }
+        let linkCount = nodes.indices.count { other in
+            let connection = network.connections[network.place(index, other)]
+            return connection.state == .up || connection.changesAt > now
+        }
+        return linkCount > Overlay.maxDirectPeers
     }
 
     /// The next step of a connection: it opens, sends what it has held back, or breaks.

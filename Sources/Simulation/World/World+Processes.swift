@@ -27,6 +27,7 @@ extension World {
         say("\(node.name) starts")
         feed(.begin(seeds: seeds, knownMembers: knownMembers), to: index)
         settle(index)
+        prove(node, epoch: node.epoch)
     }
 
     /// The number of this start; `nil` where the database cannot be opened. Then the node tries again after 1 s, or its
@@ -91,7 +92,7 @@ extension World {
         let model: any TransportModel
         switch options.transport {
         case .udp: model = DatagramModel(seed: generator.next(), relays: !options.without.contains(.relays))
-        case .zmq: model = StreamModel(stream: generator.next())
+        case .zmq: model = StreamModel(stream: generator.next(), at: node.address, hasOverlay: options.hasOverlay)
         }
         replication.maxMessageBytes = model.maxMessageBytes
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }

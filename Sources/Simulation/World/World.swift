@@ -22,6 +22,10 @@ package struct WorldOptions: Sendable {
     package var clusterNames = [ClusterTag.defaultName]
     /// Whether members tell which cluster they belong to.
     package var tellsClusters = true
+    /// The processor time that one new connection takes. All nodes share one processor for this, as on one machine.
+    package var setUpCost = Duration.zero
+    /// Whether a large ZeroMQ cluster uses the plugin's overlay. Otherwise every node subscribes to every other one.
+    package var hasOverlay = true
     /// Whether commits are recorded and checked.
     var hasCheckers = true
 

@@ -8,6 +8,8 @@ package struct WorldStats: Hashable, Sendable {
     package var packetBytes = 0
     /// Packets that the simulated network lost, but not the datagrams on cut paths.
     package var lostPackets = 0
+    /// Connections of ZeroMQ that were set up: links and subscriptions.
+    package var connections = 0
     /// Processes that have ended, those that said farewell included.
     package var crashes = 0
     /// How often an observer saw a member as failed.

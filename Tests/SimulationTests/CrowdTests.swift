@@ -1,0 +1,37 @@
+import Cluster
+import Membership
+import Replication
+import Testing
+import Transport
+
+@testable import Simulation
+
+@Suite("Many nodes that start at once")
+struct CrowdTests {
+    private static let count = 50
+
+    /// Starts the nodes, and waits until all are synced. A connection costs what it costs on one real machine.
+    private func synced(_ transport: TransportKind, hasOverlay: Bool = true, within limit: Duration) -> World {
+        var options = WorldOptions()
+        (options.nodeCount, options.transport, options.hasOverlay) = (Self.count, transport, hasOverlay)
+        options.setUpCost = .microseconds(500)
+        let world = World(options, seed: 1)
+        for index in 0..<Self.count { world.perform(in: .milliseconds(index)) { $0.start(index) } }
+        let areSynced = world.reach(within: limit, every: .milliseconds(100)) { world in
+            world.nodes.allSatisfy { $0.process?.core.replication.isSynced == true } && world.isWhole
+        }
+        #expect(areSynced && world.violations.isEmpty && world.stats.failures == 0)
+        return world
+    }
+
+    @Test("All are synced soon, although each node hears only some of the others")
+    func fewHeartbeats() { _ = synced(.udp, within: .seconds(5)) }
+
+    @Test("With the overlay, ZeroMQ sets up fewer connections than a full mesh, and a write reaches all")
+    func overlay() {
+        let (shared, full) = (synced(.zmq, within: .seconds(8)), synced(.zmq, hasOverlay: false, within: .seconds(30)))
+        #expect(shared.stats.connections * 3 < full.stats.connections * 2)
+        shared.write(.create(text: "x"), key: "key", on: 33)
+        #expect(shared.reach(within: .milliseconds(200)) { $0.areEqual && $0.nodes[0].replica.rows.count == 1 })
+    }
+}
