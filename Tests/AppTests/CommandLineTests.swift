@@ -47,6 +47,8 @@ struct CommandLineTests {
             ["clock"], ["clock", "x.db", "--restamp"],
             ["clock", "x.db", "--at", "yesterday"], ["clock", "x.db", "--restamp", "--at", "2999-01-01T00:00:00Z"],
             ["bench", "cluster", "--transports", "all"], ["bench", "cluster", "--directory", "/nonexistent"],
+            ["bench", "cluster", "--nodes", "1"], ["bench", "cluster", "--only", "crowd"],
+            ["bench", "cluster", "--only", "all"], ["bench", "cluster", "--against", "/nonexistent"],
             ["bench", "compare"], ["bench", "compare", "/nonexistent"],
         ])
     func wrongFlags(arguments: [String]) async {

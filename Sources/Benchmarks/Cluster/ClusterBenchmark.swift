@@ -2,12 +2,32 @@ internal import Glibc
 internal import Reports
 internal import Runtime
 
-/// Measures clusters of three real nodes over each transport, from outside.
+/// Measures real nodes over each transport, from outside.
 package struct ClusterBenchmark: Sendable {
+    /// The parts of the benchmark, in the order of measurement.
+    package enum Part: String, Sendable, CaseIterable {
+        /// The REST API of one node.
+        case single
+        /// From a POST until the todo is on three nodes.
+        case latency
+        /// Three nodes from their start to a failure.
+        case life
+        /// Creates on three nodes at once.
+        case shared
+        /// `Options.nodeCount` nodes that start at once.
+        case crowd
+        /// `Options.largeTodos` todos.
+        case large
+    }
+
     /// What to measure, and for how long.
     package struct Options: Sendable {
         /// Transports by their names in the configuration. Every figure of a cluster is measured for each.
         package var transports: [String]
+        /// The parts to measure.
+        package var parts = Set(Part.allCases)
+        /// Number of nodes that start at once; 0 leaves that out.
+        package var nodeCount = 0
         /// The cluster key in base64; empty for none.
         package var key = ""
         /// How often each rate of one node is measured, alternating with the others.
@@ -46,29 +66,46 @@ package struct ClusterBenchmark: Sendable {
         _ empty: BenchmarkReport, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> BenchmarkReport {
         var report = empty
-        let single = SingleNodeBenchmark(fleet: fleet, rounds: options.rounds, secondsPerPoint: options.secondsPerPoint)
-        let one = try await Blocking.run { try single.run { progress("one node: \($0)") } }
-        report.tables.append(one.table)
-        report.charts.append(one.chart)
-        let latency = LatencyBenchmark(fleet: fleet, options: options)
-        let delays = try await Blocking.run { try latency.run(progress) }
-        report.tables.append(delays.table)
-        report.charts.append(delays.chart)
-        var table = BenchmarkReport.Table(
-            "Three nodes", subject: "figure", columns: options.transports, note: Self.note(options))
-        var figures: [[Scene: Double]] = []
-        for transport in options.transports {
-            let life = LifeBenchmark(fleet: fleet, options: options, transport: transport)
-            figures.append(try await Blocking.run { try life.run(named: transport, progress) })
-        }
-        for scene in Scene.allCases { table.add(scene.rawValue, figures.map { $0[scene] }) }
-        report.tables.append(table)
-        if options.largeTodos > 0 {
-            let large = try await LargeBenchmark(fleet: fleet, options: options).run(progress)
-            report.tables.append(large.table)
-            report.charts.append(large.chart)
+        for part in Part.allCases where options.parts.contains(part) {
+            guard let (table, chart) = try await measure(part, progress) else { continue }
+            report.tables.append(table)
+            if let chart { report.charts.append(chart) }
         }
         return report
+    }
+
+    private func measure(
+        _ part: Part, _ progress: @escaping @Sendable (String) -> Void
+    ) async throws -> (BenchmarkReport.Table, Chart?)? {
+        switch part {
+        case .single:
+            let single = SingleNodeBenchmark(
+                fleet: fleet, rounds: options.rounds, secondsPerPoint: options.secondsPerPoint)
+            return try await Blocking.run { try single.run { progress("one node: \($0)") } }
+        case .latency:
+            return try await Blocking.run { try LatencyBenchmark(fleet: fleet, options: options).run(progress) }
+        case .life: return (try await Blocking.run { try lives(progress) }, nil)
+        case .shared:
+            return (
+                try await Blocking.run { try SharedLoadBenchmark(fleet: fleet, options: options).run(progress) }, nil
+            )
+        case .crowd:
+            guard options.nodeCount > 0 else { return nil }
+            return (try await Blocking.run { try CrowdBenchmark(fleet: fleet, options: options).run(progress) }, nil)
+        case .large:
+            guard options.largeTodos > 0 else { return nil }
+            return try await LargeBenchmark(fleet: fleet, options: options).run(progress)
+        }
+    }
+
+    private func lives(_ progress: (String) -> Void) throws -> BenchmarkReport.Table {
+        var table = BenchmarkReport.Table(
+            "Three nodes", subject: "figure", columns: options.transports, note: Self.note(options))
+        let figures = try options.transports.map {
+            try LifeBenchmark(fleet: fleet, options: options, transport: $0).run(named: $0, progress)
+        }
+        for scene in Scene.allCases { table.add(scene.rawValue, figures.map { $0[scene] }, scene.goal) }
+        return table
     }
 
     private var settings: [BenchmarkReport.Setting] {
@@ -105,4 +142,13 @@ enum Scene: String, CaseIterable {
     case suspect = "kill -9: suspect"
     case failed = "kill -9: failed"
     case restarted = "restart: ready"
+
+    /// `nil` for figures that chance decides: the moment of a kill within a round of probes, or that of the last poll.
+    var goal: BenchmarkReport.Goal? {
+        switch self {
+        case .burstRate: .more
+        case .suspect, .burstEqual: nil
+        case .formed, .idleProcessor, .idleMemory, .idleBytes, .burstMemory, .newNode, .failed, .restarted: .less
+        }
+    }
 }

@@ -42,7 +42,7 @@ package struct CompareBenchmark: Sendable {
     private func measure(_ progress: (String) -> Void) throws(BenchmarkError) -> BenchmarkReport.Table {
         var table = BenchmarkReport.Table(
             "This program beside the other one", subject: "load",
-            columns: ["ratio", "lower quartile", "upper quartile", "this program", "other program"],
+            columns: ["ratio", "lower quartile", "upper quartile", "this program", "other program"], goals: [.more],
             note: """
                 A ratio above 1 means that this program is faster. Each of \(rounds) rounds gives both programs a burst of \
                 \(Self.burstSeconds.short) s, or \(Self.writesPerRound) writes to a cluster of three nodes, one at a time. \

@@ -24,7 +24,7 @@ package struct EventsBenchmark: Sendable {
             "Readers of /events", subject: "readers",
             columns: [
                 "changes/s", "processor, %", "idle, MB", "peak, MB", "creates/s", "without readers", "share kept",
-            ],
+            ], goals: [nil, .less, .less, .less, .more, nil, .more],
             note: """
                 The first columns show a node whose clients create \(Self.changesPerSecond) todos a second for \(seconds) s. \
                 100 % is one core. For the last columns, \(Self.connections) connections create at full speed, in turn on \

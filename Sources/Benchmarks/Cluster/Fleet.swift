@@ -74,27 +74,31 @@ package final class Fleet: @unchecked Sendable {
         }
     }
 
-    /// Different ports that were free a moment ago.
+    /// Different ports that were free a moment ago. They lie below the ports that Linux gives to connections, of which a
+    /// large cluster opens thousands while its last nodes start.
     static func freePorts(_ count: Int) throws(BenchmarkError) -> [UInt16] {
-        var sockets: [Int32] = []
-        defer { for descriptor in sockets { close(descriptor) } }
         var ports: [UInt16] = []
-        for _ in 0..<count {
-            let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-            guard descriptor >= 0 else { throw .outOfDescriptors }
-            sockets.append(descriptor)
+        for port in (UInt16(10_000)..<32_000).shuffled() where ports.count < count && isFree(port) {
+            ports.append(port)
+        }
+        guard ports.count == count else { throw .failed("no free port") }
+        return ports
+    }
+
+    private static func isFree(_ port: UInt16) -> Bool {
+        [SOCK_STREAM, SOCK_DGRAM].allSatisfy { kind in
+            let descriptor = socket(AF_INET, Int32(kind.rawValue), 0)
+            guard descriptor >= 0 else { return false }
+            defer { close(descriptor) }
             var address = sockaddr_in()
             address.sin_family = sa_family_t(AF_INET)
             address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-            var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-            let isBound = withUnsafeMutablePointer(to: &address) {
+            address.sin_port = port.bigEndian
+            return withUnsafePointer(to: &address) {
                 $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                    bind(descriptor, $0, length) == 0 && getsockname(descriptor, $0, &length) == 0
+                    bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
                 }
             }
-            guard isBound else { throw .failed("no free port") }
-            ports.append(UInt16(bigEndian: address.sin_port))
         }
-        return ports
     }
 }

@@ -1,7 +1,7 @@
 internal import CSockets
 internal import Glibc
 
-/// Clients of one node in a closed loop: each sends its next request after the answer to its last one. All run in one
+/// Clients in a closed loop: each sends its next request after the answer to its last one. All run in one
 /// thread. Their connections stay open from run to run.
 final class HTTPLoad {
     struct Result {
@@ -26,12 +26,17 @@ final class HTTPLoad {
     private var clients: [HTTPConnection] = []
 
     /// Opens the connections.
-    init(port: UInt16, connections: Int, expectedStatus: Int = 200) throws(BenchmarkError) {
+    convenience init(port: UInt16, connections: Int, expectedStatus: Int = 200) throws(BenchmarkError) {
+        try self.init(ports: [port], connections: connections, expectedStatus: expectedStatus)
+    }
+
+    /// Opens the connections to the ports in turn.
+    init(ports: [UInt16], connections: Int, expectedStatus: Int) throws(BenchmarkError) {
         self.expectedStatus = expectedStatus
         poller = cs_poller()
         guard poller >= 0 else { throw .outOfDescriptors }
         for index in 0..<connections {
-            let client = try HTTPConnection(port: port, isWaiting: false)
+            let client = try HTTPConnection(port: ports[index % ports.count], isWaiting: false)
             guard cs_poller_add(poller, client.descriptor, UInt64(index), 0) == 0 else { throw .outOfDescriptors }
             clients.append(client)
         }

@@ -7,8 +7,6 @@ internal import Store
 /// Measures a full sync of many todos to an empty node under live writes, and the repair of a few differing todos.
 struct LargeBenchmark: Sendable {
     static let differingTodos = 100
-    /// Rows in each merge: as many as the store writes in one transaction.
-    private static let batch = 2_000
     private static let liveWrites = 100
 
     private struct Found {
@@ -16,6 +14,9 @@ struct LargeBenchmark: Sendable {
         var donorGrowth = 0.0
         var joinerGrowth = 0.0
         var liveWrites = 0
+        var restartSeconds = 0.0
+        var idleMegabytes = 0.0
+        var recoverySeconds = 0.0
         var repairSeconds = 0.0
         var repairBytes = 0.0
         var roundTrips: Double?
@@ -37,7 +38,8 @@ struct LargeBenchmark: Sendable {
                 baseline. The donor's baseline is its memory before the sync. The joiner's baseline is its memory when \
                 it ran alone and empty. Repair: \(Self.differingTodos) todos were changed while one of the two nodes \
                 was down. The bytes are all traffic on the loopback device from that node's start until the data was \
-                equal. They include joining, heartbeats and headers.
+                equal. They include joining, heartbeats and headers. The loop in C inserts as many such rows into the \
+                same tables, and does nothing else. Restart: the time from process start until the node is ready.
                 """)
         var found: [Found] = []
         for transport in options.transports {
@@ -46,15 +48,24 @@ struct LargeBenchmark: Sendable {
             }
             found.append(one)
         }
+        progress("\(options.largeTodos) todos: the loop in C")
+        let limit = try await Blocking.run {
+            try StoreLimits(directory: fleet.directory).syncedRowsPerSecond(count: options.largeTodos)
+        }
         let rows = Double(options.largeTodos)
         table.add("full sync: s", found.map(\.seconds))
-        table.add("full sync: rows/s", found.map { rows / $0.seconds })
-        table.add("donor's memory: MB more", found.map(\.donorGrowth))
-        table.add("joiner's memory: MB more", found.map(\.joinerGrowth))
+        table.add("full sync: rows/s", found.map { rows / $0.seconds }, .more)
+        table.add("the loop in C: rows/s", found.map { _ in limit })
+        table.add("full sync: of the loop in C", found.map { rows / $0.seconds / limit }, .more)
+        table.add("donor's memory: MB more", found.map(\.donorGrowth), .less)
+        table.add("joiner's memory: MB more", found.map(\.joinerGrowth), .less)
         table.add("live writes meanwhile", found.map { Double($0.liveWrites) })
-        table.add("repair of \(Self.differingTodos): s from process start", found.map(\.repairSeconds))
-        table.add("repair: kB on the wire", found.map { $0.repairBytes / 1e3 })
-        table.add("repair: round trips", found.map(\.roundTrips))
+        table.add("repair of \(Self.differingTodos): s from process start", found.map(\.repairSeconds), .less)
+        table.add("repair: kB on the wire", found.map { $0.repairBytes / 1e3 }, .less)
+        table.add("repair: round trips", found.map(\.roundTrips), .less)
+        table.add("restart: s", found.map(\.restartSeconds), .less)
+        table.add("restart after kill -9: s", found.map(\.recoverySeconds), .less)
+        table.add("idle after the restart: MB resident", found.map(\.idleMegabytes), .less)
         let bars = zip(options.transports, found).enumerated().map { index, pair in
             BarChart.Bar(pair.0, rows / pair.1.seconds, kind: index)
         }
@@ -65,10 +76,17 @@ struct LargeBenchmark: Sendable {
     private func makeSource() async throws -> String {
         let path = "\(fleet.directory)/large.db"
         let numbers = SampleRows.inKeyOrder(options.largeTodos)
-        let store = try await Blocking.run { try Store.open(StoreConfiguration(path: path)) }
-        for start in stride(from: 0, to: numbers.count, by: Self.batch) {
+        let store = try await Blocking.run {
+            var configuration = StoreConfiguration(path: path)
+            // Making the todos is not measured, so it need not be durable.
+            (configuration.synchronous, configuration.checkpointPages) = (.normal, 200_000)
+            return try Store.open(configuration)
+        }
+        for start in stride(from: 0, to: numbers.count, by: StoreLimits.batch) {
             try Task.checkCancellation()
-            let rows = numbers[start..<min(start + Self.batch, numbers.count)].map { EncodedRow(SampleRows.row($0)) }
+            let rows = numbers[start..<min(start + StoreLimits.batch, numbers.count)].map {
+                EncodedRow(SampleRows.row($0))
+            }
             _ = try await store.merge(rows)
         }
         await store.close()
@@ -107,7 +125,7 @@ struct LargeBenchmark: Sendable {
         do {
             defer { found.liveWrites = writer.stop() }
             try joiner.start()
-            try waitUntil(900, "the new node is ready", pause: 10_000) { () throws(BenchmarkError) in
+            try waitUntil(3_600, "the new node is ready", pause: 10_000) { () throws(BenchmarkError) in
                 try joiner.isReady()
             }
             found.seconds = stopwatch.seconds
@@ -117,7 +135,22 @@ struct LargeBenchmark: Sendable {
         let count = options.largeTodos + found.liveWrites
         _ = try TestedCluster(nodes: [donor, joiner]).untilEqual(count: count, within: 60)
         try repair(donor, joiner, count, &found, progress)
+        progress("restarts")
+        joiner.stop()
+        found.restartSeconds = try restart(joiner)
+        // The scrub has begun by then.
+        usleep(3_000_000)
+        found.idleMegabytes = joiner.figures.residentMegabytes
+        joiner.crash()
+        found.recoverySeconds = try restart(joiner)
         return found
+    }
+
+    private func restart(_ node: MeasuredNode) throws(BenchmarkError) -> Double {
+        let stopwatch = Stopwatch()
+        try node.start()
+        try waitUntil(300, "\(node.name) is ready", pause: 10_000) { () throws(BenchmarkError) in try node.isReady() }
+        return stopwatch.seconds
     }
 
     private func repair(

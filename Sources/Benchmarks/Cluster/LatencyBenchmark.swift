@@ -36,6 +36,7 @@ struct LatencyBenchmark {
     private func report(_ sincePost: [[Double]], _ sinceAnswer: [[Double]]) -> (BenchmarkReport.Table, Chart) {
         var table = BenchmarkReport.Table(
             "Replication, seen from outside (ms)", subject: "from", columns: ["p50", "p99", "p99.9", "most"],
+            goals: [.less, .less],
             note: """
                 The time runs from a POST on one of three nodes until a GET has found the todo on both others. The \
                 client creates \(options.latencyRounds) todos, one at a time. The nodes take turns, and the transports \

@@ -22,6 +22,7 @@ final class MeasuredNode {
         }
 
         var fingerprint: String
+        var synced: Bool
         var todo_count: Int
         var members: [Member]
     }

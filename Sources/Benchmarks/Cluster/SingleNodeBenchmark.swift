@@ -40,7 +40,7 @@ struct SingleNodeBenchmark {
         let list = try bareHandler(like: reader, "/todos", port: ports[5])
         defer { for process in [one, list] { fleet.end(process) } }
         var samples: [String: Samples] = [:]
-        var syncs: [Double] = []
+        var (syncs, commits) = ([Double](), [Double]())
         func measure(
             _ name: String, _ port: UInt16, _ connections: Int, _ request: (Int) -> [UInt8], status: Int = 200
         ) throws(BenchmarkError) {
@@ -74,27 +74,34 @@ struct SingleNodeBenchmark {
                     { HTTPRequestText.create("round-\(round)-\(connections)-\($0)", "Buy groceries and cook dinner") },
                     status: 201)
             }
+            try measure("bare handler, 1 connection", ports[4], 1, { _ in single })
+            progress("commits in C")
+            commits.append(try StoreLimits(directory: fleet.directory).commitsPerSecond(seconds: secondsPerPoint))
             progress("fdatasync alone")
             syncs.append(try DiskLimit.writesPerSecond(in: fleet.directory, seconds: secondsPerPoint))
         }
-        return report(samples, syncs)
+        return report(samples, syncs: Percentiles(syncs).p50, commits: Percentiles(commits).p50)
     }
 
-    private func report(_ samples: [String: Samples], _ syncs: [Double]) -> (BenchmarkReport.Table, Chart) {
+    private func report(_ samples: [String: Samples], syncs: Double?, commits: Double?) -> (
+        BenchmarkReport.Table, Chart
+    ) {
         var table = BenchmarkReport.Table(
             "One node, from outside", subject: "requests",
             columns: ["per second", "p50 ms", "p99 ms", "limit per second", "of the limit"],
+            goals: [.more, .less, nil, nil, .more],
             note: """
                 Closed loop: each connection sends its next request when it has the answer. Rates are medians of \
                 \(rounds) rounds of \(secondsPerPoint.short) s. Percentiles cover all rounds. The limits were measured \
-                in the same rounds. The limit of creates is a loop that writes 4 KiB in place and calls fdatasync, on \
-                the same file system. The limit of reads is the HTTP library with a handler that returns the same \
-                bytes from memory. A node keeps its list while nothing changes, and reads it again after an update. \
+                in the same rounds. The limit of reads is the HTTP library, as it comes, with a handler that returns \
+                the same bytes from memory. The limit of single creates is one such request and then one commit of a \
+                loop in C. The disk alone writes 4 KiB in place and calls fdatasync. A node keeps its list while nothing changes, and reads it again after an update. \
                 The client is part of this machine's load.
                 """)
-        let sync = Percentiles(syncs).p50
+        let bare = samples["bare handler, 1 connection"]?.rate
+        let single = commits.flatMap { commits in bare.map { 1 / (1 / commits + 1 / $0) } }
         let pairs: [(String, Double?)] = [
-            ("create, 1 connection", sync), ("create, 16 connections", nil), ("create, 64 connections", nil),
+            ("create, 1 connection", single), ("create, 16 connections", nil), ("create, 64 connections", nil),
             ("read one todo, 64 connections", samples["bare handler, 64 connections"]?.rate),
             ("list of 100, 16 connections", samples["bare handler, same list"]?.rate),
             (Self.listUnderWrites, samples["bare handler, same list"]?.rate),
@@ -106,6 +113,11 @@ struct SingleNodeBenchmark {
             table.add(name, [sample.rate, percentiles.p50, percentiles.p99, limit, limit.map { sample.rate / $0 }])
             bars.append(BarChart.Bar(name, sample.rate))
             if let limit { bars.append(BarChart.Bar("its limit", limit, kind: 3)) }
+        }
+        for (name, limit) in [
+            ("bare handler, 1 connection", bare), ("commits in C", commits), ("the disk alone", syncs),
+        ] {
+            table.add(name, [nil, nil, nil, limit, nil])
         }
         return (table, .bars(BarChart(title: "one node: requests per second", bars: bars)))
     }

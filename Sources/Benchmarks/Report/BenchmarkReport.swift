@@ -13,14 +13,19 @@ package struct BenchmarkReport: Encodable, Sendable {
         package init(_ name: String, _ value: String) { (self.name, self.value) = (name, value) }
     }
 
+    /// Which way a figure should move. Limits and counts that only describe a run have no goal.
+    package enum Goal: String, Codable, Sendable { case more, less }
+
     /// A table of figures. Each row has a name and one figure per column; `nil` where there is none.
-    package struct Table: Encodable, Sendable {
+    package struct Table: Codable, Sendable {
         /// One line of the table.
-        package struct Row: Encodable, Sendable {
+        package struct Row: Codable, Sendable {
             /// The text in the first column.
             package var name: String
             /// One figure per column; `nil` where there is none.
             package var figures: [Double?]
+            /// The goal of all figures in the row; `nil`: that of each column.
+            package var goal: Goal?
         }
 
         /// The heading above the table.
@@ -29,21 +34,26 @@ package struct BenchmarkReport: Encodable, Sendable {
         package var subject: String
         /// The headings of the other columns, each with its unit.
         package var columns: [String]
+        /// The goals of the first columns.
+        package var goals: [Goal?]?
         /// The rows in the order of `add`.
         package private(set) var rows: [Row] = []
         /// What a reader needs to know to interpret the table; shown below it.
         package var note = ""
 
         /// A table without rows.
-        package init(_ title: String, subject: String, columns: [String], note: String = "") {
-            (self.title, self.subject, self.columns, self.note) = (title, subject, columns, note)
+        package init(_ title: String, subject: String, columns: [String], goals: [Goal?]? = nil, note: String = "") {
+            (self.title, self.subject, self.columns, self.goals, self.note) = (title, subject, columns, goals, note)
         }
 
         /// Adds a row. There must be as many figures as columns.
-        package mutating func add(_ name: String, _ figures: [Double?]) {
+        package mutating func add(_ name: String, _ figures: [Double?], _ goal: Goal? = nil) {
             precondition(figures.count == columns.count, "\(figures.count) figures for \(columns.count) columns")
-            rows.append(Row(name: name, figures: figures))
+            rows.append(Row(name: name, figures: figures, goal: goal))
         }
+
+        /// Title, table and note as Markdown.
+        package var text: String { "\n**\(title)**\n\n\(markdown)" + (note.isEmpty ? "" : "\n\(note)\n") }
 
         var markdown: String {
             var table = MarkdownTable([subject] + columns)
@@ -73,12 +83,7 @@ package struct BenchmarkReport: Encodable, Sendable {
     /// The report as Markdown, which is also readable on a terminal.
     package var text: String {
         let facts = machine.facts + settings.map { ($0.name, $0.value) }
-        var text = facts.map { "- \($0): \($1)\n" }.joined()
-        for table in tables {
-            text += "\n**\(table.title)**\n\n\(table.markdown)"
-            if !table.note.isEmpty { text += "\n\(table.note)\n" }
-        }
-        return text
+        return facts.map { "- \($0): \($1)\n" }.joined() + tables.map(\.text).joined()
     }
 
     /// All plots as one picture.

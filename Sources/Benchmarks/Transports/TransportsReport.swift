@@ -47,6 +47,7 @@ struct TransportsReport: Sendable {
         var table = BenchmarkReport.Table(
             "Against C, \(payload) bytes, two endpoints", subject: "",
             columns: ["messages/s", "packets/s", "C: messages/s", "messages / C", "packets / C"],
+            goals: [nil, nil, nil, .more, .more],
             note: """
                 The rates count the messages that the receiver took from its arrivals. One sender and one receiver run \
                 in one process. C sends the same payload in a loop with the same window, and counts on a second \
@@ -94,7 +95,7 @@ struct TransportsReport: Sendable {
                 let figures = plan.payloads.map {
                     Percentiles(findings.roundTrips[contestant.name]?[$0] ?? []).at(share)
                 }
-                if figures.contains(where: { $0 != nil }) { table.add(contestant.name, figures) }
+                if figures.contains(where: { $0 != nil }) { table.add(contestant.name, figures, .less) }
             }
             return table
         }
@@ -105,6 +106,7 @@ struct TransportsReport: Sendable {
     private var unicasts: BenchmarkReport.Table {
         var table = BenchmarkReport.Table(
             "Messages a second by send, two endpoints", subject: "", columns: messagePayloads.map(Self.size),
+            goals: messagePayloads.map { _ in .more },
             note: """
                 The sender tries windows of 64, 512 and 4,096 messages, at most 2 MiB, for a sixth of the time each. \
                 It then uses the fastest window. It rejects a window that loses more than 0.1 % if another one loses \
@@ -136,7 +138,7 @@ struct TransportsReport: Sendable {
                 let figures = plan.endpoints.map {
                     findings.median(point(contestant, .broadcast, $0, payload), of: \.rate)
                 }
-                if figures.contains(where: { $0 != nil }) { table.add(contestant.name, figures) }
+                if figures.contains(where: { $0 != nil }) { table.add(contestant.name, figures, .more) }
             }
             return table.rows.isEmpty ? nil : table
         }
@@ -162,7 +164,7 @@ struct TransportsReport: Sendable {
                 let figures = messagePayloads.map {
                     findings.median(point(contestant, mode, 2, $0), of: \.microsecondsPerMessage)
                 }
-                table.add("\(contestant.name), \(mode.rawValue)", figures)
+                table.add("\(contestant.name), \(mode.rawValue)", figures, .less)
             }
         }
         return table
@@ -173,7 +175,7 @@ struct TransportsReport: Sendable {
     private var streams: BenchmarkReport.Table {
         var table = BenchmarkReport.Table(
             "One exchange, messages of \(Self.size(TransportsPlan.chunkBytes)), one direction", subject: "",
-            columns: ["MB/s", "processor ms/MB"],
+            columns: ["MB/s", "processor ms/MB"], goals: [.more, .less],
             note: """
                 The time runs from the first send until the last message is read. C writes and reads blocks of the \
                 same size on one TCP connection, or calls zmq_send from a DEALER to a ROUTER with at most 64 messages \

@@ -10,6 +10,21 @@
 
 const char *rl_zmq_version(void);
 
+/// Rows that go into an empty database of the store, with the store's settings and durable commits.
+typedef struct rl_inserts {
+    const char *path;
+    uint32_t rows_per_commit;
+    /// The loop ends after this many rows, or after this time.
+    uint64_t max_rows;
+    double max_seconds;
+    /// Keys always grow. Creation times grow too, unless this is set: a full sync brings them in random order.
+    int has_random_times;
+} rl_inserts;
+
+/// Inserts todos and their stamps. Looks nothing up, and computes no hash. Returns the rows per second, or the negated
+/// result code of SQLite.
+double rl_sqlite_inserts(const rl_inserts *inserts);
+
 /// Messages from one sender to `receivers` receivers, on two threads: one sends, the other receives for all receivers.
 /// Each message begins with its number and is padded to `payload_bytes`, which are at least 8.
 typedef struct rl_flow {

@@ -32,7 +32,7 @@ struct BenchCompareCommand: AsyncParsableCommand {
         // Nodes start in another directory, so the path must not be relative.
         let path = URL(fileURLWithPath: program).path
         let transports = TransportRegistry.current.kinds
-        try await output.report { [rounds, lives] progress in
+        try await output.report("compare") { [rounds, lives] progress in
             let fleet = try Fleet(in: directory)
             let other = try Fleet(executable: path, in: directory)
             return try await CompareBenchmark(fleet, with: other, transports: transports, rounds: rounds, lives: lives)

@@ -21,7 +21,7 @@ struct BenchEventsCommand: AsyncParsableCommand {
         let directory = try BenchDirectory.checked(directory)
         let machine = Machine(directory: directory, version: BuildInfo.version)
         OpenFiles.setLimit()
-        try await output.report { [readers, seconds] progress in
+        try await output.report("events") { [readers, seconds] progress in
             try await EventsBenchmark(Fleet(in: directory), readerCounts: Set(readers).sorted(), seconds: seconds)
                 .run(machine: machine, progress)
         }

@@ -1,7 +1,7 @@
 internal import ArgumentParser
 internal import Benchmarks
 internal import Commands
-internal import Glibc
+internal import Foundation
 internal import UnixSignals
 
 /// The files for the findings, which the terminal shows too.
@@ -9,13 +9,16 @@ struct BenchOutput: ParsableArguments {
     @Option(help: "A file for the figures as JSON.") var json: String?
     @Option(help: "A file for the plots.") var svg: String?
     @Option(help: "A file for a page with all of it.") var html: String?
+    @Option(help: "The JSON of an earlier run. The exit status is 1 if a figure has become worse.") var against: String?
+    @Option(help: "The share by which a figure may be worse than in that run.") var tolerance = 0.25
 
     /// Runs `body`, shows its progress, and writes its report. SIGINT, SIGTERM and SIGHUP cancel `body`, so it can
     /// remove its files and end its processes.
     func report(
+        _ benchmark: String,
         _ body: @escaping @Sendable (_ progress: @escaping @Sendable (String) -> Void) async throws -> BenchmarkReport
     ) async throws {
-        try await write {
+        try await write(benchmark) {
             let progress = TerminalProgress()
             defer { progress.clear() }
             let signals = await UnixSignalsSequence(trapping: [.sigint, .sigterm, .sighup])
@@ -38,7 +41,8 @@ struct BenchOutput: ParsableArguments {
     }
 
     /// Checks the files before the long measurement.
-    private func write(_ make: () async throws -> BenchmarkReport) async throws {
+    private func write(_ benchmark: String, _ make: () async throws -> BenchmarkReport) async throws {
+        let earlier = try against.map { try read($0, of: benchmark) }
         let json = try OutputFile(json, option: "json")
         let svg = try OutputFile(svg, option: "svg")
         let html = try OutputFile(html, option: "html")
@@ -48,6 +52,28 @@ struct BenchOutput: ParsableArguments {
         try json?.write(report)
         try svg?.write(report.svg)
         try html?.write(report.html)
+        if let earlier { try compare(report, against: earlier) }
+    }
+
+    private func read(_ path: String, of benchmark: String) throws -> RunComparison.Earlier {
+        guard (0..<1).contains(tolerance) else { throw ValidationError("--tolerance must be 0 or more, and below 1") }
+        guard let bytes = try? FileHandle(forReadingAtPath: path)?.read(upToCount: 16 << 20) else {
+            throw ValidationError("--against: \(path) cannot be read")
+        }
+        guard let earlier = try? JSONDecoder().decode(RunComparison.Earlier.self, from: bytes),
+            earlier.benchmark == benchmark
+        else { throw ValidationError("--against: \(path) was not written by 'bench \(benchmark) --json'") }
+        return earlier
+    }
+
+    private func compare(_ report: BenchmarkReport, against earlier: RunComparison.Earlier) throws {
+        guard let comparison = RunComparison(report, against: earlier, tolerance: tolerance) else {
+            throw CommandFailure("The earlier run has none of these figures: measure with the same options.")
+        }
+        print(comparison.table.text, terminator: "")
+        guard !comparison.regressions.isEmpty else { return }
+        fflush(nil)
+        throw CommandFailure("Worse than in the earlier run:\n" + comparison.regressions.joined(separator: "\n"))
     }
 
     private func warnOfDebugBuild() {

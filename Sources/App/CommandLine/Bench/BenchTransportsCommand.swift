@@ -32,7 +32,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
     func run() async throws {
         let plan = try makePlan()
         let candidates = try Self.candidates
-        try await output.report { progress in
+        try await output.report("transports") { progress in
             try await TransportsBenchmark(plan, candidates, progress: progress)
                 .report(on: Machine(directory: ".", version: BuildInfo.version))
         }
