@@ -14,10 +14,13 @@ final class Acceptor {
     private var losses = LossWatch()
     /// When to try the full links again.
     private var nextRetry: ContinuousClock.Instant?
-    /// Called when a link has begun or ended.
-    private let onChange: () -> Void
+    /// Called with the address of a link that has begun or ended.
+    private let onChange: (PeerAddress) -> Void
 
-    init(_ shared: SharedParts, router: BoundSocket, exchanges: AcceptedExchanges, onChange: @escaping () -> Void) {
+    init(
+        _ shared: SharedParts, router: BoundSocket, exchanges: AcceptedExchanges,
+        onChange: @escaping (PeerAddress) -> Void
+    ) {
         self.onChange = onChange
         self.shared = shared
         self.router = router
@@ -173,7 +176,7 @@ final class Acceptor {
         guard link.transmit(LinkMessage.welcome(shared.local.hello).encoded()) == .sent else { return }
         links.insert(AcceptedLink(link, id: id, descriptor: descriptor, hello: hello))
         losses.noteLink()
-        onChange()
+        onChange(address)
     }
 
     private func refuse(_ link: Link) {
@@ -236,6 +239,6 @@ final class Acceptor {
         guard links.remove(link) else { return }
         shared.events.dropped(.unreachable, count: link.link.dropUnicasts())
         link.link.failAll(.closed)
-        onChange()
+        onChange(link.address)
     }
 }

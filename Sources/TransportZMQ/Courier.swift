@@ -31,11 +31,14 @@ final class Courier {
             case .broadcast(let message, let options):
                 // A large cluster publishes too: for programs that follow it, and for nodes that know few peers so far.
                 mesh.publisher.add(message, options, to: &broadcasts)
-                guard isLarge else { continue }
-                if channel == .membership {
+                if isLarge, channel == .membership {
                     news.append(message, options)
-                } else {
+                } else if isLarge {
                     relay(message, on: channel, options)
+                } else if mayBeUnheard(on: channel) {
+                    for address in mesh.overlay(of: channel).ring where !options.skipping.contains(address) {
+                        enqueue(message, on: channel, to: address, isRelay: true)
+                    }
                 }
             }
         }
@@ -50,6 +53,16 @@ final class Courier {
     func advance(to now: ContinuousClock.Instant) {
         for (message, options) in news.take(at: now) { relay(message, on: .membership, options) }
         pump()
+    }
+
+    /// Relays all news, since the connections are about to close.
+    func flush() { if let due = news.nextDeadline { advance(to: due) } }
+
+    /// Peers that take the cluster for large do not subscribe. So a node with more than half as many peers as a large
+    /// cluster has also sends its broadcasts over its links, as long as subscriptions are missing.
+    private func mayBeUnheard(on channel: Channel) -> Bool {
+        shared.peers.count > Overlay.maxDirectPeers / 2 + 1
+            && mesh.publisher.subscriberCount < mesh.overlay(of: channel).ring.count
     }
 
     private func relay(_ message: [UInt8], on channel: Channel, _ options: BroadcastOptions) {

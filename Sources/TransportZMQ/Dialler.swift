@@ -41,6 +41,9 @@ final class Dialler {
     /// The peers have changed, or which of them need a link.
     func notePeersChanged() { deadline.invalidate() }
 
+    /// The link to the address counts as used now.
+    func noteUse(of address: PeerAddress) { dials[address]?.lastUsed = .now }
+
     /// The address no longer belongs to a peer. Its link ends unless an exchange uses it.
     func release(_ address: PeerAddress) {
         if let dial = dials[address], !dial.link.hasStreams, !dial.hasWaiting {

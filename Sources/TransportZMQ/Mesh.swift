@@ -9,15 +9,21 @@ import TransportKit
 final class Mesh {
     /// The largest cluster that is tested. Each node has a connection to every other one.
     static let maxNodes = 128
-    /// How long a node with many links waits for its next peer, before it takes the cluster for a small one.
-    private static let crowdTime: Duration = .seconds(3)
+    /// How long a cluster still counts as large after the last sign of that. The restart of a node takes less.
+    private static let largeTime: Duration = .seconds(5)
+    /// How long after its start a node takes many links for such a sign.
+    private static let joiningTime: Duration = .seconds(30)
 
     private let shared: SharedParts
+    private let startedAt = ContinuousClock.now
     private let router: (socket: BoundSocket, exchanges: AcceptedExchanges)
     let publisher: Publisher
     // These parts notify each other through this class.
     private(set) lazy var acceptor = Acceptor(shared, router: router.socket, exchanges: router.exchanges) {
-        [unowned self] in if shared.peers.isLarge { noteLinksChanged() }
+        [unowned self] address in
+        // The peer may still send over this node's link, until it has the welcome of its own.
+        if shared.peers.isLarge { dialler.noteUse(of: address) }
+        noteLinksChanged()
     }
     private(set) lazy var dialler: Dialler = Dialler(shared) { [unowned self] address in
         sharedLink(to: address) != nil
@@ -30,8 +36,8 @@ final class Mesh {
     private(set) lazy var subscriber: Subscriber = Subscriber(shared) { [unowned self] address in
         dialler.tellSubscribed(address)
     }
-    /// Until when the cluster counts as large although few peers are known; see `noteCrowd`.
-    private var crowdEnd: ContinuousClock.Instant?
+    /// Until when the cluster counts as large although few peers are known.
+    private var largeUntil: ContinuousClock.Instant?
     /// Made when a broadcast needs one.
     private var overlays = PerChannel<Overlay?>(repeating: nil)
 
@@ -46,6 +52,7 @@ final class Mesh {
     /// Connects new peers, and disconnects the peers that have left the list.
     func setPeers(_ list: [Peer]) {
         let wasTooLarge = shared.peers.count >= Self.maxNodes
+        let wasMany = shared.peers.count > Overlay.maxDirectPeers
         let (gone, newcomers) = shared.peers.replace(with: list)
         if !wasTooLarge, shared.peers.count >= Self.maxNodes {
             shared.events.queue.append([.tooManyNodes(limit: Self.maxNodes)])
@@ -57,16 +64,15 @@ final class Mesh {
         for address in newcomers {
             if let hello = dialler.hello(of: address) { _ = shared.peers.note(hello, of: address) }
         }
-        if !newcomers.isEmpty { noteCrowd() }
+        if wasMany || (!newcomers.isEmpty && isInCrowd) { largeUntil = .now + Self.largeTime }
         review(subscribingTo: newcomers)
         acceptor.reportConnected(newcomers)
     }
 
     /// A node that joins a large cluster has links to many nodes before they become its peers one by one. It must not
     /// subscribe to the first of them: these subscriptions would end a moment later, and all nodes may be starting.
-    private func noteCrowd() {
-        guard max(dialler.count, acceptor.sharedCount) > Overlay.maxDirectPeers else { return }
-        crowdEnd = .now + Self.crowdTime
+    private var isInCrowd: Bool {
+        .now < startedAt + Self.joiningTime && max(dialler.count, acceptor.sharedCount) > Overlay.maxDirectPeers
     }
 
     private func noteWelcome(_ hello: Hello, of address: PeerAddress) {
@@ -75,17 +81,22 @@ final class Mesh {
         if subscriber.isHeard(address) { dialler.tellSubscribed(address) }
     }
 
-    /// Decides whether the cluster is large, and makes or ends subscriptions. A peer of an older build passes nothing on,
-    /// so a cluster with such a peer never counts as large.
+    /// Decides whether the cluster is large, and makes or ends subscriptions. A peer of an older build sends no relays, so
+    /// a subscription to it always stays.
     private func review(subscribingTo addresses: [PeerAddress]) {
-        let wasLarge = shared.peers.isLarge
-        shared.peers.isLarge =
-            (shared.peers.count > Overlay.maxDirectPeers || crowdEnd != nil) && shared.peers.allShareLinks
+        let (wasLarge, isLarge) = (
+            shared.peers.isLarge, shared.peers.count > Overlay.maxDirectPeers || largeUntil != nil
+        )
+        shared.peers.isLarge = isLarge
         noteLinksChanged()
-        guard !shared.peers.isLarge else { return subscriber.close() }
-        for address in wasLarge ? Array(shared.peers.addresses) : addresses {
+        if isLarge, !wasLarge { subscriber.leaveThoseThatRelay() }
+        for address in wasLarge && !isLarge ? Array(shared.peers.addresses) : addresses {
             guard let hello = dialler.hello(of: address), let keys = dialler.keys(of: address) else { continue }
-            subscriber.subscribe(to: address, hello, with: keys)
+            if isLarge, hello.sharesLinks {
+                subscriber.leave(address)
+            } else {
+                subscriber.subscribe(to: address, hello, with: keys)
+            }
         }
     }
 
@@ -98,14 +109,14 @@ final class Mesh {
 
     /// When `advance` has something to do.
     var nextDeadline: ContinuousClock.Instant? {
-        [dialler.nextDeadline, subscriber.nextDeadline, acceptor.nextDeadline, publisher.nextDeadline, crowdEnd]
+        [dialler.nextDeadline, subscriber.nextDeadline, acceptor.nextDeadline, publisher.nextDeadline, largeUntil]
             .reduce(nil, earlier)
     }
 
     /// Does what is due.
     func advance(to now: ContinuousClock.Instant) {
-        if let end = crowdEnd, end <= now {
-            crowdEnd = nil
+        if let end = largeUntil, end <= now {
+            largeUntil = nil
             review(subscribingTo: [])
         }
         dialler.advance(to: now)

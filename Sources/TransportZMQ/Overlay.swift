@@ -11,7 +11,8 @@ package struct Overlay: Sendable {
     /// Number of random peers that get a message which is not passed on, such as a heartbeat.
     private static let sampleCount = 6
 
-    private let ring: [PeerAddress]
+    /// All peers, from the next one after this node on.
+    let ring: [PeerAddress]
     private let fingers: [PeerAddress]
 
     /// `own`: the stream id of this node. `peers`: those that can be reached now.
@@ -25,7 +26,9 @@ package struct Overlay: Sendable {
     package func targets(
         for options: BroadcastOptions, using generator: inout some RandomNumberGenerator
     ) -> [PeerAddress] {
-        let all = options.isRepeated ? fingers : Array(ring.shuffled(using: &generator).prefix(Self.sampleCount))
+        // With few peers, replication expects the heartbeats of all.
+        let count = ring.count > Self.maxDirectPeers ? Self.sampleCount : ring.count
+        let all = options.isRepeated ? fingers : Array(ring.shuffled(using: &generator).prefix(count))
         return all.filter { !options.skipping.contains($0) }
     }
 }

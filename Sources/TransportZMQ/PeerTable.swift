@@ -37,9 +37,6 @@ final class PeerTable {
 
     var count: Int { entries.count }
 
-    /// Whether no welcome has shown a peer that takes no relays.
-    var allShareLinks: Bool { entries.values.allSatisfy { $0.hello?.sharesLinks != false } }
-
     var addresses: some Sequence<PeerAddress> { entries.keys }
 
     var list: [Peer] { entries.map { Peer(address: $0.key, channels: $0.value.channels) } }

@@ -34,8 +34,12 @@ final class Publisher {
 
     /// Accepts subscriptions from now on. Throws `failed`.
     func watch() throws(TransportError) {
-        try publisher.watch { [unowned self] in receiveSubscriptions() }
+        try publisher.watch(
+            onReady: { [unowned self] in receiveSubscriptions() }, onEnd: { [unowned self] in topics[$0] = nil })
     }
+
+    /// Number of connections that have subscribed: those of peers, and of programs that follow the cluster.
+    var subscriberCount: Int { topics.count }
 
     /// libzmq may linger to send what it holds.
     func close() { publisher.close() }

@@ -101,9 +101,12 @@ enum SocketKind {
     static func family(of address: PeerAddress) -> Option { Option(name: ZMQ_IPV6, value: address.isV6 ? 1 : 0) }
 
     /// For the DEALERs of a large cluster, where pings are most of the work of an idle node. The ROUTER still pings every
-    /// 3 s, and its ping tells the DEALER to close after 6 s of silence. Only a connection that falls silent directly after
-    /// a message waits for the DEALER's own ping.
-    static let rarePings = [Option(name: ZMQ_HEARTBEAT_IVL, value: 30_000), Option(name: ZMQ_HEARTBEAT_TTL, value: 0)]
+    /// 3 s, and its ping tells the DEALER to close after 6 s of silence. A message after the ping cancels that. Then the
+    /// system closes the connection when the DEALER's next frame is not confirmed within 6 s.
+    static let rarePings = [
+        Option(name: ZMQ_HEARTBEAT_IVL, value: 30_000), Option(name: ZMQ_HEARTBEAT_TTL, value: 0),
+        Option(name: ZMQ_TCP_MAXRT, value: 6_000),
+    ]
 
     /// Maximum time of a connect: long enough for a SYN and its first repetition after 1 s, and short enough that the
     /// next attempt begins soon after a network failure.

@@ -88,6 +88,11 @@ final class Subscriber {
         deadline.invalidate()
     }
 
+    /// Ends the subscriptions to peers that can send relays instead.
+    func leaveThoseThatRelay() {
+        for (address, entry) in entries where entry.hello.sharesLinks { leave(address) }
+    }
+
     /// Ends the subscriptions whose key was removed.
     func keepSubscriptions(of ring: Keyring) {
         for (address, entry) in entries where !entry.keys.isIn(ring) { leave(address) }
@@ -96,7 +101,6 @@ final class Subscriber {
     func close() {
         for entry in entries.values { entry.subscription?.connection.close() }
         entries = [:]
-        deadline.invalidate()
     }
 
     private func makeSubscription(

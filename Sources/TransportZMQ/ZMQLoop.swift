@@ -67,6 +67,7 @@ final class ZMQLoop {
                 hasOrders = false
                 let orders = port.orders.take()
                 let succession = apply(orders)
+                if orders.isStopping || succession != nil { courier.flush() }
                 if orders.isStopping { return nil }
                 if let succession {
                     shared.traffic.handOverArrivals(to: port)

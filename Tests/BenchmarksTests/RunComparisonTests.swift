@@ -23,6 +23,7 @@ struct RunComparisonTests {
     @Test("A lower rate and a longer time are regressions beyond the tolerance, and a limit is none")
     func regressions() throws {
         #expect(try compare(report(rate: 81, seconds: 1.2, limit: 1))?.regressions == [])
+        #expect(try compare(report(rate: 0, seconds: 0, limit: 0))?.regressions == ["t: rate: a"])
         #expect(try compare(report(rate: 500, seconds: 0.1, limit: 100))?.regressions == [])
         #expect(try compare(report(rate: 79, seconds: 2, limit: 100))?.regressions == ["t: time: a", "t: rate: a"])
     }

@@ -139,6 +139,35 @@ struct SavedTreeTests {
         await store.close()
     }
 
+    @Test("Damage that the proof cannot repair makes the next start refuse the file")
+    func beyondRepair() async throws {
+        try await save()
+        // In the table the text follows the key.
+        try FileDamage.flip("key 2777text", in: path)
+        let store = try open()
+        #expect(await failure { try await prove(store) } != nil)
+        await store.close()
+        #expect(openFailure(path) != nil)
+    }
+
+    @Test("After a crash the indexes are compared, although the tree is saved")
+    func damagedIndex() async throws {
+        try await save()
+        do {
+            // The indexes of open and of completed todos change places.
+            let other = try OtherProgram(path)
+            other.keepLog()
+            let names = "'idx_todos_open_created_at', 'idx_todos_completed_created_at'"
+            let sum = try other.rows("SELECT sum(rootpage) FROM sqlite_schema WHERE name IN (\(names))")[0]
+            try other.run(
+                "PRAGMA writable_schema = ON; UPDATE sqlite_schema SET rootpage = \(sum) - rootpage WHERE name IN (\(names))"
+            )
+        }
+        let store = try open()
+        #expect(store.outsideChanges == OutsideChanges(damagedIndexes: 2))
+        await store.close()
+    }
+
     @Test("A row that another program spoils while the node runs is refused by the next start")
     func spoiltRow() async throws {
         try await save()

@@ -101,6 +101,29 @@ extension FaultTests {
             }
         }
 
+        @Test("Two nodes hear each other while only one of them takes the cluster for large")
+        func disagreement() async throws {
+            let (large, small) = (try RunningNode(), try RunningNode())
+            large.setPeers([small.address] + absent(30))
+            small.setPeers([large.address] + absent(20))
+            for (node, other) in [(large, small), (small, large)] {
+                try await eventually("a broadcast arrives") {
+                    node.broadcast(77)
+                    return other.numbers().contains(77)
+                }
+            }
+            #expect(small.count(.connected(large.address)) == 0)
+        }
+
+        @Test("A node of a large cluster subscribes to a peer of an older build")
+        func olderPeer() async throws {
+            let (node, context) = (try RunningNode(), try RawContext())
+            let fake = try FakeAcceptor(context)
+            node.setPeers([fake.address] + absent(30))
+            _ = try await fake.welcome()
+            #expect(await fake.publisher.next() != nil)
+        }
+
         @Test("A cluster above the supported size is reported")
         func tooMany() async throws {
             let node = try RunningNode()

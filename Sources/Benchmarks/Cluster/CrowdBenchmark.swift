@@ -14,8 +14,8 @@ struct CrowdBenchmark: Sendable {
         var idlePercent = 0.0
         var idleMegabytes = 0.0
         var descriptorCount = 0.0
-        var writeMilliseconds: Double?
-        var sweepMilliseconds: Double?
+        var writeMilliseconds = 0.0
+        var sweepMilliseconds = 0.0
     }
 
     let fleet: Fleet
@@ -39,8 +39,9 @@ struct CrowdBenchmark: Sendable {
         table.add("idle: % of a core per node", found.map(\.idlePercent), .less)
         table.add("idle: MB resident per node", found.map(\.idleMegabytes), .less)
         table.add("idle: descriptors per node", found.map(\.descriptorCount), .less)
-        table.add("a write is on all: ms over the sweep", found.map(\.writeMilliseconds), .less)
-        table.add("the sweep: ms", found.map(\.sweepMilliseconds))
+        table.add("a write is on all: ms", found.map(\.writeMilliseconds), .less)
+        table.add("the sweep alone: ms", found.map(\.sweepMilliseconds))
+        table.add("a write is on all: ms over the sweep", found.map { $0.writeMilliseconds - $0.sweepMilliseconds })
         return table
     }
 
@@ -111,8 +112,10 @@ struct CrowdBenchmark: Sendable {
             let written = try sweep(key, since: stopwatch)
             usleep(500_000)
             sweeps.append(try sweep(key, since: Stopwatch()))
-            delays.append(written - sweeps[round])
+            delays.append(written)
         }
-        (found.writeMilliseconds, found.sweepMilliseconds) = (Percentiles(delays).p50, Percentiles(sweeps).p50)
+        (found.writeMilliseconds, found.sweepMilliseconds) = (
+            Percentiles(delays).p50 ?? 0, Percentiles(sweeps).p50 ?? 0
+        )
     }
 }

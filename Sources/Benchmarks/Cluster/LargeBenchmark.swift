@@ -39,7 +39,8 @@ struct LargeBenchmark: Sendable {
                 it ran alone and empty. Repair: \(Self.differingTodos) todos were changed while one of the two nodes \
                 was down. The bytes are all traffic on the loopback device from that node's start until the data was \
                 equal. They include joining, heartbeats and headers. The loop in C inserts as many such rows into the \
-                same tables, and does nothing else. Restart: the time from process start until the node is ready.
+                same tables, and does nothing else. Restart: the time from process start until the node is ready. The \
+                killed node was idle; one that was busy also reads its log and up to 500,000 rows.
                 """)
         var found: [Found] = []
         for transport in options.transports {

@@ -17,8 +17,11 @@ package struct RunComparison: Sendable {
     /// `tolerance`: the share by which a figure may be worse, such as 0.2. `nil` if the runs have no figure in common.
     package init?(_ report: BenchmarkReport, against earlier: Earlier, tolerance: Double) {
         let before = Dictionary(Self.figures(of: earlier.tables).map { ($0.name, $0.value) }) { first, _ in first }
-        let pairs = Self.figures(of: report.tables).compactMap { name, value, goal in
-            before[name].map { (name: name, old: $0, new: value, ratio: goal == .more ? value / $0 : $0 / value) }
+        let pairs = Self.figures(of: report.tables).compactMap {
+            name, value, goal -> (name: String, old: Double, new: Double, ratio: Double)? in
+            // A ratio needs a divisor above zero. A rate that has fallen to zero has one.
+            guard let old = before[name], old > 0, goal == .more || value > 0 else { return nil }
+            return (name, old, value, goal == .more ? value / old : old / value)
         }.sorted { $0.ratio < $1.ratio }
         guard !pairs.isEmpty else { return nil }
         var table = BenchmarkReport.Table(
@@ -32,14 +35,13 @@ package struct RunComparison: Sendable {
         regressions = pairs.filter { $0.ratio < 1 - tolerance }.map(\.name)
     }
 
-    /// Leaves out figures that have no ratio, since they are not above zero.
     private static func figures(
         of tables: [BenchmarkReport.Table]
     ) -> [(name: String, value: Double, goal: BenchmarkReport.Goal)] {
         tables.flatMap { table in
             table.rows.flatMap { row in
                 zip(table.columns, row.figures).enumerated().compactMap { index, cell in
-                    guard let value = cell.1, value > 0, value.isFinite,
+                    guard let value = cell.1, value.isFinite,
                         let goal = row.goal ?? table.goals?.dropFirst(index).first ?? nil
                     else { return nil }
                     return ("\(table.title): \(row.name): \(cell.0)", value, goal)

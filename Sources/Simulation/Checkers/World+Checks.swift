@@ -235,7 +235,10 @@ extension World {
             process.promisers.contains(where: { nodes[$0].hasBeenWell(since: process.startedAt) })
         else { return }
         let lacking = process.promised.filter { key, stamp in
-            !((node.replica.rows[key]?.row).map(stamp.isHeld) ?? false) && !graveyard.excuses(key, stamp.presence)
+            // A start from a saved tree finds a damaged row only afterwards, by the proof.
+            if node.disk.isDamaged, node.replica.read(key) == nil { return false }
+            return !((node.replica.rows[key]?.row).map(stamp.isHeld) ?? false)
+                && !graveyard.excuses(key, stamp.presence)
         }
         guard let key = lacking.keys.min() else { return }
         violate(.staleStart, "\(node.name) serves without \(lacking.count) todos, such as \(key)")

@@ -58,7 +58,7 @@ struct Opening {
             var opening = Self(
                 nodeID: nodeID, cluster: cluster, clock: HybridClock(bound: bound),
                 keeper: TreeKeeper(minUnsavedCount: configuration.minUnsavedRows))
-            if try opening.restore(connection) { return opening }
+            if try opening.restore(connection, checksIndexes: checksIndexes) { return opening }
             try opening.load(
                 Loader(
                     path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall, skipsSpoiltRows: false,
@@ -74,9 +74,16 @@ struct Opening {
         self.keeper = keeper
     }
 
-    /// Returns `false` if the file has no usable saved tree.
-    private mutating func restore(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        guard let restored = try SavedTree.restore(of: cluster, connection) else { return false }
+    /// Returns `false` if the file has no usable saved tree, or has damage that only a reading of all rows can repair.
+    private mutating func restore(_ connection: borrowing Connection, checksIndexes: Bool) throws(StoreError) -> Bool {
+        let restored: SavedTree.Restored
+        do throws(StoreError) {
+            guard let found = try SavedTree.restore(of: cluster, connection) else { return false }
+            if checksIndexes, try !IndexSums.areAllSound(connection) { return false }
+            restored = found
+        } catch .corrupt {
+            return false
+        }
         loaded.index = restored.index
         keeper.begin(with: restored)
         dataVersion = try connection.integer("PRAGMA data_version")

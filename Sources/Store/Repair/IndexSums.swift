@@ -22,6 +22,17 @@ struct IndexSums {
         if row.isTrue(3) { createdAtOfCompleted &+= created }
     }
 
+    /// Whether all indexes hold what their tables hold. Reads the tables, but makes no rows of them.
+    static func areAllSound(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        for (table, columns) in [("todos", ", NULL, completed, created_at"), ("tombstones", "")] {
+            var sums = IndexSums()
+            let rows = try Statement("SELECT id, extern_id\(columns) FROM \(table) NOT INDEXED", on: connection)
+            while try rows.step() { sums.note(rows, isTombstone: table == "tombstones") }
+            guard try sums.faults(of: table, connection).isEmpty else { return false }
+        }
+        return true
+    }
+
     /// The sum of an intact index on these columns; `nil` for other columns.
     private func sum(of columns: [String]) -> UInt64? {
         var sum: UInt64 = 0

@@ -12,7 +12,9 @@ struct TreeKeeper {
     private var lastID: Int64?
     /// Rows and changes that a start would have to read.
     private var unsavedCount = 0
-    /// The tree leaves out spoilt rows. It is not saved then, since the next start must refuse them.
+    /// After a save has failed, the next one waits for this `unsavedCount`.
+    private var retryCount = 0
+    /// Whether the tree is believed to have all rows. Otherwise it is not saved, so that the next start reads the rows.
     private var isWhole = true
     private let minUnsavedCount: Int
 
@@ -26,8 +28,14 @@ struct TreeKeeper {
 
     /// All rows were read. The saved tree may be wrong, and is removed.
     mutating func begin(with loaded: Loader.Loaded, _ connection: borrowing Connection) throws(StoreError) {
+        try forget(connection)
+        (proof, unsavedCount, retryCount, isWhole) = (nil, loaded.index.tree.count, 0, loaded.spoiltCount == 0)
+    }
+
+    /// Removes the saved tree, and saves none until all rows were read.
+    mutating func forget(_ connection: borrowing Connection) throws(StoreError) {
         try SavedTree.clear(connection)
-        (proof, lastID, unsavedCount, isWhole) = (nil, nil, loaded.index.tree.count, loaded.spoiltCount == 0)
+        (lastID, isWhole) = (nil, false)
     }
 
     /// Call this within the transaction that makes the changes.
@@ -38,16 +46,16 @@ struct TreeKeeper {
     }
 
     /// Whether to save now. A save costs as much as the tree is large, so larger trees are saved more rarely. `isLast`:
-    /// the store closes. After `true` the count begins anew, so that a save that fails is not repeated at once.
+    /// the store closes. A save that fails is not repeated at once.
     mutating func takeDue(rowCount: Int, isLast: Bool) -> Bool {
-        let share = isLast ? 0 : min(rowCount / 4, Self.maxUnsavedCount)
-        guard isWhole, unsavedCount >= max(minUnsavedCount, share) else { return false }
-        unsavedCount = 0
+        let distance = max(minUnsavedCount, min(rowCount / 4, Self.maxUnsavedCount))
+        guard isWhole, unsavedCount >= (isLast ? minUnsavedCount : max(distance, retryCount)) else { return false }
+        retryCount = unsavedCount + distance
         return true
     }
 
     /// Runs within the caller's transaction, which has changed no row.
     mutating func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) {
-        lastID = try SavedTree.save(shared, connection)
+        (lastID, unsavedCount, retryCount) = (try SavedTree.save(shared, connection), 0, 0)
     }
 }

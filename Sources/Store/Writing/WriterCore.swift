@@ -5,7 +5,7 @@ internal import Replication
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
     /// What a transaction without requests does.
-    private enum Upkeep { case readAll, saveTree }
+    private enum Upkeep { case readAll, saveTree, forgetTree }
 
     private(set) var database: WriterConnection
     let rows: RowWriter
@@ -139,6 +139,13 @@ final class WriterCore {
     private func readAnew(mismatchCount: Int) throws(StoreError) {
         news.publish(OutsideChanges(mismatchedBuckets: mismatchCount))
         database.connection.dropCache()
+        try readAfterDamage()
+    }
+
+    /// The saved tree goes first, in a transaction of its own. So the next start reads all rows even if they cannot be
+    /// repaired now, and refuses the file.
+    private func readAfterDamage() throws(StoreError) {
+        if let item = try? transaction([], .forgetTree) { news.publish(item) }
         news.publish(try transaction([], .readAll))
     }
 
@@ -175,7 +182,7 @@ final class WriterCore {
         if !isUnreadable, damageReadings.isDue() {
             do throws(StoreError) {
                 // The repairs of this reading stay, even if the work fails again.
-                news.publish(try transaction([], .readAll))
+                try readAfterDamage()
                 let item = try transaction(work)
                 damageReadings.noteSuccess()
                 return item
@@ -222,6 +229,8 @@ final class WriterCore {
                 try keeper.begin(with: reloaded, database.connection)
             } else if upkeep == .saveTree {
                 try keeper.save(news.shared, database.connection)
+            } else if upkeep == .forgetTree {
+                try keeper.forget(database.connection)
             }
             try keeper.note(rows.changes.tree, database.connection)
             try CollectionRecord.write(rows.fence.state, over: fence.state, database.connection)
