@@ -9,7 +9,6 @@ struct AcceptedLinks {
     private var last: AcceptedLink?
 
     var isEmpty: Bool { links.isEmpty }
-    var sharedCount: Int { shared.count }
     var all: some Sequence<AcceptedLink> { links.values }
 
     /// The routing id in `bytes`, and its link if there is one.

@@ -187,9 +187,6 @@ final class Acceptor {
 
     // MARK: Sending
 
-    /// Number of addresses for which `link(to:)` has a link.
-    var sharedCount: Int { links.sharedCount }
-
     /// The link that the node at `address` has made, if that node takes messages over it.
     func link(to address: PeerAddress) -> AcceptedLink? { links.link(to: address) }
 

@@ -35,9 +35,6 @@ final class Dialler {
 
     // MARK: Requests
 
-    /// Number of links, those that are not up yet included.
-    var count: Int { dials.count }
-
     /// The peers have changed, or which of them need a link.
     func notePeersChanged() { deadline.invalidate() }
 

@@ -11,11 +11,12 @@ final class Mesh {
     static let maxNodes = 128
     /// How long a cluster still counts as large after the last sign of that. The restart of a node takes less.
     private static let largeTime: Duration = .seconds(5)
-    /// How long after its start a node takes many links for such a sign.
+    /// How long after its start a node takes hearsay of many members for such a sign.
     private static let joiningTime: Duration = .seconds(30)
 
     private let shared: SharedParts
-    private let startedAt = ContinuousClock.now
+    private let joiningEnd = ContinuousClock.now + Mesh.joiningTime
+    private var isInCrowd = false
     private let router: (socket: BoundSocket, exchanges: AcceptedExchanges)
     let publisher: Publisher
     // These parts notify each other through this class.
@@ -64,15 +65,17 @@ final class Mesh {
         for address in newcomers {
             if let hello = dialler.hello(of: address) { _ = shared.peers.note(hello, of: address) }
         }
-        if wasMany || (!newcomers.isEmpty && isInCrowd) { largeUntil = .now + Self.largeTime }
+        if wasMany || (!newcomers.isEmpty && isInCrowd && .now < joiningEnd) { largeUntil = .now + Self.largeTime }
         review(subscribingTo: newcomers)
         acceptor.reportConnected(newcomers)
     }
 
-    /// A node that joins a large cluster has links to many nodes before they become its peers one by one. It must not
+    /// The node has heard of many members. A joiner hears of all before they become its peers one by one. It must not
     /// subscribe to the first of them: these subscriptions would end a moment later, and all nodes may be starting.
-    private var isInCrowd: Bool {
-        .now < startedAt + Self.joiningTime && max(dialler.count, acceptor.sharedCount) > Overlay.maxDirectPeers
+    func noteCrowd() {
+        guard .now < joiningEnd else { return }
+        (isInCrowd, largeUntil) = (true, .now + Self.largeTime)
+        review(subscribingTo: [])
     }
 
     private func noteWelcome(_ hello: Hello, of address: PeerAddress) {

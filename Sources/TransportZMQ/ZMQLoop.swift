@@ -90,6 +90,7 @@ final class ZMQLoop {
     // MARK: Orders
 
     private func apply(_ orders: ZMQOrders.Batch) -> Succession? {
+        if orders.isCrowded { mesh.noteCrowd() }
         if let list = orders.peers { mesh.setPeers(list) }
         let succession = orders.keyring.flatMap { setKeyring($0) }
         for channel in Channel.allCases {

@@ -18,6 +18,7 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
     fileprivate struct Wishes: Sendable {
         var peers: [Peer]?
         var keyring: Keyring?
+        var isCrowded = false
         var openings: [Opening] = []
         /// Exchanges that a task has sent to, read from or closed.
         var changed: [ExchangePipe] = []
@@ -33,6 +34,8 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
 
         var peers: [Peer]? { wishes.peers }
         var keyring: Keyring? { wishes.keyring }
+        /// Whether the node has just heard of more members than a small cluster has.
+        var isCrowded: Bool { wishes.isCrowded }
         var openings: [Opening] { wishes.openings }
         var changed: [ExchangePipe] { wishes.changed }
         var dropped: [ExchangePipe] { wishes.dropped }
@@ -48,6 +51,8 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
     private let outbox: PerChannel<CommandQueue>
     private let lock = NSLock()
     private var wishes = Wishes()
+    /// The first members that the node has heard of: one more than a small cluster has, at most.
+    private var introduced: Set<PeerAddress> = []
     private var isStopping = false
     private var isFinished = false
 
@@ -64,6 +69,14 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
     }
 
     func setPeers(_ list: [Peer]) { add { $0.peers = list } }
+
+    func introduce(_ member: PeerAddress) {
+        let limit = Overlay.maxDirectPeers
+        let isCrowded = lock.withLock {
+            introduced.count <= limit && introduced.insert(member).inserted && introduced.count > limit
+        }
+        if isCrowded { add { $0.isCrowded = true } }
+    }
 
     func setKeyring(_ ring: Keyring) { add { $0.keyring = ring } }
 

@@ -69,6 +69,9 @@ package final class ZMQTransport: Transport {
     /// Links and subscriptions follow this list. See `Transport`.
     package func setPeers(_ peers: [Peer]) { port.orders.setPeers(peers) }
 
+    /// Only counts the members, to tell a large cluster early. See `Transport`.
+    package func introduce(_ peer: PeerAddress, isForeign: Bool) { port.orders.introduce(peer) }
+
     /// Replaces the keys by the rules of `SharedKeyring`. Never waits. A new first key breaks all connections.
     func setKeyring(_ ring: Keyring) { port.orders.setKeyring(ring) }
 

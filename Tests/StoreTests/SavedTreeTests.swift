@@ -142,8 +142,7 @@ struct SavedTreeTests {
     @Test("Damage that the proof cannot repair makes the next start refuse the file")
     func beyondRepair() async throws {
         try await save()
-        // In the table the text follows the key.
-        try FileDamage.flip("key 2777text", in: path)
+        try FileDamage.destroyPage(with: "text 1777.", in: path)
         let store = try open()
         #expect(await failure { try await prove(store) } != nil)
         await store.close()

@@ -25,17 +25,20 @@ struct OverlayTests {
         #expect(reached.count == count)
     }
 
-    @Test("The first news goes out at once; later news waits, and replaces older news of its key")
+    @Test("A few news go out at once; more wait, and replace older news of their key")
     func news() {
         var batch = NewsBatch()
-        let now = ContinuousClock.now
-        batch.append([1], BroadcastOptions(replacing: "a"))
-        #expect(batch.take(at: now).map(\.message) == [[1]])
-        for (byte, key) in [(2, "a"), (3, "b"), (4, "a")] {
-            batch.append([UInt8(byte)], BroadcastOptions(replacing: key))
+        let start = ContinuousClock.now
+        func take(_ bytes: [UInt8], at milliseconds: Int) -> [UInt8] {
+            for byte in bytes { batch.append([byte], BroadcastOptions(replacing: "\(byte % 10)")) }
+            return batch.take(at: start + .milliseconds(milliseconds)).flatMap(\.message)
         }
-        #expect(batch.take(at: now + .milliseconds(199)).isEmpty)
-        #expect(batch.take(at: now + .milliseconds(200)).map(\.message) == [[4], [3]])
+        for byte in UInt8(1)...5 { #expect(take([byte], at: 0) == [byte]) }
+        #expect(take([6, 7, 16], at: 199).isEmpty)
+        #expect(take([], at: 200) == [16, 7])
+        #expect(take([8], at: 201).isEmpty)
+        #expect(take([], at: 400) == [8])
+        #expect(take([9], at: 401) == [9])
     }
 
     @Test("The peers of a small cluster are dialled at once, further ones 50 a second")
@@ -113,6 +116,17 @@ extension FaultTests {
                 }
             }
             #expect(small.count(.connected(large.address)) == 0)
+        }
+
+        @Test("A joiner that has heard of many members relays before they are its peers")
+        func joiner() async throws {
+            let (joiner, member) = (try RunningNode(), try RunningNode())
+            for address in absent(31) { joiner.transport.introduce(address, isForeign: false) }
+            joiner.setPeers([member.address])
+            try await eventually("a broadcast arrives without a subscription") {
+                joiner.broadcast(77)
+                return member.numbers().contains(77)
+            }
         }
 
         @Test("A node of a large cluster subscribes to a peer of an older build")

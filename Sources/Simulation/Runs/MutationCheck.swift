@@ -91,9 +91,10 @@ package struct MutationCheck: Sendable {
         Scene(
             .standing, "donors", .udp, seconds: 60,
             rates: ["crashes": 0, "donor-deaths": 0, "full-disks": 4]),
+        // A flip hits only rows that have left the log, so these scenes need many.
         Scene(
-            .checksums, "none", .udp, nodes: 3, seconds: 60, store: .sqlite, rates: ["text-flips": 30, "crashes": 10]),
-        Scene(.scrub, "none", .udp, nodes: 3, store: .sqlite, rates: ["text-flips": 30]),
+            .checksums, "none", .udp, nodes: 3, seconds: 60, store: .sqlite, rates: ["text-flips": 120, "crashes": 10]),
+        Scene(.scrub, "none", .udp, nodes: 3, writes: 60, store: .sqlite, rates: ["text-flips": 120]),
         Scene(.collection, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
         Scene(.proposals, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
         Scene(.roster, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "crashes": 4]),

@@ -1,4 +1,5 @@
 internal import Cluster
+internal import Membership
 internal import Transport
 internal import TransportZMQ
 
@@ -141,14 +142,13 @@ extension World {
         return network.setUpsEnd
     }
 
-    /// As in the plugin, a node with many links takes the cluster for large before it has many peers.
+    /// As in the plugin, the members that a node has only heard of count too.
     private func isLarge(_ index: Int) -> Bool {
-        guard options.hasOverlay, nodes.count > Overlay.maxDirectPeers else { return false }
-        let linkCount = nodes.indices.count { other in
-            let connection = network.connections[network.place(index, other)]
-            return connection.state == .up || connection.changesAt > now
+        guard options.hasOverlay, nodes.count > Overlay.maxDirectPeers, let process = nodes[index].process else {
+            return false
         }
-        return linkCount > Overlay.maxDirectPeers
+        return process.core.membership.clusterSize - 1 + process.core.membership.unconfirmedCount
+            > Overlay.maxDirectPeers
     }
 
     /// The next step of a connection: it opens, sends what it has held back, or breaks.
