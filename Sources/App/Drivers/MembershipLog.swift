@@ -89,7 +89,7 @@ struct MembershipLog {
             guard let repeats = repeated.note("unreached \(member.name)", at: now) else { return }
             logger.log(
                 .warning,
-                "A node asks to join, and does not answer at the address that it tells: not taken for a member. Check its node.transport.advertise_addr",
+                "A node asks to join, and does not answer at the address that it tells: not taken for a member. Check its node.transport.advertise_addr, unless it was only too busy and joins a moment later",
                 [.peerName: member.name, .peerAddress: member.address, .repeats: repeats])
         case .selfRefuted(let incarnation):
             logger.log(.debug, "Contradicted what was said of this node", [.incarnation: incarnation])

@@ -12,6 +12,7 @@ struct ScrubService: Service {
     private let parts: NodeParts
     private let tidying: Tidying
     private let passes: AtomicCount
+    private let logger: Logger
     private let failures: FailureLog
 
     /// - Parameter passes: counts the passes that have ended.
@@ -19,6 +20,7 @@ struct ScrubService: Service {
         self.tidying = tidying
         self.parts = parts
         self.passes = passes
+        self.logger = logger
         failures = FailureLog(logger: logger)
     }
 
@@ -26,7 +28,7 @@ struct ScrubService: Service {
     func run() async {
         await cancelWhenGracefulShutdown {
             var (scrub, nextStep, pause) = (Scrub(), ContinuousClock.now, Duration.zero)
-            var (tidying, isProved) = (tidying, false)
+            var (tidying, proofSteps) = (tidying, Int?.some(0))
             while await SecondTick.next(after: pause) {
                 guard let store = parts.store else { continue }
                 var advanced: Scrub?
@@ -43,7 +45,7 @@ struct ScrubService: Service {
                 do throws(StoreError) { try await tidying.tick(store) } catch {
                     failures.note("The room of deleted todos could not be freed", reason: "\(error)")
                 }
-                if !isProved { isProved = await prove(store, &pause) }
+                if let count = proofSteps { proofSteps = await prove(store, after: count, &pause) }
             }
         }
         do throws(StoreError) { try await parts.store?.repair(after: nil) } catch {
@@ -51,8 +53,10 @@ struct ScrubService: Service {
         }
     }
 
-    /// Compares a saved tree with the rows, for most of a second. Returns whether the tree is known to be right.
-    private func prove(_ store: Store, _ pause: inout Duration) async -> Bool {
+    /// Compares a saved tree with the rows, for most of a second. Returns the number of steps so far; `nil`: the
+    /// tree is known to be right. A store that has read all rows at its start says so at the first step.
+    private func prove(_ store: Store, after steps: Int, _ pause: inout Duration) async -> Int? {
+        var steps = steps
         let end = ContinuousClock.now + .milliseconds(900)
         while ContinuousClock.now < end, !Task.isCancelled {
             let start = ContinuousClock.now
@@ -60,13 +64,19 @@ struct ScrubService: Service {
             await report(store) { () throws(StoreError) in isProved = try await store.prove() }
             guard let isProved else {
                 pause = min(start.duration(to: .now) * 9, Self.longestPause)
-                return false
+                return steps
             }
-            if isProved { return true }
+            guard !isProved else {
+                if steps > 0 {
+                    logger.info("The node has started from its saved hash tree, and has now checked all rows")
+                }
+                return nil
+            }
+            steps += 1
             // The proof takes at most a third of the writer's time.
             try? await Task.sleep(for: min(start.duration(to: .now) * 2, .milliseconds(100)))
         }
-        return false
+        return steps
     }
 
     /// Runs a repair, and logs its failure and its findings.

@@ -58,7 +58,7 @@ struct BenchOutput: ParsableArguments {
     private func read(_ path: String, of benchmark: String) throws -> RunComparison.Earlier {
         guard (0..<1).contains(tolerance) else { throw ValidationError("--tolerance must be 0 or more, and below 1") }
         guard let bytes = try? FileHandle(forReadingAtPath: path)?.read(upToCount: 16 << 20) else {
-            throw ValidationError("--against: \(path) cannot be read")
+            throw ValidationError("--against: \(path) is missing, empty or not a readable file")
         }
         guard let earlier = try? JSONDecoder().decode(RunComparison.Earlier.self, from: bytes),
             earlier.benchmark == benchmark
