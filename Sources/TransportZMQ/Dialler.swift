@@ -42,10 +42,13 @@ final class Dialler {
     func noteUse(of address: PeerAddress) { dials[address]?.lastUsed = .now }
 
     /// The address no longer belongs to a peer. Its link ends unless an exchange uses it.
+    ///
+    /// An exchange that the peer has long left unanswered is no such use. The link is probably dead, as after a change of
+    /// this node's address, and later exchanges would wait on it until libzmq's pings notice that.
     func release(_ address: PeerAddress) {
-        if let dial = dials[address], !dial.link.hasStreams, !dial.hasWaiting {
-            lose(dial, .closed, isWanted: true)
-        }
+        guard let dial = dials[address], !dial.hasWaiting else { return }
+        let isDead = dial.link.hasUnanswered(for: shared.configuration.answerTimeout / 3, at: .now)
+        if isDead || !dial.link.hasStreams { lose(dial, .closed, isWanted: true) }
     }
 
     /// The welcome of the peer at `address`; `nil` where no link is up.

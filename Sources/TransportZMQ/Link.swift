@@ -134,6 +134,14 @@ final class Link {
         }
     }
 
+    /// Whether an exchange has waited this long for the peer to accept it.
+    func hasUnanswered(for time: Duration, at now: ContinuousClock.Instant) -> Bool {
+        let limits = ExchangeStream.Limits(answer: time, idle: time, linger: time)
+        return streams.allNumbers.contains {
+            streams[$0].map { $0.isOpening && $0.stuck(at: now, limits) != nil } == true
+        }
+    }
+
     /// Ends exchanges without progress.
     func endStuck(at now: ContinuousClock.Instant, _ limits: ExchangeStream.Limits) {
         for number in streams.allNumbers {
