@@ -8,7 +8,7 @@ import TransportKit
 /// whichever of the two has made it, and broadcasts go over the links of an `Overlay`.
 final class Mesh {
     /// The largest cluster that is tested. Each node has a connection to every other one.
-    static let maxNodes = 128
+    static let maxNodes = 100
     /// How long a cluster still counts as large after the last sign of that. The restart of a node takes less.
     private static let largeTime: Duration = .seconds(5)
     /// How long after its start a node takes hearsay of many members for such a sign.

@@ -49,10 +49,11 @@ final class TodoListText<Service: TodoService>: AsyncSequence, AsyncIteratorProt
     func begin() async throws -> TodoCursor? {
         // One more todo than the page shows tells whether there is a next page.
         try await read(after: list.cursor, list.limit.map { $0 + 1 } ?? TodoList.chunkCount)
-        let read = todos
+        // Only the newest page comes again. Holding any other array would make `removeLast` copy it.
+        let newest = list.cursor == nil && list.isCompleted == nil ? todos : nil
         var next: TodoCursor?
-        if let limit = list.limit, read.count > limit { next = TodoCursor(after: read[limit - 1]) }
-        if let text = room.recent.text(of: read, limit: list.limit) {
+        if let limit = list.limit, todos.count > limit { next = TodoCursor(after: todos[limit - 1]) }
+        if let newest, let text = room.recent.text(of: newest, limit: list.limit) {
             drop()
             (madePiece, state) = (text, .atEnd)
             hold(piece: 0)
@@ -66,9 +67,7 @@ final class TodoListText<Service: TodoService>: AsyncSequence, AsyncIteratorProt
         }
         let piece = try makePiece()
         madePiece = piece
-        if state == .atEnd, list.cursor == nil, list.isCompleted == nil {
-            room.recent.keep(piece, of: read, limit: list.limit)
-        }
+        if state == .atEnd, let newest { room.recent.keep(piece, of: newest, limit: list.limit) }
         return next
     }
 
