@@ -2,7 +2,8 @@ internal import Replication
 internal import Transport
 
 /// The first transactions on a file. One brings the file to this version and restores the saved tree. Without one it
-/// reads all rows, and takes over or repairs those that this node did not write. So a refused file stays as it was. The next one notes the start.
+/// reads all rows, and takes over or repairs those that this node did not write. So a refused file stays as it was.
+/// The next one notes the start.
 struct Opening {
     let nodeID: NodeID
     let cluster: ClusterIdentity
