@@ -92,8 +92,8 @@ extension MembershipEngine {
         if weDialled {
             prober.noteDialled(peer)
             if let refusal { joiner.report(Self.outcome(refusal), from: peer, at: clock.time, using: &generator) }
-            takeStartDecision()
         }
+        if weDialled || refusal == nil { takeStartDecision() }
         return takeEffects()
     }
 
@@ -291,7 +291,8 @@ extension MembershipEngine {
         let agents = table[.live].filter { table[$0].nodeID == nil }.map { table[$0].address }
         let (hasMembers, vacant) = (table.liveCount > agents.count, serf.listedNodes.isEmpty ? agents : [])
         if let decision = joiner.decision(
-            at: clock.time, hasMembers: hasMembers, mayHaveMembers: table.unconfirmedCount > 0, vacant: vacant)
+            at: clock.time, hasMembers: hasMembers, mayHaveMembers: table.unconfirmedCount > 0,
+            hasList: stats.pushPulls > 0, vacant: vacant)
         {
             emit(.startDecided(decision))
         } else if joiner.takeWaitNotice() {

@@ -259,10 +259,12 @@ package struct SeedJoiner: Sendable {
 
     /// How this node starts. Returned once, as soon as it is known. `hasMembers`: a confirmed member is alive, whether
     /// or not a seed led to it. `mayHaveMembers`: a member known by hearsay is still being pinged. `vacant`: addresses
-    /// that answer, but lead to no data.
-    mutating func decision(at now: EngineInstant, hasMembers: Bool, mayHaveMembers: Bool, vacant: [PeerAddress])
-        -> StartDecision?
-    {
+    /// that answer, but lead to no data. `hasList`: the member list of another node was accepted.
+    mutating func decision(
+        at now: EngineInstant, hasMembers: Bool, mayHaveMembers: Bool, hasList: Bool, vacant: [PeerAddress]
+    ) -> StartDecision? {
+        // Gossip may overtake the first list. Only a list shows whether another node has this node's name or identity.
+        if hasMembers, !hasList, start.hasTime(at: now), awaited.contains(where: \.isUnderWay) { return nil }
         guard start.isUndecided,
             let decision = start.decision(
                 awaited, hasMembers: hasMembers, mayHaveMembers: mayHaveMembers, vacant: vacant, at: now)

@@ -23,6 +23,9 @@ struct StartWatch: Sendable {
     /// Whether the start is not decided yet.
     var isUndecided: Bool { deadline != nil }
 
+    /// Whether the decision may still wait.
+    func hasTime(at now: EngineInstant) -> Bool { deadline.map { now < $0 } ?? false }
+
     var isSettling: Bool { isUndecided || settlesAt != nil || notice == .due }
 
     /// Whether nodes that still refuse are no longer expected to start.

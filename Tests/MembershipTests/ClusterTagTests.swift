@@ -124,6 +124,22 @@ struct ClusterTagTests {
         #expect(!engine.isHeldBack)
     }
 
+    @Test("Gossip that overtakes the first list does not start a copy", arguments: [true, false])
+    func gossipFirst(isCopy: Bool) throws {
+        var engine = MembershipEngine.alone("a")
+        let seed = address(of: "b")
+        var effects = engine.join(seeds: ["\(seed)"], at: .zero)
+        effects += engine.receive(.alive(alive("c")), from: address(of: "c"), at: .zero)
+        let ping = try #require(effects.pings.first)
+        effects += engine.receive(.ack(AckBody(sequence: ping.body.sequence)), from: ping.to, at: milliseconds(1))
+        #expect(engine.member(named: "c")?.isConfirmed == true)
+        let sender = PushPullNode(member: alive("b", id: nodeID(of: isCopy ? "a" : "b")), state: .alive)
+        effects += engine.merge(
+            PushPull(isJoin: true, nodes: [sender]), from: seed, weDialled: true, at: milliseconds(2))
+        #expect(effects.events.contains(.startDecided(.joined)) != isCopy)
+        #expect(engine.isHeldBack == isCopy)
+    }
+
     @Test("A node that is listed at another address starts if it has only moved, but not beside a copy")
     func copies() {
         for isCopy in [true, false] {
