@@ -26,10 +26,7 @@ extension Store {
 
     /// Gives free pages back to the file system: see `WriterConnection.shrink`. Writes wait meanwhile.
     package func shrink(isRepeated: Bool) async throws(StoreError) -> Bool {
-        try await chore { (core) throws(StoreError) in
-            try core.takeOutsideChanges()
-            return try core.database.shrink(isRepeated: isRepeated)
-        }
+        try await chore { (core) throws(StoreError) in try core.shrink(isRepeated: isRepeated) }
     }
 
     // MARK: Rescued todos

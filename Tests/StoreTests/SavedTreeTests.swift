@@ -48,6 +48,23 @@ struct SavedTreeTests {
         #expect(store.outsideChanges == before)
     }
 
+    @Test("The saved tree of rows that are gone does not keep the file large")
+    func shrink() async throws {
+        try await save()
+        let store = try open(minUnsavedRows: 10_000)
+        try await withThrowingDiscardingTaskGroup { group in
+            for id in 1...Int64(3_000) where id != 5 { group.addTask { _ = try await store.delete(.id(id)) } }
+        }
+        try await eventually("the tombstones are gone") {
+            _ = try await store.collectAlone(age: .zero)
+            return store.collection.tombstoneCount == 0
+        }
+        #expect(try await store.shrink(isRepeated: false))
+        #expect(try #require(FileManager.default.attributesOfItem(atPath: path)[.size] as? UInt64) < 100_000)
+        try await expectTreeOfRows(store)
+        await store.close()
+    }
+
     @Test("A start takes the saved tree, and the proof finds nothing although rows change meanwhile")
     func restart() async throws {
         let summary = try await save()

@@ -54,6 +54,9 @@ struct TreeKeeper {
         return true
     }
 
+    /// Whether the saved tree and its changes are mostly about rows that are gone. A new one takes less room.
+    func isOutgrown(rowCount: Int) -> Bool { isWhole && lastID != nil && unsavedCount > rowCount }
+
     /// Runs within the caller's transaction, which has changed no row.
     mutating func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) {
         (lastID, unsavedCount, retryCount) = (try SavedTree.save(shared, connection), 0, 0)

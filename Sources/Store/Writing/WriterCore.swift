@@ -149,11 +149,21 @@ final class WriterCore {
         news.publish(try transaction([], .readAll))
     }
 
-    /// A save that fails loses nothing: the next start reads more rows.
+    /// See `WriterConnection.shrink`. Runs between transactions.
+    func shrink(isRepeated: Bool) throws(StoreError) -> Bool {
+        try takeOutsideChanges()
+        if keeper.isOutgrown(rowCount: rowCount) { saveTree() }
+        return try database.shrink(isRepeated: isRepeated)
+    }
+
+    private var rowCount: Int { news.shared.read { index, _ in index.tree.count } }
+
     private func saveTreeIfDue(isLast: Bool = false) {
-        guard keeper.takeDue(rowCount: news.shared.read { index, _ in index.tree.count }, isLast: isLast) else {
-            return
-        }
+        if keeper.takeDue(rowCount: rowCount, isLast: isLast) { saveTree() }
+    }
+
+    /// A save that fails loses nothing: the next start reads more rows.
+    private func saveTree() {
         if let item = try? transaction([], .saveTree) { news.publish(item) }
     }
 
