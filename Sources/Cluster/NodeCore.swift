@@ -24,6 +24,8 @@ package struct NodeCore: Sendable {
     private var saving = MemberSaving()
     private var changes = ChangeIntake()
     private var malformedMessages = 0
+    /// As of the last input.
+    private var damageCount = 0
     private var clock = ClockGuard()
     private var founding: ClusterFounding
 
@@ -49,6 +51,11 @@ package struct NodeCore: Sendable {
 
     /// Whether clients may be served.
     package var isReady: Bool { replication.isReady }
+
+    /// Whether this node has the cluster's data. Damage counts at once, even before the next input.
+    package func isSynced(at moment: Moment) -> Bool {
+        replication.isSynced && (moment.damageCount == damageCount || replication.peers.isEmpty)
+    }
 
     /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being
     /// merged, so that a slow disk fills the transport's queue and nothing else.
@@ -102,6 +109,10 @@ package struct NodeCore: Sendable {
         changes.noteInput(at: moment.time)
         noteCluster(moment, &out)
         noteCollection(moment, &out)
+        if moment.damageCount != damageCount {
+            damageCount = moment.damageCount
+            replication.noteDamage(at: moment.time)
+        }
         switch input {
         case .begin(let seeds, let known):
             replication.begin(moment.summary)

@@ -31,6 +31,8 @@ package final class SteppedStore {
     package var nodeID: NodeID { opened.nodeID }
     /// See `Store.streamStart`.
     package var streamStart: UInt64 { opened.streamStart }
+    /// See `Store.damageCount`.
+    package var damageCount: Int { opened.rows.shared.damageCount }
     /// See `Store.summary`.
     package var summary: TreeSummary { opened.rows.shared.read { index, _ in index.tree.summary } }
     /// See `Store.cluster`.

@@ -128,6 +128,9 @@ package final class Store: ReplicaStore, Sendable {
     /// Rows that were not as this node wrote them, found while the store was being opened or since.
     package var outsideChanges: OutsideChanges { rows.shared.outsideChanges }
 
+    /// Grows when all rows were read anew after damage, together with the change of `summary`. Zero after the opening.
+    package var damageCount: Int { rows.shared.damageCount }
+
     /// Rows of `todos` that another program has spoilt while this store was open, such as by a `created_at` that is no
     /// date; as of the last write. They are hidden and not replicated. Repair them with `sqlite3` before the next
     /// start, which refuses them.

@@ -1,3 +1,4 @@
+import Cluster
 import Replication
 import Testing
 import Transport
@@ -32,6 +33,36 @@ struct SavedTreeTests {
         #expect(isMended == isProved)
     }
 
+    @Test("A node that has found damage is not synced until it has the row back", arguments: [[1], [0, 1, 2]])
+    func unsynced(damaged: [Int]) {
+        let world = filled(seed: 1)
+        world.ledger.allowsDamage = true
+        for index in damaged {
+            // A clean end moves all rows from the log into the file.
+            world.end(index, .closed)
+            world.start(index)
+            #expect(world.reach(within: .seconds(15)) { $0.isWhole && $0.areSynced })
+        }
+        for index in damaged {
+            #expect(world.nodes[index].replica.flipBit(ofText: ByteString("key \(index + 7)")))
+            world.nodes[index].disk.isDamaged = true
+            world.scrub(world.nodes[index])
+        }
+        func isSynced(_ index: Int) -> Bool {
+            world.nodes[index].process?.core.isSynced(at: world.moment(world.nodes[index])) == true
+        }
+        func hasRow(_ index: Int) -> Bool {
+            world.nodes[index].replica.read(ByteString("key \(index + 7)"))?.row?.row.text?.value
+                == "text of \(index + 7)."
+        }
+        #expect(!damaged.contains(where: hasRow))
+        let isMended = world.reach(within: .seconds(15), every: .milliseconds(5)) { _ in
+            #expect(damaged.allSatisfy { hasRow($0) || !isSynced($0) })
+            return damaged.allSatisfy(isSynced)
+        }
+        #expect(isMended)
+    }
+
     @Test("After power cuts between changes of saved rows, the tree is that of the rows", arguments: 1...5)
     func powerCuts(seed: UInt64) {
         let world = filled(seed: seed)
@@ -43,6 +74,9 @@ struct SavedTreeTests {
             }
             world.end(1, .powerCut)
             world.start(1)
+            // Only a start from a saved tree has anything to prove.
+            let node = world.nodes[1]
+            #expect((try? node.replica.prove(rowCount: 1, at: world.reading(node))) == false)
             var tree = HashTree()
             for row in world.nodes[1].replica.rows.values {
                 tree.insert(world.nodes[1].replica.cluster.hasher.digest(row))

@@ -23,7 +23,7 @@ extension NodeDriver {
     func replicationFigures() -> ReplicationFigures {
         look { core, moment in
             ReplicationFigures(
-                stats: core.replication.stats, isReady: core.isReady, isSynced: core.replication.isSynced,
+                stats: core.replication.stats, isReady: core.isReady, isSynced: core.isSynced(at: moment),
                 openGaps: core.replication.openGapCount, traffic: core.traffic,
                 peers: core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time),
                 clock: core.clockState, obstacles: core.replication.obstacles,

@@ -127,7 +127,7 @@ actor NodeDriver {
         let (collection, tombstoneCount) = store.collection
         return Moment(
             time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
-            collection: collection, tombstoneCount: tombstoneCount)
+            collection: collection, tombstoneCount: tombstoneCount, damageCount: store.damageCount)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.

@@ -23,7 +23,7 @@ struct StatusReporter: Sendable {
         let (store, core, readiness) = (parts.store, parts.core, parts.readiness)
         let view = await core?.driver?.look { core, moment in
             View(
-                members: Self.members(core, moment), isSynced: core.replication.isSynced,
+                members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
         }
         let fingerprint = (view?.summary ?? store?.summary)?.fingerprint

@@ -75,6 +75,9 @@ extension ReplicationEngine {
             $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
             if heartbeat.summary == summary { $0.standing.noteCovered(until: now) }
         }
+        if heartbeat.summary == summary {
+            damage.noteCompared(with: node, isSynced: heartbeat.isSynced, since: now, table)
+        }
         if isOfMembers(heartbeat.witness) { hear(witness: node) }
         let state = table.state(node)
         // When two nodes differ, the one with the lower id walks first. The other one

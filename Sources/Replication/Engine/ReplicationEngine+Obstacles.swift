@@ -1,4 +1,4 @@
-internal import Transport
+package import Transport
 
 /// Obstacles: what keeps this node from the data of its peers. They show in `isSynced`, in a peer's lag, and in one
 /// event when they begin and one when they end.
@@ -15,6 +15,9 @@ extension ReplicationEngine {
     }
 
     var hasObstacle: Bool { table.obstructedCount > 0 || table.versions.leftOutCount > 0 }
+
+    /// The store has found damage, and may have lost rows. This node is not synced until it has them back.
+    package mutating func noteDamage(at now: EngineInstant) { damage.noteDamage(at: now) }
 
     /// Looks for obstacles of all peers that have begun or ended. Runs with each heartbeat.
     mutating func lookForObstacles(at now: EngineInstant) -> [Effect] {
@@ -55,6 +58,10 @@ extension ReplicationEngine {
     mutating func noteCompared(
         _ outcome: WalkOutcome, with node: NodeID, since began: EngineInstant, at now: EngineInstant
     ) {
+        if outcome.isWhole {
+            let isSynced = outcome.isPeerSynced || table.state(node).report.isSynced
+            damage.noteCompared(with: node, isSynced: isSynced, since: began, table)
+        }
         table.update(node) {
             if outcome.isWhole {
                 $0.standing.noteCovered(until: began)

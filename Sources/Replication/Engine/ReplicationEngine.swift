@@ -44,6 +44,7 @@ package struct ReplicationEngine: Sendable {
     var streams: Streams
     var merges = MergeLedger()
     var readiness = Readiness()
+    var damage = DamageWatch()
     var clocks = PeerClocks()
     var handOver: HandOver?
     var hearsay = Hearsay()
@@ -68,8 +69,9 @@ package struct ReplicationEngine: Sendable {
     /// Whether clients may be answered.
     package var isReady: Bool { readiness.isReady }
 
-    /// Whether all data that a synced donor had committed is here, and no obstacle keeps away a peer's data.
-    package var isSynced: Bool { readiness.isSynced && !hasObstacle }
+    /// Whether all data that a synced donor had committed is here, no obstacle keeps away a peer's data, and no row
+    /// that was lost by damage is still missing.
+    package var isSynced: Bool { readiness.isSynced && !hasObstacle && !damage.mayLackRows(table) }
 
     /// Number of peers whose streams have a hole now. The hole of a node that has left stays open, and counts again
     /// when the node is back.

@@ -227,7 +227,7 @@ extension World {
         // clusters that were cut, where a node cannot know what the others have. One of the nodes that had everything
         // must still have its database, none of them may be damaged, and one that the new node could find must have
         // been well. Else the new node has to take itself for the first.
-        guard process.core.replication.isSynced || !process.core.replication.isReady,
+        guard process.core.isSynced(at: moment(node)) || !process.core.replication.isReady,
             !nodes.contains(where: \.isCopy),
             holders.contains(where: { $0.discardedAt ?? .zero < process.startedAt }),
             !holders.contains(where: \.disk.isDamaged),

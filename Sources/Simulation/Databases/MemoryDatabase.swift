@@ -33,6 +33,8 @@ final class MemoryDatabase: NodeDatabase {
         return replica.restart(wall, forgetsBound: forgetsBound)
     }
 
+    var damageCount: Int { 0 }
+
     func knownMembers() -> [KnownMember] { members }
 
     func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer { replica.answer(question, at: wall) }

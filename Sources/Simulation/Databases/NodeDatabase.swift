@@ -51,6 +51,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var cluster: ClusterIdentity { get }
     /// Roster and floor, and the number of tombstones, as the last process had them.
     var collection: (state: CollectionState, tombstoneCount: Int) { get }
+    /// See `Moment.damageCount`.
+    var damageCount: Int { get }
     /// The faults of the disk under the database.
     var faults: DiskFaults { get set }
 

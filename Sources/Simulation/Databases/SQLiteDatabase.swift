@@ -112,6 +112,8 @@ final class SQLiteDatabase: NodeDatabase {
 
     var collection: (state: CollectionState, tombstoneCount: Int) { store?.collection ?? lastCollection }
 
+    var damageCount: Int { store?.damageCount ?? 0 }
+
     func knownMembers() -> [KnownMember] { (try? store?.knownMembers()) ?? [] }
 
     func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer {

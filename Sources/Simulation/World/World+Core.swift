@@ -11,7 +11,8 @@ extension World {
         let (collection, tombstoneCount) = node.replica.collection
         return Moment(
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
-            cluster: node.replica.cluster, collection: collection, tombstoneCount: tombstoneCount)
+            cluster: node.replica.cluster, collection: collection, tombstoneCount: tombstoneCount,
+            damageCount: node.replica.damageCount)
     }
 
     /// The wall time that a node stamps with: that of its own clock, within the hold that its core has asked for.

@@ -11,6 +11,8 @@ final class SharedIndex: @unchecked Sendable {
     private var statistics = CommitStatistics()
     private var changes: OutsideChanges
     private var spoilt = 0
+    /// The damage in `changes` as of the last reading of all rows.
+    private var damage = 0
     private var fence: Fence
     private var rescued: Int
 
@@ -42,6 +44,7 @@ final class SharedIndex: @unchecked Sendable {
 
     var commitStatistics: CommitStatistics { lock.withLock { statistics } }
     var outsideChanges: OutsideChanges { lock.withLock { changes } }
+    var damageCount: Int { lock.withLock { damage } }
     var spoiltCount: Int { lock.withLock { spoilt } }
 
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
@@ -67,6 +70,7 @@ final class SharedIndex: @unchecked Sendable {
             guard let loaded else { return }
             index = loaded.index
             changes += loaded.changes
+            damage = changes.damaged + changes.mismatchedBuckets
             spoilt = loaded.spoiltCount
         }
     }

@@ -1,0 +1,26 @@
+internal import Transport
+
+/// Follows the repair of rows that this node has lost by damage to its database.
+///
+/// The rows are back after a comparison with a synced peer. Where no peer is synced, it takes a comparison with each one.
+/// A comparison counts only if it began after the damage was found: an earlier walk may have passed the rows.
+struct DamageWatch: Sendable {
+    /// When the store last found damage; `nil`: the rows are back.
+    private var foundAt: EngineInstant?
+    /// The peers that this node has compared its rows with since.
+    private var compared: Set<NodeID> = []
+
+    mutating func noteDamage(at now: EngineInstant) { (foundAt, compared) = (now, []) }
+
+    /// All data that the peer had at `began` is here, as a whole walk or equal roots have shown.
+    mutating func noteCompared(with node: NodeID, isSynced: Bool, since began: EngineInstant, _ table: PeerTable) {
+        guard let foundAt, began >= foundAt, table.has(node) else { return }
+        compared = compared.filter(table.has).union([node])
+        if isSynced || !mayLackRows(table) { (self.foundAt, compared) = (nil, []) }
+    }
+
+    /// Whether a peer may have rows that the damage has taken from this node.
+    func mayLackRows(_ table: PeerTable) -> Bool {
+        foundAt != nil && table.peers.contains { !compared.contains($0.nodeID) }
+    }
+}
