@@ -15,6 +15,11 @@ let inlined: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .whe
 /// For the engines, the store and the simulator. Without optimisation, simulated clusters take seven times as long.
 let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
+/// No library looks up symbols of the program. With packed relocations a start reads 3 MB less.
+let compact: LinkerSetting = .unsafeFlags(
+    ["-use-ld=lld"] + ["--no-export-dynamic", "--icf=safe", "-zpack-relative-relocs"].flatMap { ["-Xlinker", $0] },
+    .when(configuration: .release))
+
 let livePage: [Resource] = [
     "live.html", "live.css", "live-view.js", "live-node.js", "live-cluster.js", "live-rates.js", "live-range.js",
     "live-writes.js", "live-editor.js", "live-list.js", "live-page.js",
@@ -177,7 +182,7 @@ let package = Package(
             ], path: "Sources/App", exclude: ["DESIGN.md"], resources: livePage, swiftSettings: strict),
         .executableTarget(
             name: "Executable", dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
-            swiftSettings: strict),
+            swiftSettings: strict, linkerSettings: [compact]),
         // The conformance suite of transports, for plugins outside of this package too.
         .target(
             name: "TransportConformance", dependencies: ["Transport", "TransportKit"], exclude: ["DESIGN.md"],

@@ -61,6 +61,16 @@ package struct SystemThread: Sendable {
         return value
     }
 
+    /// From now on the calling thread does not displace a running thread when it wakes (`SCHED_BATCH` in sched(7)). Its
+    /// share of the processor stays. A thread that hands it many jobs can then go on, and it takes them together.
+    package static func wakeGently() {
+        // Glibc's module does not define the constant.
+        let batch: Int32 = 3
+        var parameters = sched_param()
+        // A stricter policy stays. A refusal only costs speed.
+        if sched_getscheduler(0) == SCHED_OTHER { sched_setscheduler(0, batch, &parameters) }
+    }
+
     /// Waits until the thread has ended. This blocks, so call it only for a thread that has nothing left to do but
     /// return.
     package func join() { pthread_join(thread, nil) }

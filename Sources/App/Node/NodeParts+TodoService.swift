@@ -14,7 +14,7 @@ extension NodeParts: TodoService {
     /// The store, for a write. The node may have stopped serving while the body of the request arrived.
     var writable: Store {
         get throws(StoreError) {
-            guard case .complete(let store, let core) = stage, core?.gate.isOpen != false else { throw .closed }
+            guard isServing, let store else { throw .closed }
             return store
         }
     }

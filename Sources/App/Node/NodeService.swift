@@ -32,7 +32,7 @@ struct NodeService: Service {
         }
         var transport: (any Transport)?
         if let keys { transport = try await settings.cluster?.bindTransport(with: keys.shared) }
-        parts.stage = .opening
+        parts.noteOpening()
         guard let store = try await openStore() else { return }
         logger.note(store.outsideChanges)
         if let cluster = settings.cluster, let transport, let keys {
@@ -40,10 +40,10 @@ struct NodeService: Service {
                 settings, cluster, transport: transport, keys: keys, store: store, clock: clock, httpPort: ports[0],
                 feed: feed,
                 logger: logger)
-            parts.stage = .complete(store, core)
+            parts.complete(with: store, core)
             try await core.run()
         } else {
-            parts.stage = .complete(store, nil)
+            parts.complete(with: store, nil)
             logger.log(.info, "Node is ready, standing alone", [.path: store.path, .todoCount: store.todoCount])
             try? await gracefulShutdown()
         }

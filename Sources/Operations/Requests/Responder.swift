@@ -2,8 +2,9 @@ internal import Hummingbird
 internal import HTTPTypes
 internal import NIOCore
 
-/// Answers requests: finds the endpoint, checks the request against the description, and runs the endpoint.
-struct Responder: Sendable {
+/// Answers requests: finds the endpoint, checks the request against the description, and runs the endpoint. A class,
+/// since a value would be copied for each request.
+final class Responder: Sendable {
     /// The facts about a request that are known while it is answered.
     private struct Progress {
         var operationID = ""
@@ -154,17 +155,11 @@ struct Responder: Sendable {
     /// Throws when the body exceeds `maximumBodyBytes`, whatever length the client has announced.
     private func readBody(of request: Request) async throws -> ByteBuffer {
         var body = ByteBuffer()
-        do {
-            for try await var chunk in request.body {
-                if body.readableBytes == 0 { body = chunk } else { body.writeBuffer(&chunk) }
-                guard body.readableBytes <= limits.maximumBodyBytes else {
-                    throw Problem.tooLarge(limit: limits.maximumBodyBytes)
-                }
+        for try await var chunk in request.body {
+            if body.readableBytes == 0 { body = chunk } else { body.writeBuffer(&chunk) }
+            guard body.readableBytes <= limits.maximumBodyBytes else {
+                throw Problem.tooLarge(limit: limits.maximumBodyBytes)
             }
-        } catch is ConnectionLifetime.RequestTimeout {
-            throw Problem.tooSlow
-        } catch is ConnectionLifetime.NoRoom {
-            throw Problem.crowded
         }
         return body
     }

@@ -1,8 +1,11 @@
+internal import HTTPTypes
 internal import NIOCore
 internal import NIOHTTP1
+internal import NIOHTTPTypes
+internal import NIOHTTPTypesHTTP1
 
-/// Adds the rules of HTTP/1 that the libraries leave out. The handler stands before the codec, where a request still
-/// has its version.
+/// Adds the rules of HTTP/1 that the libraries leave out. It also converts between the types of HTTP/1 and those
+/// that all versions share.
 ///
 /// The connection closes after the answer, and the answer says so, in these cases:
 ///
@@ -18,8 +21,8 @@ internal import NIOHTTP1
 /// `chunked` (RFC 9112 §3.2, §6.1). With HTTP/1.0 it may name no host.
 final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
-    typealias InboundOut = HTTPServerRequestPart
-    typealias OutboundIn = HTTPServerResponsePart
+    typealias InboundOut = HTTPRequestPart
+    typealias OutboundIn = HTTPResponsePart
     typealias OutboundOut = HTTPServerResponsePart
 
     /// Sent down the pipeline by the responder when it is about to read the body of the request that is answered next.
@@ -29,7 +32,7 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     private struct Pending {
         /// Whether the version is not HTTP/1.1.
         var isOld: Bool
-        var isClosing: Bool
+        var isHead: Bool
         var awaitsContinue: Bool
     }
 
@@ -39,38 +42,47 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isRefused else { return }
-        guard case .head(var head) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
-        let fields = Fields(head.headers)
-        let isOld = head.version != .http1_1
-        guard isOld ? fields.areSoundInHTTP10 : fields.areSound else {
-            isRefused = true
-            return context.fireErrorCaught(
-                UnreadableRequest.Refusal(
-                    problem: !isOld && fields.haveUnknownCoding ? .unknownCoding : .unreadable,
-                    isHead: head.method == .HEAD))
+        switch unwrapInboundIn(data) {
+        case .head(let head): read(head, context)
+        case .body(let buffer): context.fireChannelRead(wrapInboundOut(.body(buffer)))
+        case .end: context.fireChannelRead(wrapInboundOut(.end(nil)))
         }
-        let isClosing = !head.isKeepAlive || isOld || fields.offersUpgrade || head.method == .CONNECT
-        if isClosing { head.headers.replaceOrAdd(name: "connection", value: "close") }
-        let awaitsContinue = !isOld && fields.awaitContinue
-        pending.append(Pending(isOld: isOld, isClosing: isClosing, awaitsContinue: awaitsContinue))
-        context.fireChannelRead(wrapInboundOut(.head(head)))
+    }
+
+    private func read(_ head: HTTPRequestHead, _ context: ChannelHandlerContext) {
+        let fields = Fields(head.headers)
+        let (isOld, isHead) = (head.version != .http1_1, head.method == .HEAD)
+        guard isOld ? fields.areSoundInHTTP10 : fields.areSound,
+            var request = try? HTTPRequest(head, secure: false, splitCookie: false)
+        else {
+            isRefused = true
+            let problem: Problem = !isOld && fields.haveUnknownCoding ? .unknownCoding : .unreadable
+            return context.fireErrorCaught(ConnectionHandler.Refusal(problem: problem, isHead: isHead))
+        }
+        if !head.isKeepAlive || isOld || fields.offersUpgrade || head.method == .CONNECT {
+            request.headerFields[.connection] = "close"
+        }
+        pending.append(Pending(isOld: isOld, isHead: isHead, awaitsContinue: !isOld && fields.awaitContinue))
+        context.fireChannelRead(wrapInboundOut(.head(request)))
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+        let part: HTTPServerResponsePart
         switch unwrapOutboundIn(data) {
-        case .head(var head):
-            guard let request = pending.first else { break }
-            // The client needs no `100 Continue` once it gets the answer.
-            pending[pending.startIndex].awaitsContinue = false
-            if request.isClosing { head.headers.replaceOrAdd(name: "connection", value: "close") }
+        case .head(let response):
+            var head = HTTPResponseHead(response)
             // Otherwise the encoder would send chunks, which HTTP/1.0 does not know.
-            if request.isOld { head.version = .http1_0 }
-            return context.write(wrapOutboundOut(.head(head)), promise: promise)
-        case .body: break
+            if pending.first?.isOld == true { head.version = .http1_0 }
+            // The client needs no `100 Continue` once it gets the answer.
+            if !pending.isEmpty { pending[pending.startIndex].awaitsContinue = false }
+            part = .head(head)
+        case .body(let buffer): part = .body(.byteBuffer(buffer))
         case .end:
-            _ = pending.popFirst()
+            // The encoder would write the last chunk of a body, which an answer to `HEAD` must not have (RFC 9112 §6.3).
+            // An empty part writes nothing, and its promise succeeds in its turn.
+            part = pending.popFirst()?.isHead == true ? .body(.byteBuffer(ByteBuffer())) : .end(nil)
         }
-        context.write(data, promise: promise)
+        context.write(wrapOutboundOut(part), promise: promise)
     }
 
     func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {

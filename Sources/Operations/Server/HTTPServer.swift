@@ -1,5 +1,4 @@
 internal import Glibc
-internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
 package import Logging
@@ -63,7 +62,7 @@ package struct HTTPServer: Service {
         var libraryLogger = logger
         if logger.logLevel > .debug { libraryLogger.logLevel = .critical }
         let (onListening, observer) = (onListening, observer)
-        let server = channel(HTTPDate()).server(
+        let server = channel.server(
             configuration: ServerConfiguration(
                 address: .hostname(host, port: Int(port)), backlog: 1024,
                 availableConnectionsDelegate: ObservedConnections(limits, observer, libraryLogger)),
@@ -87,64 +86,10 @@ package struct HTTPServer: Service {
         }
     }
 
-    private func channel(_ date: HTTPDate) -> any ServerChildChannel {
-        let (limits, responder, common) = (limits, responder, common)
-        var configuration = HTTP1Channel.Configuration(
-            additionalChannelHandlers: [
-                IdleStateHandler(allTimeout: limits.stallTimeout),
-                ConnectionGuard(date: date), ConnectionLifetime(limits: limits, common: common),
-            ])
-        configuration.httpDecoder.maxHeaderFieldSize = limits.maximumHeaderFieldBytes
-        configuration.httpDecoder.maxHeaderListSize = limits.maximumHeaderBytes
-        configuration.httpDecoder.maxHeaderFieldCount = limits.maximumHeaderCount
-        let http1 = HTTP1Channel(
-            responder: { request, writer, channel in
-                try await Self.serve(request, writer, channel, responder, common, limits, date)
-            }, configuration: configuration)
-        guard let tls else { return PlacedChannel(places: common.places, connection: http1) }
-        let stream = HTTP1Channel(
-            responder: { request, writer, channel in
-                try await Self.serve(request, writer, channel, responder, common, limits, date, isHTTP2: true)
-            })
-        let secure = SecureChannel(context: tls, limits: limits, common: common, http1: http1, stream: stream)
-        return PlacedChannel(places: common.places, connection: secure)
-    }
-
-    @concurrent private static func serve(
-        _ request: Request, _ writer: consuming ResponseWriter, _ channel: any Channel, _ responder: Responder,
-        _ common: CommonRoom, _ limits: HTTPLimits, _ date: HTTPDate, isHTTP2: Bool = false
-    ) async throws {
-        // The decoder of HTTP/1 refuses long headers itself. The decoder of HTTP/2 checks only the sum of all fields,
-        // and its limit is 16 KiB until the client has confirmed the server's settings.
-        let isTooLarge = isHTTP2 && !limits.allow(request.headers)
-        let awaitsContinue = !isHTTP2 && request.headers.contains(.expect)
-        let client = Client(
-            isThere: { channel.isActive }, address: { channel.remoteAddress },
-            isGuest: common.places.isGuest(isHTTP2 ? channel.parent ?? channel : channel),
-            hasRoom: { !common.unsent.share(of: channel.network).isUsedUp }, cut: { channel.close(promise: nil) })
-        var response = try await responder.respond(
-            to: request, from: client, refusal: isTooLarge ? .headersTooLarge : nil
-        ) {
-            if awaitsContinue { channel.triggerUserOutboundEvent(HTTP1Rules.BodyWanted(), promise: nil) }
-        }
-        response.headers.append(HTTPField(name: .date, value: date.now))
-        // The library understands a client's `Connection: close` only in lower case.
-        if request.headers.value(of: .connection)?.lowercased() == "close" { response.headers[.connection] = "close" }
-        if request.method == .head {
-            try await writer.writeResponse(response.head)
-        } else {
-            // The answer counts here until the connection has it. Answers to earlier requests may have to go first.
-            let waitingBytes = response.body.contentLength ?? 0
-            guard waitingBytes >= SharedRoom.minimumBytes else {
-                return try await writer.write(response: response.head, body: response.body)
-            }
-            let unsent = common.unsent.share(of: channel.network)
-            unsent.add(waitingBytes)
-            // This runs on the event loop after the write of the answer. The connection's handlers count the answer
-            // from that write on, so it counts at every moment.
-            defer { channel.eventLoop.execute { unsent.give(waitingBytes) } }
-            try await writer.write(response: response.head, body: response.body)
-        }
+    private var channel: any ServerChildChannel {
+        let plain = PlainChannel(responder: responder, limits: limits, common: common)
+        guard let tls else { return PlacedChannel(places: common.places, connection: plain) }
+        return PlacedChannel(places: common.places, connection: SecureChannel(context: tls, plain: plain))
     }
 
     private static func reason(_ error: any Error) -> String {
@@ -153,25 +98,6 @@ package struct HTTPServer: Service {
         case is SocketAddressError, is SocketAddressError.UnknownHost: "no such host"
         default: "\(error)"
         }
-    }
-}
-
-extension Channel {
-    fileprivate var network: ClientNetwork? { remoteAddress.flatMap { ClientNetwork($0) } }
-}
-
-extension HTTPLimits {
-    /// Whether the number of fields and their sizes are within the limits.
-    fileprivate func allow(_ fields: HTTPFields) -> Bool {
-        var (count, totalBytes) = (0, 0)
-        // `StreamGuard` adds that field; no client of HTTP/2 sends it.
-        for field in fields where field.name != .transferEncoding {
-            count += 1
-            let bytes = field.name.rawName.utf8.count + field.value.utf8.count
-            guard bytes <= maximumHeaderFieldBytes else { return false }
-            totalBytes += bytes
-        }
-        return count <= maximumHeaderCount && totalBytes <= maximumHeaderBytes
     }
 }
 

@@ -1,44 +1,86 @@
 internal import HTTPTypes
+internal import Hummingbird
 internal import NIOCore
 
-/// The requests of one connection or stream whose answers have not ended. They take memory from `CommonRoom.requests`.
+/// The requests of one connection or stream whose answers have not ended, the oldest first. They take memory from
+/// `CommonRoom.requests`.
 struct HeldRequests {
     /// The first bytes of a request do not count if no other request is before it. Most requests with a body are
     /// smaller, so they find room when larger ones do not. The number of connections and streams bounds the sum.
     static let freeBytes = 4 << 10
 
+    /// A request whose turn has come.
+    struct Turn: Sendable {
+        let head: HTTPRequest
+        let body: RequestBody
+    }
+
     private struct Held {
+        let head: HTTPRequest
+        var body = ByteBuffer()
+        /// `nil` while more of the body is awaited.
+        var end: Result<Void, any Error>?
+        /// Waits for the body, if the request's turn came before that.
+        var reader: AsyncThrowingStream<ByteBuffer, any Error>.Continuation?
         var bytes: Int
-        var freeBytes: Int
+        let freeBytes: Int
 
         var countedBytes: Int { max(0, bytes - freeBytes) }
+
+        mutating func handOver() {
+            guard let end, let reader else { return }
+            reader.yield(with: end.map { body })
+            reader.finish()
+            (body, self.reader) = (ByteBuffer(), nil)
+        }
     }
 
     private let share: SharedRoom.Share
-    /// The oldest first.
+    private let maximumBodyBytes: Int
     private var requests = CircularBuffer<Held>(initialCapacity: 2)
 
-    init(share: SharedRoom.Share) { self.share = share }
+    init(share: SharedRoom.Share, maximumBodyBytes: Int) {
+        (self.share, self.maximumBodyBytes) = (share, maximumBodyBytes)
+    }
 
     var count: Int { requests.count }
 
     /// Adds a new request. Returns `false`, and changes nothing, if there is no room for its header.
     mutating func begin(_ head: HTTPRequest) -> Bool {
-        let request = Held(bytes: head.heldBytes, freeBytes: requests.isEmpty ? Self.freeBytes : 0)
+        let request = Held(head: head, bytes: head.heldBytes, freeBytes: requests.isEmpty ? Self.freeBytes : 0)
         guard share.take(request.countedBytes) else { return false }
         requests.append(request)
         return true
     }
 
-    /// Adds bytes of the newest request's body. Returns `false`, and changes nothing, if there is no room.
-    mutating func add(_ count: Int) -> Bool {
-        // The request has its answer already. Its reader discards the rest of the body.
-        guard var request = requests.last else { return true }
-        let before = request.countedBytes
-        request.bytes += count
-        guard share.take(request.countedBytes - before) else { return false }
-        requests[requests.index(before: requests.endIndex)] = request
+    /// Adds a part of the newest request's body. Returns `false`, and changes nothing, if there is no room. A body ends
+    /// with the part that makes it too long, and later parts are dropped.
+    mutating func add(_ part: ByteBuffer) -> Bool {
+        guard let index = unfinished else { return true }
+        let bytes = requests[index].bytes + part.readableBytes
+        guard share.take(max(0, bytes - requests[index].freeBytes) - requests[index].countedBytes) else { return false }
+        requests[index].bytes = bytes
+        // A copy, since a small part would keep the whole buffer that it arrived in.
+        requests[index].body.writeImmutableBuffer(part)
+        if requests[index].body.readableBytes > maximumBodyBytes { endBody(.success(())) }
         return true
+    }
+
+    /// Ends the body of the newest request, if that is still awaited. Its reader gets the body or the error.
+    mutating func endBody(_ end: Result<Void, any Error>) {
+        guard let index = unfinished else { return }
+        requests[index].end = end
+        requests[index].handOver()
+    }
+
+    /// The oldest request, for its answer. Call this once for each request.
+    mutating func beginTurn() -> Turn? {
+        guard let request = requests.first else { return nil }
+        if case .success = request.end { return Turn(head: request.head, body: RequestBody(buffer: request.body)) }
+        let (body, reader) = AsyncThrowingStream.makeStream(of: ByteBuffer.self)
+        requests[requests.startIndex].reader = reader
+        requests[requests.startIndex].handOver()
+        return Turn(head: request.head, body: RequestBody(asyncSequence: body))
     }
 
     /// Removes the oldest request, which has its answer.
@@ -46,13 +88,22 @@ struct HeldRequests {
 
     /// Removes all requests. They get no answer any more.
     mutating func endAll() {
+        endBody(.failure(ChannelError.ioOnClosedChannel))
         while !requests.isEmpty { end() }
+    }
+
+    private var unfinished: CircularBuffer<Held>.Index? {
+        guard !requests.isEmpty else { return nil }
+        let index = requests.index(before: requests.endIndex)
+        return requests[index].end == nil ? index : nil
     }
 }
 
 extension HTTPRequest {
     /// The approximate memory of a request without its body.
     fileprivate var heldBytes: Int {
-        headerFields.reduce(1 << 10) { $0 + $1.name.rawName.utf8.count + $1.value.utf8.count }
+        headerFields.reduce((1 << 10) + (path?.utf8.count ?? 0)) {
+            $0 + $1.name.rawName.utf8.count + $1.value.utf8.count
+        }
     }
 }

@@ -14,8 +14,8 @@ internal import Runtime
 /// the limits of HTTP/2 at the library's defaults, and drop streams that arrive while they are cancelled, which traps.
 struct SecureChannel: ServerChildChannel {
     enum Connection: Sendable {
-        case http1(HTTP1Channel.Value)
-        case http2(NIOHTTP2Handler.AsyncStreamMultiplexer<HTTP1Channel.Value>)
+        case http1(ServedConnection)
+        case http2(NIOHTTP2Handler.AsyncStreamMultiplexer<ServedConnection>)
     }
 
     struct Value: ServerChildChannelValue {
@@ -30,11 +30,10 @@ struct SecureChannel: ServerChildChannel {
 
     /// New connections use the current context. A connection keeps the context that it began with.
     let context: LockedBox<NIOSSLContext>
-    let limits: HTTPLimits
-    let common: CommonRoom
-    let http1: HTTP1Channel
-    /// Handles the request of one stream. `setupStream` makes the pipeline of the stream.
-    let stream: HTTP1Channel
+    let plain: PlainChannel
+
+    private var limits: HTTPLimits { plain.limits }
+    private var common: CommonRoom { plain.common }
 
     func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<Value> {
         channel.eventLoop.makeCompletedFuture {
@@ -44,7 +43,7 @@ struct SecureChannel: ServerChildChannel {
                 connectionGuard.finishHandshake()
                 switch result {
                 case .negotiated("h2"): return setupHTTP2(channel, logger).map { .http2($0) }
-                case .negotiated, .fallback: return http1.setup(channel: channel, logger: logger).map { .http1($0) }
+                case .negotiated, .fallback: return plain.setup(channel: channel, logger: logger).map { .http1($0) }
                 }
             }
             let pipeline = channel.pipeline.syncOperations
@@ -61,11 +60,11 @@ struct SecureChannel: ServerChildChannel {
         // waits for its client would go on waiting. Cutting the connection ends both.
         let task = Task {
             switch try await value.connection.get() {
-            case .http1(let connection): await http1.handle(value: connection, logger: logger)
+            case .http1(let connection): await plain.handle(value: connection, logger: logger)
             case .http2(let multiplexer):
                 try await withThrowingDiscardingTaskGroup { group in
                     for try await connection in multiplexer.inbound {
-                        group.addTask { await stream.handle(value: connection, logger: logger) }
+                        group.addTask { await plain.handle(value: connection, logger: logger) }
                     }
                 }
             }
@@ -79,7 +78,7 @@ struct SecureChannel: ServerChildChannel {
 
     private func setupHTTP2(
         _ channel: any Channel, _ logger: Logger
-    ) -> EventLoopFuture<NIOHTTP2Handler.AsyncStreamMultiplexer<HTTP1Channel.Value>> {
+    ) -> EventLoopFuture<NIOHTTP2Handler.AsyncStreamMultiplexer<ServedConnection>> {
         channel.eventLoop.makeCompletedFuture {
             let pipeline = channel.pipeline.syncOperations
             let multiplexer = try pipeline.configureAsyncHTTP2Pipeline(
@@ -87,7 +86,7 @@ struct SecureChannel: ServerChildChannel {
                 connectionManagerConfiguration: .init(
                     maxIdleTime: limits.idleTimeout, maxAge: nil, maxGraceTime: nil, keepalive: nil),
                 http2HandlerConfiguration: http2Configuration
-            ) { setupStream($0, logger) }
+            ) { setupStream($0) }
             // The manager counts idle time from the moment when the connection becomes active. That was before the
             // handshake, so the event is repeated here.
             let manager = try pipeline.handler(type: NIOHTTP2ServerConnectionManagementHandler.self)
@@ -111,7 +110,7 @@ struct SecureChannel: ServerChildChannel {
         return configuration
     }
 
-    private func setupStream(_ channel: any Channel, _ logger: Logger) -> EventLoopFuture<HTTP1Channel.Value> {
+    private func setupStream(_ channel: any Channel) -> EventLoopFuture<ServedConnection> {
         let place = channel.parent.flatMap { common.places.place(of: $0) }
         let room = common.requests.share(of: place?.network)
         // The only stream of a connection always finds room, since the number of connections bounds these streams.
@@ -124,22 +123,19 @@ struct SecureChannel: ServerChildChannel {
         }
         return channel.eventLoop.makeCompletedFuture {
             let pipeline = channel.pipeline.syncOperations
-            try pipeline.addHandler(IdleStateHandler(allTimeout: limits.stallTimeout))
             try pipeline.addHandler(StreamGuard())
             try pipeline.addHandler(HTTP2FramePayloadToHTTPServerCodec())
-            try pipeline.addHandler(ConnectionLifetime(limits: limits, common: common, isHTTP2: true))
-            try pipeline.addHandler(HTTPConnectionStateHandler(logger: logger))
-            return try HTTP1Channel.Value(wrappingChannelSynchronously: channel)
+            return try ServedConnection(channel, limits: limits, common: common, date: plain.date, isHTTP2: true)
         }
     }
 
     /// Tells the client that the server did nothing, so the client may send the request again (RFC 9113 §8.7). This
     /// costs less than any answer.
-    private func refuse(_ channel: any Channel) -> EventLoopFuture<HTTP1Channel.Value> {
+    private func refuse(_ channel: any Channel) -> EventLoopFuture<ServedConnection> {
         channel.getOption(HTTP2StreamChannelOptions.streamID).flatMap { stream in
             let reset = HTTP2Frame(streamID: stream, payload: .rstStream(.refusedStream))
             channel.parent?.writeAndFlush(reset, promise: nil)
-            return channel.eventLoop.makeFailedFuture(ConnectionLifetime.NoRoom())
+            return channel.eventLoop.makeFailedFuture(Problem.crowded)
         }
     }
 }

@@ -3,12 +3,9 @@ internal import NIOCore
 internal import NIOHPACK
 internal import NIOHTTP2
 
-/// Does two things for a stream of HTTP/2 that the library's codec, which follows it, leaves out:
-///
-/// - It closes a stream whose client opens no window for the answer. An `IdleStateHandler` before it reports that.
-/// - It adds `Transfer-Encoding: chunked` to a request whose body has no known length, as HTTP/1 does. So the code that
-///   looks at a request need not know the version of HTTP. A client of HTTP/2 cannot send this header itself (RFC 9113
-///   §8.2.2).
+/// Adds `Transfer-Encoding: chunked` to a request of HTTP/2 whose body has no known length, as HTTP/1 does. So the code
+/// that looks at a request need not know the version of HTTP. A client of HTTP/2 cannot send this header itself (RFC 9113
+/// §8.2.2).
 final class StreamGuard: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = HTTP2Frame.FramePayload
     typealias InboundOut = HTTP2Frame.FramePayload
@@ -24,14 +21,6 @@ final class StreamGuard: ChannelInboundHandler, RemovableChannelHandler {
             head.headers.add(name: "transfer-encoding", value: "chunked")
         }
         context.fireChannelRead(wrapInboundOut(.headers(head)))
-    }
-
-    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if event is IdleStateHandler.IdleStateEvent {
-            context.close(promise: nil)
-        } else {
-            context.fireUserInboundEventTriggered(event)
-        }
     }
 }
 

@@ -42,6 +42,7 @@ final class ReaderPool: @unchecked Sendable {
         do throws(SystemThread.Refused) {
             for (index, reader) in readers.enumerated() {
                 try SystemThread.start("store-reader-\(index)") { [self] in
+                    SystemThread.wakeGently()
                     run(reader)
                     threadEnded()
                 }.detach()
@@ -82,15 +83,20 @@ final class ReaderPool: @unchecked Sendable {
     }
 
     private func submit(_ lane: Lane, _ job: @escaping Job) -> StoreError? {
+        var wakes = false
         condition.lock()
-        defer { condition.unlock() }
+        defer {
+            condition.unlock()
+            // Under the lock, the thread would wake only to wait for the lock.
+            if wakes { condition.signal() }
+        }
         guard !isClosed else { return .closed }
         guard shortJobs.count + longJobs.count < maxJobs else { return .overloaded }
         switch lane {
         case .short: shortJobs.append(job)
         case .walk, .list: longJobs.append(job, isList: lane == .list)
         }
-        if waitingThreads > 0, lane == .short || longJobsRunning < maxLongJobsRunning { condition.signal() }
+        wakes = waitingThreads > 0 && (lane == .short || longJobsRunning < maxLongJobsRunning)
         return nil
     }
 

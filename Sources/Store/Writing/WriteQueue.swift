@@ -147,14 +147,19 @@ final class WriteQueue: @unchecked Sendable {
     private func dropFirstMerge() { if let merge = merges.popFirst() { bytes -= merge.bytes } }
 
     private func admit(_ requestBytes: Int, _ append: () -> Void) -> StoreError? {
+        var wakes = false
         condition.lock()
-        defer { condition.unlock() }
+        defer {
+            condition.unlock()
+            // Under the lock, the writer would wake only to wait for the lock.
+            if wakes { condition.signal() }
+        }
         guard !isClosed else { return .closed }
         let waiting = locals.count + merges.count
         guard waiting < maxRequests, waiting == 0 || bytes + requestBytes <= maxBytes else { return .overloaded }
         append()
         bytes += requestBytes
-        if isWriterWaiting { condition.signal() }
+        (wakes, isWriterWaiting) = (isWriterWaiting, false)
         return nil
     }
 }

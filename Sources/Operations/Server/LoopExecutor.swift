@@ -1,0 +1,14 @@
+internal import NIOCore
+
+/// Runs the task of a connection on the connection's event loop. A request then changes threads only to reach the
+/// service behind its endpoint. Endpoints must not block, just as on the cooperative pool.
+final class LoopExecutor: TaskExecutor {
+    private let loop: any EventLoop
+
+    init(_ loop: any EventLoop) { self.loop = loop }
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        loop.execute { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+    }
+}

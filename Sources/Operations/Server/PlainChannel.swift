@@ -1,0 +1,73 @@
+internal import HTTPTypes
+internal import Hummingbird
+internal import HummingbirdCore
+internal import Logging
+internal import NIOCore
+internal import NIOHTTP1
+
+/// HTTP/1 on a connection, and the way from each request of any version to the `Responder`.
+///
+/// Hummingbird's own channel passes each part of a request and of an answer through an asynchronous sequence and three
+/// more handlers, which takes a third of the time of a short request.
+struct PlainChannel: ServerChildChannel {
+    let responder: Responder
+    let limits: HTTPLimits
+    let common: CommonRoom
+    let date = HTTPDate()
+
+    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<ServedConnection> {
+        channel.eventLoop.makeCompletedFuture {
+            channel.keepSendQueueShort()
+            var decoder = NIOHTTPDecoderLimitConfiguration()
+            decoder.maxHeaderFieldSize = limits.maximumHeaderFieldBytes
+            decoder.maxHeaderListSize = limits.maximumHeaderBytes
+            decoder.maxHeaderFieldCount = limits.maximumHeaderCount
+            let pipeline = channel.pipeline.syncOperations
+            // `ConnectionHandler` orders requests and answers errors. The type of a field lets no invalid one exist.
+            try pipeline.configureHTTPServerPipeline(
+                withPipeliningAssistance: false, withErrorHandling: false, withOutboundHeaderValidation: false,
+                withEncoderConfiguration: .init(), withDecoderLimitConfiguration: decoder)
+            try pipeline.addHandler(HTTP1Rules())
+            return try ServedConnection(channel, limits: limits, common: common, date: date, isHTTP2: false)
+        }
+    }
+
+    func handle(value connection: ServedConnection, logger: Logger) async {
+        let (channel, isHTTP2) = (connection.channel, connection.isHTTP2)
+        let unsent = common.unsent.share(of: channel.remoteAddress.flatMap { ClientNetwork($0) })
+        let client = Client(
+            isThere: { channel.isActive }, address: { channel.remoteAddress }, hasRoom: { !unsent.isUsedUp },
+            cut: { channel.close(promise: nil) })
+        let placed = isHTTP2 ? channel.parent ?? channel : channel
+        await connection.serve { request in
+            var client = client
+            client.isGuest = common.places.isGuest(placed)
+            // The decoder of HTTP/1 refuses long headers itself. The decoder of HTTP/2 checks only the sum of all fields,
+            // and its limit is 16 KiB until the client has confirmed the server's settings.
+            let refusal: Problem? = isHTTP2 && !limits.allow(request.headers) ? .headersTooLarge : nil
+            var response = try await responder.respond(to: request, from: client, refusal: refusal) {
+                guard !isHTTP2, request.headers.contains(.expect) else { return }
+                channel.triggerUserOutboundEvent(HTTP1Rules.BodyWanted(), promise: nil)
+            }
+            response.headers.append(HTTPField(name: .date, value: date.now))
+            // `HTTP1Rules` has put this field into each request after which the connection ends.
+            if request.headers.value(of: .connection) == "close" { response.headers[.connection] = "close" }
+            return response
+        }
+    }
+}
+
+extension HTTPLimits {
+    /// Whether the number of fields and their sizes are within the limits.
+    fileprivate func allow(_ fields: HTTPFields) -> Bool {
+        var (count, totalBytes) = (0, 0)
+        // `StreamGuard` adds that field; no client of HTTP/2 sends it.
+        for field in fields where field.name != .transferEncoding {
+            count += 1
+            let bytes = field.name.rawName.utf8.count + field.value.utf8.count
+            guard bytes <= maximumHeaderFieldBytes else { return false }
+            totalBytes += bytes
+        }
+        return count <= maximumHeaderCount && totalBytes <= maximumHeaderBytes
+    }
+}
