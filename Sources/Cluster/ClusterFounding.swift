@@ -15,12 +15,18 @@ struct ClusterFounding: Sendable {
     /// The nodes agree this long before the start may be over, so that the cluster is founded when they serve clients.
     private static let notice: Duration = .seconds(2)
 
+    /// A large cluster agrees only after it has not grown for this long. Each step makes every node gossip about every
+    /// other one, which would slow the joins down by half.
+    private static let rest: Duration = .seconds(2)
+
     /// How long the founding waits for a failed member.
     private static let longestMiss: Duration = .seconds(600)
 
     private let name: String?
     private var cluster: ClusterIdentity?
     private var notBefore = EngineInstant.zero
+    private var peerCount = 0
+    private var restsUntil = EngineInstant.zero
 
     /// `name` is `nil` for a node whose tags name no cluster.
     init(name: String?) { self.name = name }
@@ -41,6 +47,13 @@ struct ClusterFounding: Sendable {
     /// Makes the next check due at once: another member may have reached the next stage.
     mutating func hasten(at now: EngineInstant) { notBefore = min(notBefore, now) }
 
+    /// Notes a change of the members.
+    mutating func noteChange(peerCount: Int, at now: EngineInstant) {
+        if peerCount > max(self.peerCount, PeerChanges.maxPromptPeers) { restsUntil = now + Self.rest }
+        self.peerCount = peerCount
+        hasten(at: now)
+    }
+
     /// Whether to check now.
     mutating func isDue(at now: EngineInstant) -> Bool {
         guard name != nil, cluster?.isFounded == false, notBefore <= now else { return false }
@@ -50,7 +63,7 @@ struct ClusterFounding: Sendable {
 
     /// The next stage of the cluster, if the conditions for it hold.
     func nextStage(by membership: MembershipEngine, at now: EngineInstant) -> ClusterStage? {
-        guard let tag else { return nil }
+        guard let tag, now >= restsUntil else { return nil }
         // Most members have the same text in their tag, so each text is read once.
         let texts = membership.livingMembers.filter { $0.replicationPeer != nil }.map {
             $0.tags.values[MemberTags.Key.cluster]

@@ -295,7 +295,7 @@ package struct NodeCore: Sendable {
     }
 
     private mutating func changePeers(_ moment: Moment, _ out: inout [Effect]) {
-        founding.hasten(at: moment.time)
+        founding.noteChange(peerCount: membership.clusterSize - 1, at: moment.time)
         tellMembers()
         let living = membership.livingMembers
         let effects = replication.setPeers(

@@ -40,8 +40,8 @@ package struct StoreConfiguration: Sendable {
 
     /// Pages of 4 KiB in the log. With more of them SQLite moves the log into the database.
     package var checkpointPages = 4_000
-    /// The hash tree is saved only after this many rows have changed. A start reads as many in about 15 ms.
-    package var minUnsavedRows = 10_000
+    /// The hash tree is saved only after this many rows have changed. A start reads as many in about 75 ms.
+    package var minUnsavedRows = 50_000
     /// The file system that holds the file.
     package var files: any FileSystem = SystemFiles()
     /// Makes the id of a new database.

@@ -232,6 +232,23 @@ struct HTTP2ServerTests {
         }
     }
 
+    @Test("A shutdown does not cut off an answer that waits for a window")
+    func shutdownWithWindow() async throws {
+        let client = try secure.client("h2")
+        try await withServer(tls: secure.context) { port, group in
+            try await RawConnection.with(port: port, tls: client) { connection in
+                try await connection.send(
+                    HTTP2Frames.opening(window: 5) + HTTP2Frames.head("GET", "/health/ready", stream: 1, end: true))
+                #expect(try await connection.receive { HTTP2Frames.first(.data, in: $0) != nil })
+                await group.triggerGracefulShutdown()
+                #expect(try await connection.receive { HTTP2Frames.first(.goAway, in: $0) != nil })
+                try await connection.send(HTTP2Frames.frame(.windowUpdate, stream: 1, payload: [0, 0, 1, 0]))
+                #expect(try await connection.receive { String(decoding: $0, as: UTF8.self).contains("ready\"}") })
+                #expect(HTTP2Frames.first(.resetStream, in: connection.bytes) == nil)
+            }
+        }
+    }
+
     @Test("A shutdown says GOAWAY, finishes the request that has begun, and takes no more")
     func gracefulShutdown() async throws {
         let client = try secure.client("h2")

@@ -29,6 +29,17 @@ final class HTTPAttackTests: SingleNode {
         node.crash()
     }
 
+    @Test("Bytes after the offer of another protocol take no memory")
+    func upgrade() async throws {
+        let node = try await run(http())
+        let before = node.residentBytes
+        let head = "GET /events HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n"
+        let attacker = HTTPAttacker(port: port)
+        attacker.open(from: 2, Array(head.utf8) + [UInt8](repeating: 0x20, count: 100_000_000))
+        #expect(attacker.count == 1 && node.residentBytes < before + 30_000_000)
+        node.crash()
+    }
+
     @Test("One address gets no more than its share of the connections, and its health requests are still answered")
     func connections() async throws {
         let node = try await run(http(", limits: { connections: 64 }"))

@@ -27,6 +27,13 @@ struct CrowdTests {
     @Test("All are synced soon, although each node hears only some of the others")
     func fewHeartbeats() { _ = synced(.udp, within: .seconds(5)) }
 
+    @Test("The cluster is founded after the joins, and not during them")
+    func founding() {
+        let world = synced(.udp, within: .seconds(5))
+        #expect(!world.nodes.contains { $0.replica.cluster.isFounded })
+        #expect(world.reach(within: .seconds(6)) { $0.nodes.allSatisfy(\.replica.cluster.isFounded) })
+    }
+
     @Test("With the overlay, ZeroMQ sets up fewer connections than a full mesh, and a write reaches all")
     func overlay() {
         let (shared, full) = (synced(.zmq, within: .seconds(8)), synced(.zmq, hasOverlay: false, within: .seconds(30)))

@@ -1,3 +1,5 @@
+internal import Foundation
+
 /// One setting of a node: its key in the file, its flag, its rule, its default and its explanation.
 ///
 /// `Settings` has the default as a value too. A test reads the reference file, which is made from this table, and
@@ -86,7 +88,9 @@ extension SettingsDraft {
 extension Setting {
     /// One or two sentences for `-h`: the first one of `help`, and the one that states the default.
     var flagHelp: String {
-        let sentences = help.split(separator: /\.( |$)/).map { "\($0)." }
+        let sentences = (help + " ").components(separatedBy: ". ").filter { !$0.isEmpty }.map {
+            $0.hasSuffix(" ") ? "\($0.dropLast())." : "\($0)."
+        }
         let standard = sentences.dropFirst().first { $0.hasPrefix("Default") || $0.hasPrefix("(default") }
         return [sentences[0], standard ?? (self.standard.isEmpty ? nil : "Default: \(self.standard).")]
             .compactMap(\.self).joined(separator: " ")

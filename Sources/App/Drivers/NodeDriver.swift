@@ -124,10 +124,12 @@ actor NodeDriver {
     // MARK: - Inputs
 
     private var moment: Moment {
+        // This comes before the root. An older root with a newer count would pass for the repair of the damage.
+        let damageCount = store.damageCount
         let (collection, tombstoneCount) = store.collection
         return Moment(
             time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
-            collection: collection, tombstoneCount: tombstoneCount, damageCount: store.damageCount)
+            collection: collection, tombstoneCount: tombstoneCount, damageCount: damageCount)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.

@@ -5,12 +5,23 @@ package import Hummingbird
 package final class Endpoint: Sendable {
     /// The description of the operation.
     package let operation: Operation
-    let run: @Sendable (Arguments) async throws -> Response
+    private let isBrief: Bool
+    private let body: @Sendable (Arguments) async throws -> Response
 
-    /// - Parameter run: receives arguments that fit the description. It throws a `Problem`, or another error: see
-    ///   `API.problem`.
-    package init(_ operation: Operation, run: @escaping @Sendable (Arguments) async throws -> Response) {
-        self.operation = operation
-        self.run = run
+    /// - Parameters:
+    ///   - isBrief: the function computes little and calls no actor. It then runs on the event loop of its connection,
+    ///     which saves two changes of thread. Other functions run on the cooperative pool.
+    ///   - run: receives arguments that fit the description. It throws a `Problem`, or another error: see `API.problem`.
+    package init(
+        _ operation: Operation, isBrief: Bool = false, run: @escaping @Sendable (Arguments) async throws -> Response
+    ) {
+        (self.operation, self.isBrief, body) = (operation, isBrief, run)
     }
+
+    func run(_ arguments: Arguments) async throws -> Response {
+        if isBrief { return try await body(arguments) }
+        return try await withTaskExecutorPreference(globalConcurrentExecutor) { try await runOnPool(arguments) }
+    }
+
+    @concurrent private func runOnPool(_ arguments: Arguments) async throws -> Response { try await body(arguments) }
 }

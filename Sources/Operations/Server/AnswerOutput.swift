@@ -16,6 +16,8 @@ final class AnswerOutput {
     private var writer: CheckedContinuation<Void, any Error>?
     /// Whether an answer has begun and not ended.
     private(set) var isWithinAnswer = false
+    /// Whether any answer has ended.
+    private(set) var hasAnswered = false
 
     init(unsent: SharedRoom.Share) { self.unsent = unsent }
 
@@ -24,7 +26,7 @@ final class AnswerOutput {
         _ head: HTTPResponse?, _ body: ByteBuffer?, isEnd: Bool, to context: ChannelHandlerContext,
         taken: @escaping () -> Void
     ) {
-        isWithinAnswer = !isEnd
+        (isWithinAnswer, hasAnswered) = (!isEnd, hasAnswered || isEnd)
         if let head {
             smallBytes += Self.headBytes
             context.write(ConnectionHandler.wrapOutboundOut(.head(head)), promise: nil)

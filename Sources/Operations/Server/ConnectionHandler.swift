@@ -50,7 +50,9 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private var held: HeldRequests
     private let output: AnswerOutput
     private var watch: ConnectionWatch
-    private var input = Input.open
+    private var input = Input.open {
+        didSet { if !isHTTP2 { context?.triggerUserOutboundEvent(InputValve.Shut(), promise: nil) } }
+    }
     /// The method of the request that is being read; `nil`: the newest request was read to its end.
     private var reading: HTTPRequest.Method?
     private var isAnswering = false
@@ -98,7 +100,9 @@ final class ConnectionHandler: ChannelDuplexHandler {
         case (.open, .body(let buffer)):
             guard held.add(buffer) else { return endInput(.ended, Problem.crowded) }
             watch.noteMove()
-        case (.open, .end): held.endBody(.success(()))
+        case (.open, .end):
+            held.endBody(.success(()))
+            if held.isNewestLast { input = .ended }
         case (.refused, _), (.ended, _), (.over, _): break
         }
     }
@@ -232,7 +236,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// All requests have their answers, and no more are taken.
     private func end(_ context: ChannelHandlerContext) {
         input = .over
-        guard !isHTTP2 else { return context.close(promise: nil) }
+        // A stream ends by itself when the client has taken its answer.
+        guard !isHTTP2 else { return output.hasAnswered ? () : context.close(promise: nil) }
         if isShuttingDown { return close(context: context, mode: .all, promise: nil) }
         output.whenSent(context) { self.linger(context, after: $0) }
     }

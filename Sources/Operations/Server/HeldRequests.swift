@@ -45,6 +45,9 @@ struct HeldRequests {
 
     var count: Int { requests.count }
 
+    /// Whether the connection ends after the newest request.
+    var isNewestLast: Bool { requests.last?.head.headerFields.value(of: .connection) == "close" }
+
     /// Adds a new request. Returns `false`, and changes nothing, if there is no room for its header.
     mutating func begin(_ head: HTTPRequest) -> Bool {
         let request = Held(head: head, bytes: head.heldBytes, freeBytes: requests.isEmpty ? Self.freeBytes : 0)

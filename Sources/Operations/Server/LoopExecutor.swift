@@ -1,7 +1,7 @@
 internal import NIOCore
 
 /// Runs the task of a connection on the connection's event loop. A request then changes threads only to reach the
-/// service behind its endpoint. Endpoints must not block, just as on the cooperative pool.
+/// service behind its endpoint. See `Endpoint.isBrief`.
 final class LoopExecutor: TaskExecutor {
     private let loop: any EventLoop
 

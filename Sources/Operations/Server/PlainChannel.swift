@@ -23,6 +23,7 @@ struct PlainChannel: ServerChildChannel {
             decoder.maxHeaderListSize = limits.maximumHeaderBytes
             decoder.maxHeaderFieldCount = limits.maximumHeaderCount
             let pipeline = channel.pipeline.syncOperations
+            try pipeline.addHandler(InputValve())
             // `ConnectionHandler` orders requests and answers errors. The type of a field lets no invalid one exist.
             try pipeline.configureHTTPServerPipeline(
                 withPipeliningAssistance: false, withErrorHandling: false, withOutboundHeaderValidation: false,

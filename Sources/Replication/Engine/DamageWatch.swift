@@ -20,7 +20,12 @@ struct DamageWatch: Sendable {
     }
 
     /// Whether a peer may have rows that the damage has taken from this node.
-    func mayLackRows(_ table: PeerTable) -> Bool {
-        foundAt != nil && table.peers.contains { !compared.contains($0.nodeID) }
+    func mayLackRows(_ table: PeerTable) -> Bool { nextPeer(table) != nil }
+
+    /// The peer to compare with next: a synced one if possible.
+    func nextPeer(_ table: PeerTable) -> NodeID? {
+        guard foundAt != nil else { return nil }
+        let rest = table.peers.map(\.nodeID).filter { !compared.contains($0) }
+        return rest.first { table.state($0).report.isSynced } ?? rest.first
     }
 }

@@ -40,6 +40,10 @@ extension ReplicationEngine {
         for peer in peers where table.state(peer.nodeID).standing.needsProof {
             wantWalk(with: peer.nodeID, notBefore: table.state(peer.nodeID).plan.notBeforeForRoot, at: now)
         }
+        // Under steady writes, roots are seldom equal at a heartbeat.
+        if let node = damage.nextPeer(table) {
+            wantWalk(with: node, notBefore: table.state(node).plan.notBeforeForRoot, at: now)
+        }
         return effects
     }
 
@@ -58,10 +62,6 @@ extension ReplicationEngine {
     mutating func noteCompared(
         _ outcome: WalkOutcome, with node: NodeID, since began: EngineInstant, at now: EngineInstant
     ) {
-        if outcome.isWhole {
-            let isSynced = outcome.isPeerSynced || table.state(node).report.isSynced
-            damage.noteCompared(with: node, isSynced: isSynced, since: began, table)
-        }
         table.update(node) {
             if outcome.isWhole {
                 $0.standing.noteCovered(until: began)

@@ -43,6 +43,7 @@ extension ReplicationEngine {
         streams.update(node) { $0.walkEnded(walk) }
         if outcome.isWhole {
             noteCovered(walk.heads, at: now)
+            damage.noteCompared(with: node, isSynced: outcome.isPeerSynced, since: walk.began, table)
             if readiness.sync?.isAsking(node) == true { streams.noteAnswered() }
         }
         hearsay.walkEnded(with: node, isDone: true, at: now)

@@ -11,8 +11,8 @@ final class SharedIndex: @unchecked Sendable {
     private var statistics = CommitStatistics()
     private var changes: OutsideChanges
     private var spoilt = 0
-    /// The damage in `changes` as of the last reading of all rows.
-    private var damage = 0
+    /// The damage in `changes` at the opening, and as of the last reading of all rows.
+    private var damage: (first: Int, last: Int)
     private var fence: Fence
     private var rescued: Int
 
@@ -22,6 +22,7 @@ final class SharedIndex: @unchecked Sendable {
         self.index = index
         ownCluster = cluster
         self.changes = changes
+        damage = (changes.damaged, changes.damaged)
     }
 
     /// The index, and the cluster with whose key it was made.
@@ -44,7 +45,7 @@ final class SharedIndex: @unchecked Sendable {
 
     var commitStatistics: CommitStatistics { lock.withLock { statistics } }
     var outsideChanges: OutsideChanges { lock.withLock { changes } }
-    var damageCount: Int { lock.withLock { damage } }
+    var damageCount: Int { lock.withLock { damage.last - damage.first } }
     var spoiltCount: Int { lock.withLock { spoilt } }
 
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
@@ -70,7 +71,7 @@ final class SharedIndex: @unchecked Sendable {
             guard let loaded else { return }
             index = loaded.index
             changes += loaded.changes
-            damage = changes.damaged + changes.mismatchedBuckets
+            damage.last = changes.damaged + changes.mismatchedBuckets
             spoilt = loaded.spoiltCount
         }
     }

@@ -21,14 +21,14 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
 
     var all: [Endpoint] {
         [
-            Endpoint(.listTodos) { try await list($0) },
-            Endpoint(.createTodo) { try await create($0.body) },
-            Endpoint(.getTodo) { try await get($0) },
-            Endpoint(.updateTodo) { try await update($0) },
-            Endpoint(.deleteTodo) { try await delete($0) },
-            Endpoint(.getTodoByExternID) { try await get($0) },
-            Endpoint(.updateTodoByExternID) { try await update($0) },
-            Endpoint(.deleteTodoByExternID) { try await delete($0) },
+            Endpoint(.listTodos, isBrief: true) { try await list($0) },
+            Endpoint(.createTodo, isBrief: true) { try await create($0.body) },
+            Endpoint(.getTodo, isBrief: true) { try await get($0) },
+            Endpoint(.updateTodo, isBrief: true) { try await update($0) },
+            Endpoint(.deleteTodo, isBrief: true) { try await delete($0) },
+            Endpoint(.getTodoByExternID, isBrief: true) { try await get($0) },
+            Endpoint(.updateTodoByExternID, isBrief: true) { try await update($0) },
+            Endpoint(.deleteTodoByExternID, isBrief: true) { try await delete($0) },
         ]
     }
 
