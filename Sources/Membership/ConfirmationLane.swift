@@ -5,7 +5,7 @@ internal import Transport
 struct ConfirmationLane: Sendable {
     /// In large clusters each interval allows one ping for this number of members. Otherwise a thousand nodes that
     /// start together would take a quarter of a minute to meet.
-    private static let membersPerPing = 8
+    private static let membersPerPing = 4
 
     private let configuration: MembershipConfiguration
     private var intervalEnd = EngineInstant.zero

@@ -64,8 +64,8 @@ package struct MembershipConfiguration: Hashable, Sendable {
     /// Most members that are known by hearsay only and that this node has not reached yet. Default 1,024.
     package var maxUnconfirmedMembers = 1_024
 
-    /// Most pings to unconfirmed members in each `confirmationInterval`. Default 8. Clusters of more than 64 members
-    /// allow one for every eight members, but only for those that a trusted source told of.
+    /// Most pings to unconfirmed members in each `confirmationInterval`. Default 8. Clusters of more than 32 members
+    /// allow one for every four members, but only for those that a trusted source told of.
     package var confirmationsPerInterval = 8
 
     /// The interval of `confirmationsPerInterval`. Default 0.1 s.

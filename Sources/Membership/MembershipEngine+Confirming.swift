@@ -3,7 +3,7 @@ package import Transport
 /// Pings members that are known by hearsay, to confirm that they exist. These pings have limits of their own, apart
 /// from ordinary probing, and their results change neither local health nor any formula. So a flood of invented names
 /// costs this node at most `confirmationsPerInterval` pings per `confirmationInterval` and `maxUnconfirmedMembers`
-/// records. In large clusters the members that a trusted source told of get more: one ping for every eight members.
+/// records. In large clusters the members that a trusted source told of get more: one ping for every four members.
 extension MembershipEngine {
     /// Adds an unknown member to the table. Returns `nil` if there is no room.
     mutating func admit(
