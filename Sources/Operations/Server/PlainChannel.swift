@@ -7,8 +7,7 @@ internal import NIOHTTP1
 
 /// HTTP/1 on a connection, and the way from each request of any version to the `Responder`.
 ///
-/// Hummingbird's own channel passes each part of a request and of an answer through an asynchronous sequence and three
-/// more handlers, which takes a third of the time of a short request.
+/// DESIGN.md explains why this is not Hummingbird's own channel.
 struct PlainChannel: ServerChildChannel {
     let responder: Responder
     let limits: HTTPLimits
