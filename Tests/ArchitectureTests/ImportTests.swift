@@ -11,7 +11,8 @@ struct ImportTests {
         "Executable": ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
         // All modules but the plugins.
         "App": [
-            "ArgumentParser", "Benchmarks", "Cluster", "Commands", "DequeModule", "Dispatch", "Synchronization", "Foundation", "Glibc",
+            "ArgumentParser", "Benchmarks", "Cluster", "Commands", "DequeModule", "Dispatch", "Synchronization",
+            "Foundation", "Glibc",
             "HTTPTypes", "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL", "Operations",
             "AsyncHTTPClient", "NIOHTTP1", "NIOPosix", "Prometheus",
             "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
