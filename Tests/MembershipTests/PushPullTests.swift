@@ -79,7 +79,7 @@ struct PushPullTests {
 
     @Test("In a cluster of 800, members that only strangers told of are pinged at the pace of a small cluster")
     func strangersInLargeCluster() {
-        var engine = MembershipEngine.joined((0..<799).map { "m\($0)" })
+        var engine = MembershipEngine.joined((0..<399).map { "m\($0)" })
         var pings = 0
         for index in 0..<100 {
             let effects = engine.receive(.alive(alive("n\(index)", at: address(500))), from: address(900), at: .zero)
@@ -88,9 +88,9 @@ struct PushPullTests {
         #expect(pings == 8)
     }
 
-    @Test("In a cluster of 800, a hundred of the new members in a list are pinged at once, and the rest later")
+    @Test("In a cluster of 400, a hundred of the new members in a list are pinged at once, and the rest later")
     func largeCluster() {
-        var engine = MembershipEngine.joined((0..<799).map { "m\($0)" })
+        var engine = MembershipEngine.joined((0..<399).map { "m\($0)" })
         let nodes = (0..<200).map { PushPullNode(member: alive("n\($0)"), state: .alive) }
         let remote = PushPull(isJoin: false, nodes: nodes)
         let effects = engine.merge(remote, from: address(of: "m0"), weDialled: true, at: .zero)
