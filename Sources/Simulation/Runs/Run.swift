@@ -103,10 +103,14 @@ package struct Run {
         let start = world.now
         while world.now < start + plan.healTime {
             world.run(until: world.now + .milliseconds(50))
-            if world.areSynced, world.areEqual, world.isWhole, world.isQuiet { return world.now - start }
+            let areProved = world.present.allSatisfy { $0.process?.isProving == false }
+            if areProved, world.areSynced, world.areEqual, world.isWhole, world.isQuiet { return world.now - start }
         }
         if !world.isWhole { world.violate(.notWhole, "after \(plan.healTime)") }
         if !world.areReady { world.violate(.notWhole, "not all are open after \(plan.healTime)") }
+        if world.present.contains(where: { $0.process?.isProving == true }) {
+            world.violate(.notWhole, "the proof of a saved tree has not ended after \(plan.healTime)")
+        }
         if !world.areSynced { world.violate(.notWhole, "not all are synced after \(plan.healTime)") }
         return nil
     }

@@ -171,6 +171,8 @@ final class SimulatedProcess {
     /// When it began to serve clients.
     var openSince: EngineInstant?
     var hasServed = false
+    /// Whether the proof of a saved tree is under way. Until its end, the root may hide a damaged row.
+    var isProving = false
     /// When it last saw each member join, by the member's name.
     var joinTimes: [String: EngineInstant] = [:]
     /// Set where it started without a row: the seeds, running or not, that had rows at that moment.

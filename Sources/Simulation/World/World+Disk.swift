@@ -192,8 +192,12 @@ extension World {
     func prove(_ node: SimulatedNode, epoch: Int) {
         guard node.process != nil, node.epoch == epoch, !options.without.contains(.scrub) else { return }
         do throws(StoreError) {
-            if !node.isPausedNow, try node.replica.prove(rowCount: 16, at: reading(node)) { return }
+            if !node.isPausedNow, try node.replica.prove(rowCount: 16, at: reading(node)) {
+                node.process?.isProving = false
+                return
+            }
         } catch { noteFailure(error, of: node.index) }
+        node.process?.isProving = true
         perform(in: .milliseconds(20)) { $0.prove(node, epoch: epoch) }
     }
 
