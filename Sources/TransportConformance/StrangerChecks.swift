@@ -9,11 +9,12 @@ internal import TransportKit
 /// - An acceptor that does not understand the first bytes reads them, and closes the connection without an answer.
 /// - A dialler reports `otherTransport` when the first bytes are not of its own protocol, and when the peer ends the
 ///   connection before any byte. A connection that is reset before any byte gives `closed`, because a node that is just
-///   stopping causes that.
+///   stopping causes that. The second such reset in a row gives `otherTransport`.
 enum StrangerChecks {
     static let all: [ConformanceCheck] = [
         .perChannel("Who hangs up without a word is another transport", hangsUp),
         .perChannel("Who answers with words of its own is another transport", answers),
+        .perChannel("Who resets every connection is another transport", resets),
         .perSetting("Who speaks another protocol is hung up on without a word", isHungUpOn),
     ]
 
@@ -21,11 +22,18 @@ enum StrangerChecks {
         try await meet(setting, channel, answer: [])
     }
 
+    /// libzmq with a key does this whenever the dialler's first bytes come before it has accepted the connection.
+    /// Membership in clear is left out: memberlist's streams have no handshake that could be repeated.
+    static func resets(setting: Setting, channel: Channel) async throws {
+        guard !setting.plugin.fixture().speaksFirst, setting.key != nil || channel != .membership else { return }
+        try await meet(setting, channel, answer: nil)
+    }
+
     static func answers(setting: Setting, channel: Channel) async throws {
         try await meet(setting, channel, answer: Array("HTTP/1.1 400 Bad Request\r\n\r\n".utf8))
     }
 
-    private static func meet(_ setting: Setting, _ channel: Channel, answer: [UInt8]) async throws {
+    private static func meet(_ setting: Setting, _ channel: Channel, answer: [UInt8]?) async throws {
         let fixture = setting.plugin.fixture()
         guard fixture.usesSockets else { return }
         let stranger = try Stranger(answer: answer)
@@ -95,14 +103,15 @@ enum StrangerChecks {
 }
 
 /// A listener that is not a node. It reads the first bytes of a connection, sends `answer` if it has one, and closes
-/// the connection. It runs on a separate thread, which ends when the last reference is released.
+/// the connection. With `nil` it reads nothing, so that the close is a reset. It runs on a separate thread, which ends
+/// when the last reference is released.
 ///
 /// `@unchecked Sendable`: once the thread runs, only the thread uses the sockets, and `wakeup` is thread-safe.
 private final class Stranger: @unchecked Sendable {
     let address: PeerAddress
     private let wakeup: Wakeup
 
-    init(answer: [UInt8]) throws {
+    init(answer: [UInt8]?) throws {
         let (listener, bound) = try StreamSocket.listen(on: SilentListeners.loopback)
         let wakeup = try Wakeup()
         (address, self.wakeup) = (bound, wakeup)
@@ -111,7 +120,7 @@ private final class Stranger: @unchecked Sendable {
 
     deinit { wakeup.signal() }
 
-    private static func serve(_ listener: StreamSocket, _ wakeup: Wakeup, _ answer: [UInt8]) throws {
+    private static func serve(_ listener: StreamSocket, _ wakeup: Wakeup, _ answer: [UInt8]?) throws {
         let poller = try Poller()
         try poller.add(listener.descriptor, tag: 0)
         try poller.add(wakeup.descriptor, tag: 1)
@@ -128,8 +137,8 @@ private final class Stranger: @unchecked Sendable {
                     }
                 } else if let socket = open.removeValue(forKey: ready.tag) {
                     var bytes: [UInt8] = []
-                    _ = socket.read(into: &bytes)
-                    if !answer.isEmpty { _ = socket.write(answer[...]) }
+                    if answer != nil { _ = socket.read(into: &bytes) }
+                    if let answer, !answer.isEmpty { _ = socket.write(answer[...]) }
                     poller.remove(socket.descriptor)
                     socket.close()
                 }

@@ -60,6 +60,12 @@ public final class StreamConnection {
     /// The address that was dialled, or that the connection came from.
     public let peer: PeerAddress
 
+    /// Set by the owner of a dialled connection: the one before it was reset before any byte. A second such reset shows
+    /// another transport.
+    var followsReset = false
+    /// Whether the connection was reset before any byte.
+    private(set) var isResetUnheard = false
+
     private let socket: StreamSocket
     private let poller: Poller
     private let limits: Limits
@@ -243,7 +249,8 @@ extension StreamConnection {
                 if phase != .farewell { apply(session.receiveEnd(), &events) }
             case .broken:
                 flow.hasPeerEnded = true
-                if phase != .farewell { apply(session.receiveEnd(isReset: true), &events) }
+                isResetUnheard = session.hasHeardNothing
+                if phase != .farewell { apply(session.receiveEnd(isReset: !(isResetUnheard && followsReset)), &events) }
                 flow.drop()
             }
         }

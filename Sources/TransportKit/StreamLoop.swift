@@ -45,6 +45,7 @@ public final class StreamLoop<Purpose> {
     private static var maxAcceptedAtOnce: Int { 64 }
     /// The most accepted connections with an unfinished handshake.
     private static var maxHandshakes: Int { 256 }
+    private static var maxResetting: Int { 256 }
 
     private let wire: StreamProtocol
     private let cluster: ClusterName
@@ -61,6 +62,8 @@ public final class StreamLoop<Purpose> {
         var entries: [UInt64: Entry] = [:]
         var tags: [ObjectIdentifier: UInt64] = [:]
         var lastTag = StreamLoop.wakeupTag
+        /// The addresses whose last dialled connection was reset before any byte.
+        var resetting: Set<PeerAddress> = []
     }
 
     /// Accepts connections at `listener`, at most `maxAccepted` at a time, with the purpose `accepted` and the given
@@ -128,6 +131,7 @@ public final class StreamLoop<Purpose> {
     ) throws(ExchangeError) -> UInt64 {
         let socket = try StreamSocket.connect(to: peer, from: source)
         guard let tag = add(socket, peer, .dialler(opening: opening), purpose, pipe, limits) else { throw .busy }
+        self[tag]?.followsReset = table.resetting.remove(peer) != nil
         return tag
     }
 
@@ -231,7 +235,12 @@ public final class StreamLoop<Purpose> {
 
     private func remove(_ tag: UInt64) {
         guard let entry = table.entries.removeValue(forKey: tag) else { return }
-        if entry.isAccepted { acceptor.places.remove(tag) }
+        if entry.isAccepted {
+            acceptor.places.remove(tag)
+        } else if entry.connection.isResetUnheard {
+            if table.resetting.count >= Self.maxResetting { table.resetting.removeFirst() }
+            table.resetting.insert(entry.connection.peer)
+        }
         if let pipe = entry.connection.carriedPipe { table.tags[ObjectIdentifier(pipe)] = nil }
         timers.cancel(tag)
     }

@@ -8,7 +8,7 @@ import TransportKit
 /// Both directions are bounded: the pipe holds one window of unsent messages, and reading from the socket pauses while
 /// one window of messages waits to be received.
 ///
-/// `@unchecked Sendable`: `lock` guards `channel`, `linger` and `nextRole`, and only the event loop uses the rest.
+/// `@unchecked Sendable`: `lock` guards `channel`, `linger`, `nextRole` and `isHeard`. Only the event loop uses the rest.
 /// `channel` is removed before the event loop ends, and without it no work is given to the event loop.
 final class ExchangeConnection: ExchangePipeOwner, @unchecked Sendable {
     /// Time limits of a connection.
@@ -26,6 +26,7 @@ final class ExchangeConnection: ExchangePipeOwner, @unchecked Sendable {
     private var channel: (any NIOCore.Channel)?
     private var linger: Duration
     private var nextRole: ExchangeSession.Role?
+    private var isHeard = false
 
     private var writer = FrameWriter.bare
     private var isReadingPaused = false
@@ -42,6 +43,9 @@ final class ExchangeConnection: ExchangePipeOwner, @unchecked Sendable {
 
     /// The role for a second connection, when this one has failed after a knock.
     var redialRole: ExchangeSession.Role? { lock.withLock { nextRole } }
+
+    /// Whether any byte has come from the peer.
+    var hasHeard: Bool { lock.withLock { isHeard } }
 
     func hear(_ signal: ExchangePipe.Signal, from pipe: ExchangePipe) {
         lock.lock()
@@ -73,6 +77,9 @@ extension ExchangeConnection {
         // The user has closed the exchange before there was a channel.
         if pipe.phase == .over { fail(.closed) }
     }
+
+    /// Bytes have come from the peer.
+    func noteBytes() { lock.withLock { isHeard = true } }
 
     /// The handshake has succeeded.
     func open(_ writer: FrameWriter) {

@@ -38,6 +38,7 @@ final class ExchangeHandler: ChannelInboundHandler {
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        connection.noteBytes()
         // Bytes that arrive after the user has closed are read and dropped.
         guard !isOver, !connection.isClosing else { return }
         handle(unwrapInboundIn(data).withUnsafeReadableBytes { session.receive($0) }, context)

@@ -70,7 +70,8 @@ final class ExchangeHub: @unchecked Sendable {
         // A known agent gets a knock too. The answer proves its key, and shows when the address has changed hands.
         let knocks = channel == .membership && isSealed && kind != .own && foreign.canSeal
         var role: ExchangeSession.Role = knocks ? .knocker : .dialler(channel)
-        // Only a knock leads to another round, and the next role is never a knock.
+        var wasReset = false
+        // A knock and a reset each lead to one more round at most.
         while true {
             let connection = ExchangeConnection(timeouts: timeouts)
             do {
@@ -79,8 +80,15 @@ final class ExchangeHub: @unchecked Sendable {
                 return PipeExchange(peer: peer, pipe: connection.pipe)
             } catch {
                 directory.doubt(peer)
-                guard let next = connection.redialRole else { throw error }
-                role = next
+                if let next = connection.redialRole {
+                    role = next
+                    continue
+                }
+                guard error == .closed, !connection.hasHeard, !Task.isCancelled, !lock.withLock({ isFinished })
+                else { throw error }
+                // A node that stops resets one connection, and refuses the next. libzmq may reset every one.
+                if wasReset { throw .otherTransport }
+                wasReset = true
             }
         }
     }
