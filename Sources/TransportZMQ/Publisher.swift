@@ -1,3 +1,4 @@
+internal import Glibc
 import Transport
 import TransportKit
 
@@ -11,6 +12,9 @@ final class Publisher {
     /// Maximum number of bytes in all topics of one connection. libzmq keeps topics in a tree, in which a byte takes up
     /// to half a KiB. Members subscribe to topics of one byte.
     static let maxTopicBytes = 64
+    /// The least mean time between two batches, after a burst of `maxPromptBatches`.
+    private static let batchInterval: Duration = .microseconds(250)
+    private static let maxPromptBatches = SocketKind.maxWaitingBroadcasts / 4
 
     /// Broadcasts of one channel that are sent together.
     struct Batch {
@@ -22,6 +26,8 @@ final class Publisher {
     private let shared: SharedParts
     private let publisher: BoundSocket
     private var heads = StreamHeads()
+    /// When the next batch would be due with even spacing.
+    private var nextBatch = ContinuousClock.now
     private var isBeatWanted = false
     private var nextBeat = ContinuousClock.now
     /// The remote address and the bytes of topics of each connection, by descriptor.
@@ -69,7 +75,19 @@ final class Publisher {
 
     /// Sends the rest of a batch.
     func finish(_ batch: inout Batch) {
-        if let frame = batch.packer.flush(sequence: &heads[batch.channel]) { publish(frame) }
+        guard let frame = batch.packer.flush(sequence: &heads[batch.channel]) else { return }
+        publish(frame)
+        pace()
+    }
+
+    /// Lets the thread rest if batches follow each other too fast, so that the next one is larger. A thread that keeps up
+    /// with a sender makes a frame of each message. These would reach the high-water mark within a millisecond in which
+    /// libzmq's own thread has no processor.
+    private func pace() {
+        let now = ContinuousClock.now
+        nextBatch = max(nextBatch, now) + Self.batchInterval
+        let rest = nextBatch - now - Self.batchInterval * Self.maxPromptBatches
+        if rest > .zero { usleep(UInt32(clamping: rest.wholeNanoseconds / 1_000)) }
     }
 
     private func publish(_ frame: [UInt8]) {
