@@ -1,8 +1,10 @@
+internal import Foundation
 internal import Runtime
 
 /// The resources that this process holds and has used. Tests that read them run in a process of their own
 /// (`processExitsWith`).
 package struct OwnFigures: CustomStringConvertible {
+    /// Without timers. The runtime opens one for the first sleep that really has to wait, and keeps it.
     package var descriptors: Int
     package var threads: Int
     package var residentBytes: Int
@@ -10,7 +12,15 @@ package struct OwnFigures: CustomStringConvertible {
     package static var now: OwnFigures {
         let figures = ProcessFigures.own
         return OwnFigures(
-            descriptors: figures.descriptorCount, threads: figures.threadCount, residentBytes: figures.residentBytes)
+            descriptors: descriptorCount, threads: figures.threadCount, residentBytes: figures.residentBytes)
+    }
+
+    private static var descriptorCount: Int {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd")) ?? []
+        return names.count { name in
+            let target = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/fd/\(name)")
+            return target?.contains("timerfd") == false
+        }
     }
 
     package static var residentBytes: Int { ProcessFigures.own.residentBytes }

@@ -133,8 +133,6 @@ extension FaultTests {
         /// Figures of an idle process, once it has no more than `limit` descriptors: libzmq takes some time to close its
         /// sockets.
         private static func figures(of hub: RunningNode, downTo limit: Int = .max) async throws -> OwnFigures {
-            // The first sleep of a process opens a descriptor for timers, which must count in every figure.
-            try await Task.sleep(for: .milliseconds(1))
             hub.setPeers([])
             hub.broadcast(0)
             try await hub.flush()
