@@ -18,6 +18,8 @@ struct ClusterFounding: Sendable {
     /// A large cluster agrees only after it has not grown for this long. Each step makes every node gossip about every
     /// other one, which would slow the joins down by half.
     private static let rest: Duration = .seconds(2)
+    /// A cluster that grows on and on rests only in this time after the node's start.
+    private static let restingTime: Duration = .seconds(30)
 
     /// How long the founding waits for a failed member.
     private static let longestMiss: Duration = .seconds(600)
@@ -49,7 +51,9 @@ struct ClusterFounding: Sendable {
 
     /// Notes a change of the members.
     mutating func noteChange(peerCount: Int, at now: EngineInstant) {
-        if peerCount > max(self.peerCount, PeerChanges.maxPromptPeers) { restsUntil = now + Self.rest }
+        if peerCount > max(self.peerCount, PeerChanges.maxPromptPeers) {
+            restsUntil = min(now + Self.rest, .zero + Self.restingTime)
+        }
         self.peerCount = peerCount
         hasten(at: now)
     }
@@ -63,14 +67,14 @@ struct ClusterFounding: Sendable {
 
     /// The next stage of the cluster, if the conditions for it hold.
     func nextStage(by membership: MembershipEngine, at now: EngineInstant) -> ClusterStage? {
-        guard let tag, now >= restsUntil else { return nil }
+        guard let tag else { return nil }
         // Most members have the same text in their tag, so each text is read once.
         let texts = membership.livingMembers.filter { $0.replicationPeer != nil }.map {
             $0.tags.values[MemberTags.Key.cluster]
         }
         let others = Set(texts).map { $0.flatMap(ClusterTag.init) }
         if others.contains(where: { $0?.id == tag.id && $0?.isFounded == true }) { return .founded }
-        guard !others.isEmpty, others.allSatisfy({ $0?.id == tag.id }) else { return nil }
+        guard now >= restsUntil, !others.isEmpty, others.allSatisfy({ $0?.id == tag.id }) else { return nil }
         // A failed member may come back as a member of another cluster.
         let isMissed = membership.failedMembers.contains { member in
             member.replicationPeer != nil && now - member.statusChangedAt < Self.longestMiss

@@ -71,7 +71,7 @@ final class ExchangeHub: @unchecked Sendable {
         let knocks = channel == .membership && isSealed && kind != .own && foreign.canSeal
         var role: ExchangeSession.Role = knocks ? .knocker : .dialler(channel)
         var wasReset = false
-        // A knock and a reset each lead to one more round at most.
+        // Only the first role may be a knock, and each role is tried twice at most.
         while true {
             let connection = ExchangeConnection(timeouts: timeouts)
             do {
@@ -81,7 +81,7 @@ final class ExchangeHub: @unchecked Sendable {
             } catch {
                 directory.doubt(peer)
                 if let next = connection.redialRole {
-                    role = next
+                    (role, wasReset) = (next, false)
                     continue
                 }
                 guard error == .closed, !connection.hasHeard, !Task.isCancelled, !lock.withLock({ isFinished })

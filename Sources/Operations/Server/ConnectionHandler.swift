@@ -236,8 +236,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// All requests have their answers, and no more are taken.
     private func end(_ context: ChannelHandlerContext) {
         input = .over
-        // A stream ends by itself when the client has taken its answer.
-        guard !isHTTP2 else { return output.hasAnswered ? () : context.close(promise: nil) }
+        // A stream ends by itself when the client has ended its request and taken the answer.
+        guard !isHTTP2 else { return output.hasAnswered && reading == nil ? () : context.close(promise: nil) }
         if isShuttingDown { return close(context: context, mode: .all, promise: nil) }
         output.whenSent(context) { self.linger(context, after: $0) }
     }

@@ -22,10 +22,13 @@ struct DamageWatch: Sendable {
     /// Whether a peer may have rows that the damage has taken from this node.
     func mayLackRows(_ table: PeerTable) -> Bool { nextPeer(table) != nil }
 
-    /// The peer to compare with next: a synced one if possible.
+    /// The peer to compare with next: a synced one if possible, and of those the one whose pause ends first.
     func nextPeer(_ table: PeerTable) -> NodeID? {
         guard foundAt != nil else { return nil }
         let rest = table.peers.map(\.nodeID).filter { !compared.contains($0) }
-        return rest.first { table.state($0).report.isSynced } ?? rest.first
+        let synced = rest.filter { table.state($0).report.isSynced }
+        return (synced.isEmpty ? rest : synced).min {
+            table.state($0).plan.notBeforeForRoot < table.state($1).plan.notBeforeForRoot
+        }
     }
 }
