@@ -16,7 +16,7 @@ struct ClusterFounding: Sendable {
     private static let notice: Duration = .seconds(2)
 
     /// A large cluster agrees only after it has not grown for this long. Each step makes every node gossip about every
-    /// other one, which would slow the joins down by half.
+    /// other one, which would take processor time from the joins.
     private static let rest: Duration = .seconds(2)
     /// A cluster that grows on and on rests only in this time after the node's start.
     private static let restingTime: Duration = .seconds(30)

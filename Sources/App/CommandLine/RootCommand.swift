@@ -58,7 +58,7 @@ extension RootCommand {
                 status: Exit.usageStatus, text: "Error: Unknown command '\(first)'. See 'auto-cluster-sync --help'.\n")
         }
         do {
-            // The library takes twice as long to find the default subcommand as to parse it. Errors come from the root.
+            // This skips the library's search for the default subcommand. Errors come from the root.
             let isServe = arguments.first.map { !names.contains($0) } ?? true
             var command = try (isServe ? try? ServeCommand.parse(arguments) : nil) ?? parseAsRoot(arguments)
             if var asynchronous = command as? any AsyncParsableCommand {
