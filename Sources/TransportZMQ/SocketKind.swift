@@ -58,9 +58,6 @@ enum SocketKind {
             ]
         case .dealer:
             Self.network + Self.connecting + [
-                // A link is one connection: when it breaks, its exchanges are over, and the
-                // next link begins with a hello.
-                Option(name: ZMQ_RECONNECT_IVL, value: -1),
                 // Frames beyond the mark wait in `Link`, which bounds them by bytes and sends unicasts first.
                 Option(name: ZMQ_SNDHWM, value: 256),
                 Option(name: ZMQ_RCVHWM, value: 256),
@@ -81,10 +78,7 @@ enum SocketKind {
         case .subscriber:
             Self.network + Self.connecting + [
                 // At most 13 MB per publisher on this side too.
-                Option(name: ZMQ_RCVHWM, value: Self.maxWaitingBroadcasts),
-                // `Subscriber` makes new connections itself (`BackOff`: after 100 ms, at most 1 s). libzmq would never
-                // try again after a failed handshake.
-                Option(name: ZMQ_RECONNECT_IVL, value: -1),
+                Option(name: ZMQ_RCVHWM, value: Self.maxWaitingBroadcasts)
             ]
         case .authenticator: [Option(name: ZMQ_LINGER, value: 0)]
         case .monitor:
@@ -135,6 +129,10 @@ enum SocketKind {
     ]
 
     private static let connecting = [
-        Option(name: ZMQ_CONNECT_TIMEOUT, value: connectTimeoutMilliseconds)
+        Option(name: ZMQ_CONNECT_TIMEOUT, value: connectTimeoutMilliseconds),
+        // libzmq must not reconnect: a new link begins with a hello, and `Subscriber` makes new connections itself. The
+        // socket is closed long before this day is over. The value -1 (never) would make libzmq drop the unread frames
+        // of a connection that ends, such as a farewell.
+        Option(name: ZMQ_RECONNECT_IVL, value: 86_400_000),
     ]
 }
