@@ -87,7 +87,8 @@ final class ZMQReactor {
     /// Accepts only clients with the cluster's key.
     ///
     /// The answer gives the connection a random name, which replaces the one that the client chose: with names of their
-    /// own choice, clients could end the process. See `ZMQContext`.
+    /// own choice, clients could end the process. See `ZMQContext`. libzmq looks for the answer once before it reads
+    /// the client's name. If the answer is already there, the client's name stays.
     private func authenticate() {
         guard authenticator.events.isReadable else { return }
         while let request = authenticator.receiveMessage() {

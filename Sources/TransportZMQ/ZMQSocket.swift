@@ -8,8 +8,8 @@ import Transport
 ///
 /// A ROUTER gives a number to each connection without a name. libzmq (4.3.4) ends the process if a peer has claimed
 /// that number as its name before. The numbers grow by one from a first number that comes from `rand`. libzmq never
-/// seeds `rand`, so the first number would be the same in each process; therefore it is seeded here. With a key no peer
-/// chooses its own name, see `ZMQReactor`.
+/// seeds `rand`, so the first number would be the same in each process; therefore it is seeded here. With a key the node
+/// also names most connections itself, see `ZMQReactor`.
 final class ZMQContext {
     fileprivate let handle: UnsafeMutableRawPointer
 

@@ -70,7 +70,7 @@ extension FaultTests {
             try await expectWorking(nodes[0], nodes[1])
             // A refusal ends the link, and the node tries again.
             try await fake.say(.refusal(versions: 1...1, cluster: .standard), to: id)
-            _ = try await fake.welcome()
+            _ = try await fake.welcome(after: id)
             #expect(nodes[0].count(.disconnected(fake.address)) == 1)
         }
 

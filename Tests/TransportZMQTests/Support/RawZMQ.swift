@@ -157,9 +157,11 @@ final class FakeAcceptor: Sendable {
             publishHost: publishHost)
     }
 
-    /// Answers a hello with a welcome. Returns the routing id of the link.
-    func welcome() async throws -> [UInt8] {
-        let frames = try #require(await router.next())
+    /// Answers a hello with a welcome. Returns the routing id of the link. The last frames of the link `ended` may still
+    /// come before the hello.
+    func welcome(after ended: [UInt8]? = nil) async throws -> [UInt8] {
+        var frames = try #require(await router.next())
+        while frames[0] == ended { frames = try #require(await router.next()) }
         let (id, message) = (frames[0], try LinkMessage.decode(frames[1]))
         guard case .hello = message else { throw FakeDialler.NoWelcome() }
         try await say(.welcome(hello), to: id)
