@@ -38,9 +38,15 @@ extension TransportFixture {
     public func settle(_ nodes: [TestNode]) async {}
     /// See `TransportFixture`.
     public func unusedAddress() throws -> PeerAddress {
-        let (socket, address) = try StreamSocket.listen(on: SilentListeners.loopback)
-        socket.close()
-        return address
+        // Linux gives ports from 32,768 on to connections and to binds of port 0, so another test may get such a port.
+        for port in (UInt16(10_000)..<32_000).shuffled() {
+            guard let (socket, address) = try? StreamSocket.listen(on: SilentListeners.loopback.with(port: port)) else {
+                continue
+            }
+            socket.close()
+            return address
+        }
+        throw TransportError.failed(reason: "no port is free")
     }
     /// See `TransportFixture`.
     public func silentAddress(_ listeners: SilentListeners) throws -> PeerAddress { try listeners.add() }
