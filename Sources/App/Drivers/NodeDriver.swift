@@ -166,7 +166,7 @@ actor NodeDriver {
 
     private func keepTime() async {
         while !Task.isCancelled {
-            armedDeadline = core.nextDeadline
+            armedDeadline = Self.nextDeadline(of: &core)
             await alarm.wait(until: armedDeadline)
             guard !Task.isCancelled else { return }
             await takeWaiting()
@@ -219,7 +219,7 @@ actor NodeDriver {
                 log.note(event, at: clock.now)
             }
         }
-        let deadline = core.nextDeadline
+        let deadline = Self.nextDeadline(of: &core)
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
         let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
         if deadline < armedDeadline || (mayBeAck && deadline > armedDeadline) {
@@ -228,6 +228,10 @@ actor NodeDriver {
         }
         return merges
     }
+
+    /// Without `inout` the compiler copies the whole core for this question.
+    @inline(never)
+    private static func nextDeadline(of core: inout NodeCore) -> EngineInstant { core.nextDeadline }
 
     private func note(_ event: MembershipEvent) {
         stopped.note(event)

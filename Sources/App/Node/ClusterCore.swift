@@ -9,7 +9,7 @@ internal import Store
 internal import Transport
 
 /// The parts of a node that make it a member: transport, membership and replication.
-struct ClusterCore: Service {
+final class ClusterCore: Service {
     let transport: any Transport
     let gate = ServingGate()
     /// Updated once a second.

@@ -56,17 +56,21 @@ struct OwnStream: Sendable {
     /// message of its own.
     mutating func number(_ rows: [EncodedRow]) -> [[UInt8]] {
         var messages: [[UInt8]] = []
-        var message: [UInt8] = []
-        for row in rows {
-            if message.isEmpty || message.count + row.bytes.count > maxMessageBytes {
-                if !message.isEmpty { messages.append(message) }
-                head += 1
-                message = ReplicationMessage.changesHeader(
-                    stream: id, sequence: head, cluster: cluster)
+        var rest = rows[...]
+        while let first = rest.first {
+            head += 1
+            var message = ReplicationMessage.changesHeader(stream: id, sequence: head, cluster: cluster)
+            var (count, bytes) = (1, message.count + first.bytes.count)
+            for row in rest.dropFirst() {
+                guard bytes + row.bytes.count <= maxMessageBytes else { break }
+                (count, bytes) = (count + 1, bytes + row.bytes.count)
             }
-            message += row.bytes
+            // The message is kept for pulls. An array that grows by itself would take up to twice the room.
+            message.reserveCapacity(bytes)
+            for row in rest.prefix(count) { message += row.bytes }
+            messages.append(message)
+            rest.removeFirst(count)
         }
-        if !message.isEmpty { messages.append(message) }
         let time = rows.lazy.map(\.row.latestStamp.time).min() ?? .zero
         for message in messages { recent.append(message, time: time) }
         return messages

@@ -5,6 +5,8 @@ internal import Replication
 package struct Scrub: Sendable {
     /// A step reads whole buckets until it has read this many rows: about 2 ms.
     static let rowsPerStep = 256
+    /// The page cache is emptied after this many rows. Nearly each row lies on pages that no other row of the step needs.
+    private static let rowsPerCache = 16
 
     private var nextBucket = 0
     /// The buckets that differed in the last step. A commit during the step may be the cause.
@@ -18,9 +20,12 @@ package struct Scrub: Sendable {
     /// Compares the next buckets. A bucket that cannot be read is a suspect, so the pass goes on.
     mutating func step(_ shared: SharedIndex, _ reader: Reader) throws(StoreError) {
         suspects = []
-        reader.connection.dropCache()
-        var rowCount = 0
+        var (rowCount, nextDrop) = (0, 0)
         while rowCount < Self.rowsPerStep {
+            if rowCount >= nextDrop {
+                reader.connection.dropCache()
+                nextDrop = rowCount + Self.rowsPerCache
+            }
             guard let number = shared.read({ index, _ in index.firstUsedBucket(from: nextBucket) }) else {
                 (nextBucket, passCount) = (0, passCount + 1)
                 return
