@@ -2,6 +2,7 @@
 
 #include <sqlite3.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <time.h>
 
 static const char settings[] = "PRAGMA synchronous = FULL; PRAGMA cache_size = -8000; PRAGMA secure_delete = FAST;"
@@ -40,29 +41,74 @@ static int insert(const rl_inserts *inserts, sqlite3_stmt *todo, sqlite3_stmt *s
     return run(stamps);
 }
 
-double rl_sqlite_inserts(const rl_inserts *inserts) {
-    const char *texts[] = {
-        "BEGIN IMMEDIATE", "COMMIT", "INSERT INTO todos (extern_id, todo, completed, created_at) VALUES (?1, ?2, 0, ?3)",
-        "INSERT INTO stamps (id, presence_time, presence_origin, checksum) VALUES (last_insert_rowid(), ?1, ?2, ?2)"};
-    sqlite3_stmt *statements[4] = {0};
-    sqlite3 *database;
-    int code = sqlite3_open_v2(inserts->path, &database, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
-    if (code == SQLITE_OK) code = sqlite3_db_config(database, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, (int *)NULL);
-    if (code == SQLITE_OK) code = sqlite3_exec(database, settings, NULL, NULL, NULL);
-    for (int index = 0; index < 4 && code == SQLITE_OK; index++) {
-        code = sqlite3_prepare_v2(database, texts[index], -1, &statements[index], NULL);
+enum { BEGIN_WRITE, BEGIN_READ, COMMIT, INSERT_TODO, INSERT_STAMPS, SELECT_TODO, STATEMENT_COUNT };
+
+struct rl_database {
+    sqlite3 *connection;
+    sqlite3_stmt *statements[STATEMENT_COUNT];
+    uint64_t row_count;
+};
+
+int rl_open(const char *path, rl_database **opened) {
+    const char *texts[STATEMENT_COUNT] = {
+        "BEGIN IMMEDIATE",
+        "BEGIN",
+        "COMMIT",
+        "INSERT INTO todos (extern_id, todo, completed, created_at) VALUES (?1, ?2, 0, ?3)",
+        "INSERT INTO stamps (id, presence_time, presence_origin, checksum) VALUES (last_insert_rowid(), ?1, ?2, ?2)",
+        "SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1"};
+    rl_database *database = calloc(1, sizeof *database);
+    if (!database) return SQLITE_NOMEM;
+    int code = sqlite3_open_v2(path, &database->connection, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+    if (code == SQLITE_OK) code = sqlite3_db_config(database->connection, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, (int *)NULL);
+    if (code == SQLITE_OK) code = sqlite3_exec(database->connection, settings, NULL, NULL, NULL);
+    for (int index = 0; index < STATEMENT_COUNT && code == SQLITE_OK; index++) {
+        code = sqlite3_prepare_v2(database->connection, texts[index], -1, &database->statements[index], NULL);
     }
-    uint64_t count = 0, start = rl_now();
+    if (code == SQLITE_OK) *opened = database;
+    else rl_close(database);
+    return code;
+}
+
+void rl_close(rl_database *database) {
+    for (int index = 0; index < STATEMENT_COUNT; index++) sqlite3_finalize(database->statements[index]);
+    sqlite3_close(database->connection);
+    free(database);
+}
+
+static int commit(rl_database *database, const rl_inserts *inserts) {
+    sqlite3_stmt **statements = database->statements;
+    int code = run(statements[BEGIN_WRITE]);
+    for (uint32_t row = 0; row < inserts->rows_per_commit && code == SQLITE_OK; row++) {
+        code = insert(inserts, statements[INSERT_TODO], statements[INSERT_STAMPS], database->row_count++);
+    }
+    return code == SQLITE_OK ? run(statements[COMMIT]) : code;
+}
+
+int rl_commit(rl_database *database, uint32_t count) { return commit(database, &(rl_inserts){.rows_per_commit = count}); }
+
+int rl_find(rl_database *database, const int64_t *ids, size_t count, bool *found) {
+    sqlite3_stmt *select = database->statements[SELECT_TODO];
+    int code = run(database->statements[BEGIN_READ]);
+    for (size_t index = 0; index < count && code == SQLITE_OK; index++) {
+        sqlite3_bind_int64(select, 1, ids[index]);
+        found[index] = sqlite3_step(select) == SQLITE_ROW;
+        code = sqlite3_reset(select);
+    }
+    return code == SQLITE_OK ? run(database->statements[COMMIT]) : code;
+}
+
+double rl_sqlite_inserts(const rl_inserts *inserts) {
+    rl_database *database;
+    int code = rl_open(inserts->path, &database);
+    if (code != SQLITE_OK) return -code;
+    uint64_t start = rl_now();
     double seconds = 0;
-    while (code == SQLITE_OK && count < inserts->max_rows && seconds < inserts->max_seconds) {
-        code = run(statements[0]);
-        for (uint32_t row = 0; row < inserts->rows_per_commit && code == SQLITE_OK; row++) {
-            code = insert(inserts, statements[2], statements[3], count++);
-        }
-        if (code == SQLITE_OK) code = run(statements[1]);
+    while (code == SQLITE_OK && database->row_count < inserts->max_rows && seconds < inserts->max_seconds) {
+        code = commit(database, inserts);
         seconds = (double)(rl_now() - start) / 1e9;
     }
-    for (int index = 0; index < 4; index++) sqlite3_finalize(statements[index]);
-    sqlite3_close(database);
-    return code == SQLITE_OK ? (double)count / seconds : -code;
+    double count = (double)database->row_count;
+    rl_close(database);
+    return code == SQLITE_OK ? count / seconds : -code;
 }

@@ -10,6 +10,8 @@ package struct ClusterBenchmark: Sendable {
         case single
         /// From a POST until the todo is on three nodes.
         case latency
+        /// Both of these beside the thinnest service that the libraries allow.
+        case thin
         /// Three nodes from their start to a failure.
         case life
         /// Creates on three nodes at once.
@@ -84,6 +86,8 @@ package struct ClusterBenchmark: Sendable {
             return try await Blocking.run { try single.run { progress("one node: \($0)") } }
         case .latency:
             return try await Blocking.run { try LatencyBenchmark(fleet: fleet, options: options).run(progress) }
+        case .thin:
+            return (try await Blocking.run { try ThinBenchmark(fleet: fleet, options: options).run(progress) }, nil)
         case .life: return (try await Blocking.run { try lives(progress) }, nil)
         case .shared:
             return (
@@ -101,8 +105,8 @@ package struct ClusterBenchmark: Sendable {
     private func lives(_ progress: (String) -> Void) throws -> BenchmarkReport.Table {
         var table = BenchmarkReport.Table(
             "Three nodes", subject: "figure", columns: options.transports, note: Self.note(options))
-        let figures = try options.transports.map {
-            try LifeBenchmark(fleet: fleet, options: options, transport: $0).run(named: $0, progress)
+        let figures = try options.transports.flatMap {
+            try LifeBenchmark(options: options, transport: $0).run(in: [fleet], named: $0, progress)
         }
         for scene in Scene.allCases { table.add(scene.rawValue, figures.map { $0[scene] }, scene.goal) }
         return table

@@ -10,6 +10,8 @@ package struct CompareBenchmark: Sendable {
     private static let listCount = 100
     /// Writes to each cluster for each round of bursts. A write takes about 2 ms.
     private static let writesPerRound = 5
+    /// Clusters of each program that run at the same time.
+    private static let livesAtOnce = 8
 
     /// The nodes of this program, and those of the other one.
     private let fleets: [Fleet]
@@ -18,7 +20,7 @@ package struct CompareBenchmark: Sendable {
     private let lives: Int
 
     /// `transports`: their names in the configuration; both programs must have them. `rounds`: number of bursts for each
-    /// load and program. `lives`: how often each program runs a cluster from its start to a failure; may be 0.
+    /// load and program. `lives`: number of clusters that each program runs from their start to a failure; may be 0.
     package init(_ fleet: Fleet, with other: Fleet, transports: [String], rounds: Int, lives: Int) {
         (fleets, self.transports, self.rounds, self.lives) = ([fleet, other], transports, rounds, lives)
     }
@@ -56,22 +58,36 @@ package struct CompareBenchmark: Sendable {
         return table
     }
 
-    /// Measures the scenes of `bench cluster`. The two clusters run one after the other, so these ratios vary more.
+    /// Measures the scenes of `bench cluster`. A round is one cluster of each program.
     private func measureLives(
         _ transport: String, _ table: inout BenchmarkReport.Table, _ progress: (String) -> Void
     ) throws(BenchmarkError) {
         var options = ClusterBenchmark.Options(transports: [transport])
-        options.idleSeconds = 5
+        // Nodes exchange their member lists 7, 15 and 31 s after the start. The idle phase must not end near these times.
+        options.idleSeconds = 20
+        let life = LifeBenchmark(options: options, transport: transport, burstCount: 5, deathCount: 10)
         var figures: [[[Scene: Double]]] = [[], []]
-        for round in 0..<lives {
-            for program in PairedSamples.order(in: round) {
-                let life = LifeBenchmark(fleet: fleets[program], options: options, transport: transport)
-                figures[program].append(try life.run(named: "\(transport)-life-\(round)", progress))
-            }
+        for first in stride(from: 0, to: lives, by: Self.livesAtOnce) {
+            let programs = (first..<min(lives, first + Self.livesAtOnce)).flatMap(PairedSamples.order)
+            let measured = try life.run(in: programs.map { fleets[$0] }, named: "\(transport)-life-\(first)", progress)
+            for (program, scenes) in zip(programs, measured) { figures[program].append(scenes) }
         }
         for scene in Scene.allCases {
-            let samples = try PairedSamples(rounds: lives, isTime: scene != .burstRate) { figures[$0][$1][scene] ?? 0 }
+            let samples =
+                scene == .idleBytes
+                ? try idleBytes(of: life, progress)
+                : try PairedSamples(rounds: lives, isTime: scene != .burstRate) { figures[$0][$1][scene] ?? 0 }
             table.add("\(transport), \(scene.rawValue)", samples.figures)
+        }
+    }
+
+    /// Traffic is counted for the whole machine, so only one program runs at a time.
+    private func idleBytes(of life: LifeBenchmark, _ progress: (String) -> Void) throws(BenchmarkError) -> PairedSamples
+    {
+        progress("\(life.transport): idle traffic")
+        return try PairedSamples(rounds: 1, isTime: true) { (program, _) throws(BenchmarkError) in
+            let copies = [Fleet](repeating: fleets[program], count: Self.livesAtOnce)
+            return try life.idleBytes(in: copies, named: "\(life.transport)-idle")
         }
     }
 

@@ -1,86 +1,73 @@
 internal import Glibc
 internal import Runtime
 
-/// Runs one cluster of three from its start to the failure of a node, and measures every `Scene`.
+/// Runs clusters of three from their start to the failure of a node, and measures every `Scene`.
+///
+/// The clusters run at the same time. They take turns in the scenes that need the processor, and go through those
+/// together that mostly wait. So a slow minute of the machine affects all of them.
 struct LifeBenchmark {
-    let fleet: Fleet
     let options: ClusterBenchmark.Options
     let transport: String
+    /// How often each cluster goes through a burst and a join. The bursts share `options.todos`.
+    var burstCount = 1
+    /// How often each cluster loses a node.
+    var deathCount = 1
 
-    /// `name` names the files of the nodes. The fleet must not have used it before.
-    func run(named name: String, _ progress: (String) -> Void) throws(BenchmarkError) -> [Scene: Double] {
+    /// Runs one cluster in each of `fleets`, and returns their figures in that order. `name` names the files of the nodes;
+    /// the fleets must not have used it before. The idle bytes are the mean of all clusters.
+    func run(in fleets: [Fleet], named name: String, _ progress: (String) -> Void) throws(BenchmarkError)
+        -> [[Scene: Double]]
+    {
         func show(_ text: String) { progress("\(transport): \(text)") }
-        var figures: [Scene: Double] = [:]
-        show("forms")
-        let start = try TestedCluster.start(
-            3, spare: 1, named: name, in: fleet, transport: transport, key: options.key)
-        let (cluster, fourth) = (start.cluster, start.spare[0])
-        defer { for node in cluster.nodes + [fourth] { node.stop() } }
-        figures[.formed] = start.seconds
+        var lives: [ClusterLife] = []
+        defer { for life in lives { life.stop() } }
+        show("forms and idles")
+        let idleBytes = try formAndIdle(in: fleets, named: name, into: &lives)
+        show("\(options.todos) creates")
+        for _ in 0..<burstCount {
+            for life in lives { try life.burst(of: options.todos / burstCount) }
+        }
+        show("a new node")
+        for _ in 0..<burstCount {
+            for life in lives { try life.join() }
+        }
+        show("a death")
+        for _ in 0..<deathCount { try killAndRestart(in: lives) }
+        return lives.map { $0.figures.merging([.idleBytes: idleBytes]) { $1 } }
+    }
 
-        show("idles")
+    /// Measures `Scene.idleBytes` alone, as the mean of one cluster in each of `fleets`.
+    func idleBytes(in fleets: [Fleet], named name: String) throws(BenchmarkError) -> Double {
+        var lives: [ClusterLife] = []
+        defer { for life in lives { life.stop() } }
+        return try formAndIdle(in: fleets, named: name, into: &lives)
+    }
+
+    /// Returns the bytes a second and node. The loopback device counts for the whole machine.
+    private func formAndIdle(in fleets: [Fleet], named name: String, into lives: inout [ClusterLife])
+        throws(BenchmarkError) -> Double
+    {
+        for (index, fleet) in fleets.enumerated() {
+            lives.append(
+                try ClusterLife(
+                    named: "\(name)-\(index)", in: fleet, transport: transport, key: options.key, joiners: burstCount))
+        }
         // Joining causes traffic until all nodes have compared their data with each other.
         usleep(5_000_000)
-        let (before, used, stopwatch) = (ResourceUse.now, processorSeconds(cluster), Stopwatch())
+        let (before, stopwatch, ends) = (ResourceUse.now, Stopwatch(), lives.map { $0.beginIdling() })
         usleep(UInt32(options.idleSeconds * 1e6))
-        let seconds = stopwatch.seconds
-        figures[.idleBytes] = Double((ResourceUse.now - before).loopbackBytes) / seconds / 3
-        figures[.idleProcessor] = zip(processorSeconds(cluster), used).map { $0 - $1 }.max().map { $0 / seconds * 100 }
-        figures[.idleMemory] = cluster.nodes.map(\.figures.residentMegabytes).max()
+        let bytesPerSecond = Double((ResourceUse.now - before).loopbackBytes) / stopwatch.seconds
+        for end in ends { end() }
+        return bytesPerSecond / Double(3 * lives.count)
+    }
 
-        show("\(options.todos) creates")
-        let load = try HTTPLoad(port: cluster.nodes[0].httpPort, connections: 64, expectedStatus: 201)
-        let result = try load.run(until: .requests(options.todos)) {
-            HTTPRequestText.create("burst-\($0)", "Buy groceries and cook dinner")
-        }
-        guard result.unexpectedCount == 0 else { throw .failed("\(result.unexpectedCount) creates failed") }
-        figures[.burstRate] = result.perSecond
-        figures[.burstEqual] = try cluster.untilEqual(count: options.todos, within: 60)
-        figures[.burstMemory] = cluster.nodes.map(\.figures.residentMegabytes).max()
-
-        show("a new node")
-        let began = Stopwatch()
-        try fourth.start()
-        try waitUntil(60, "the new node is ready", pause: 1_000) { () throws(BenchmarkError) in try fourth.isReady() }
-        figures[.newNode] = began.seconds
-        let count = try fourth.info().todo_count
-        guard count == options.todos else { throw .node("ready with \(count) todos", log: fourth.logPath) }
-        fourth.stop()
-
-        show("a death")
-        // Probes follow a fixed rhythm from the start. Without this pause, the speed of the steps before would decide.
-        usleep(.random(in: 0..<1_000_000))
-        let killed = Stopwatch()
-        cluster.nodes[1].crash()
-        let others = [cluster.nodes[0], cluster.nodes[2]]
-        try waitUntil(20, "suspect") { () throws(BenchmarkError) in
-            try all(others, say: ["suspect", "failed"], of: cluster.nodes[1])
-        }
-        figures[.suspect] = killed.seconds
+    private func killAndRestart(in lives: [ClusterLife]) throws(BenchmarkError) {
+        // Probes follow a fixed rhythm, with rounds of 1.25 s. Without this pause, the speed of the steps before would decide.
+        usleep(.random(in: 1_250_000..<2_500_000))
+        for life in lives { life.kill() }
         try waitUntil(30, "failed") { () throws(BenchmarkError) in
-            try all(others, say: ["failed"], of: cluster.nodes[1])
+            try lives.map { (life) throws(BenchmarkError) in try life.hasNoticedDeath() }.allSatisfy { $0 }
         }
-        figures[.failed] = killed.seconds
-        try others[0].create("while one is dead")
-        let restarted = Stopwatch()
-        try cluster.nodes[1].start()
-        try waitUntil(30, "ready again", pause: 1_000) { () throws(BenchmarkError) in try cluster.nodes[1].isReady() }
-        figures[.restarted] = restarted.seconds
-        _ = try cluster.untilEqual(count: options.todos + 1, within: 30)
-        return figures
-    }
-
-    private func processorSeconds(_ cluster: TestedCluster) -> [Double] {
-        cluster.nodes.map(\.figures.processorSeconds)
-    }
-
-    private func all(_ nodes: [MeasuredNode], say statuses: [String], of member: MeasuredNode) throws(BenchmarkError)
-        -> Bool
-    {
-        for node in nodes {
-            let status = try node.info().members.first { $0.name == member.name }?.status
-            guard let status, statuses.contains(status) else { return false }
-        }
-        return true
+        for life in lives { try life.restart() }
     }
 }

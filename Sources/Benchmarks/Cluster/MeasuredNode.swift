@@ -1,4 +1,5 @@
 internal import Foundation
+internal import Glibc
 internal import Runtime
 
 /// A real node: a process of the fleet's program on free ports of 127.0.0.1, seen from outside. For one thread at a time.
@@ -64,6 +65,9 @@ final class MeasuredNode {
         }
         figures = ProcessFigures(pid: process?.processIdentifier ?? 0)
     }
+
+    /// Sends SIGKILL, and does not wait for the end. `crash` must follow.
+    func kill() { if let process { Glibc.kill(process.processIdentifier, SIGKILL) } }
 
     /// Kills the process with SIGKILL. What was not durable is lost.
     func crash() {

@@ -1,4 +1,3 @@
-internal import Foundation
 internal import Reports
 
 /// Measures the REST API of a node that stands alone: creates against the disk, reads against the HTTP library alone.
@@ -27,7 +26,7 @@ struct SingleNodeBenchmark {
 
     /// The measurements alternate in each round.
     func run(_ progress: (String) -> Void) throws -> (table: BenchmarkReport.Table, chart: Chart) {
-        let ports = try Fleet.freePorts(6)
+        let ports = try Fleet.freePorts(4)
         let reader = MeasuredNode("reader", in: fleet, port: ports[0], httpPort: ports[1], MeasuredNode.Options())
         let writer = MeasuredNode("writer", in: fleet, port: ports[2], httpPort: ports[3], MeasuredNode.Options())
         for node in [reader, writer] {
@@ -36,9 +35,9 @@ struct SingleNodeBenchmark {
         }
         defer { for node in [reader, writer] { node.stop() } }
         for index in 0..<Self.listCount { try reader.create("todo-\(index)") }
-        let one = try bareHandler(like: reader, "/todos/1", port: ports[4])
-        let list = try bareHandler(like: reader, "/todos", port: ports[5])
-        defer { for process in [one, list] { fleet.end(process) } }
+        let one = try BareHandler(like: reader, "/todos/1", in: fleet)
+        let list = try BareHandler(like: reader, "/todos", in: fleet)
+        defer { for handler in [one, list] { handler.stop() } }
         var samples: [String: Samples] = [:]
         var (syncs, commits) = ([Double](), [Double]())
         func measure(
@@ -53,9 +52,9 @@ struct SingleNodeBenchmark {
         for round in 0..<rounds {
             let (single, all) = (HTTPRequestText.get("/todos/1"), HTTPRequestText.get("/todos"))
             try measure("read one todo, 64 connections", reader.httpPort, 64, { _ in single })
-            try measure("bare handler, 64 connections", ports[4], 64, { _ in single })
+            try measure("bare handler, 64 connections", one.port, 64, { _ in single })
             try measure("list of 100, 16 connections", reader.httpPort, 16, { _ in all })
-            try measure("bare handler, same list", ports[5], 16, { _ in all })
+            try measure("bare handler, same list", list.port, 16, { _ in all })
             let updater = SteadyWriter(port: reader.httpPort, perSecond: Self.updatesPerSecond) { number in
                 HTTPRequestText.complete("todo-\(number % Self.listCount)")
             }
@@ -74,7 +73,7 @@ struct SingleNodeBenchmark {
                     { HTTPRequestText.create("round-\(round)-\(connections)-\($0)", "Buy groceries and cook dinner") },
                     status: 201)
             }
-            try measure("bare handler, 1 connection", ports[4], 1, { _ in single })
+            try measure("bare handler, 1 connection", one.port, 1, { _ in single })
             progress("commits in C")
             commits.append(try StoreLimits(directory: fleet.directory).commitsPerSecond(seconds: secondsPerPoint))
             progress("fdatasync alone")
@@ -120,21 +119,5 @@ struct SingleNodeBenchmark {
             table.add(name, [nil, nil, nil, limit, nil])
         }
         return (table, .bars(BarChart(title: "one node: requests per second", bars: bars)))
-    }
-
-    private func bareHandler(like node: MeasuredNode, _ path: String, port: UInt16) throws(BenchmarkError) -> Process {
-        let body = try node.ask(HTTPRequestText.get(path)).body
-        let file = "\(fleet.directory)/body-\(port)"
-        do {
-            try Data(body).write(to: URL(fileURLWithPath: file))
-            let process = try fleet.start(
-                ["bench", "bare-handler", "--port", "\(port)", "--body", file], log: "\(fleet.directory)/bare.log")
-            try waitUntil(10, "the bare handler answers") { (try? HTTPConnection(port: port, isWaiting: true)) != nil }
-            return process
-        } catch let error as BenchmarkError {
-            throw error
-        } catch {
-            throw .failed("the bare handler cannot be started: \(error)")
-        }
     }
 }

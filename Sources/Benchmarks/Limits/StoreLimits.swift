@@ -50,7 +50,7 @@ struct StoreLimits {
     }
 
     /// A function of its own, so that the store's connections are closed at the end.
-    private static func makeTables(at path: String) throws { try SteppedStore(StoreConfiguration(path: path)).close() }
+    static func makeTables(at path: String) throws { try SteppedStore(StoreConfiguration(path: path)).close() }
 
     private func withDatabase(_ body: (String) throws -> Double) throws -> Double {
         let temporary = try TemporaryDirectory(in: directory)

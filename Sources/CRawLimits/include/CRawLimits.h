@@ -1,11 +1,12 @@
 #ifndef CRAWLIMITS_H
 #define CRAWLIMITS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 /// Loops in C over this machine's kernel and libzmq: the limits that transports are compared with. All functions block,
-/// keep no state, and are for one thread at a time. Rates are measured in wall time with CLOCK_MONOTONIC. A failed
+/// and are for one thread at a time. Rates are measured in wall time with CLOCK_MONOTONIC. A failed
 /// function returns a negative errno, or -zmq_errno for libzmq.
 
 const char *rl_zmq_version(void);
@@ -24,6 +25,19 @@ typedef struct rl_inserts {
 /// Inserts todos and their stamps. Looks nothing up, and computes no hash. Returns the rows per second, or the negated
 /// result code of SQLite.
 double rl_sqlite_inserts(const rl_inserts *inserts);
+
+/// A connection to a database of the store, with the store's settings. Its functions return SQLite's result codes.
+typedef struct rl_database rl_database;
+
+/// Sets `opened` only after a success. `rl_close` frees it.
+int rl_open(const char *path, rl_database **opened);
+void rl_close(rl_database *database);
+
+/// Inserts the next `count` todos as `rl_sqlite_inserts` does, in one durable transaction.
+int rl_commit(rl_database *database, uint32_t count);
+
+/// Looks up `count` todos in one transaction, and stores whether each one exists.
+int rl_find(rl_database *database, const int64_t *ids, size_t count, bool *found);
 
 /// Messages from one sender to `receivers` receivers, on two threads: one sends, the other receives for all receivers.
 /// Each message begins with its number and is padded to `payload_bytes`, which are at least 8.

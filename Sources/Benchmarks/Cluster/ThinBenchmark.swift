@@ -1,0 +1,113 @@
+internal import Reports
+
+/// Compares a node with the thinnest service that its libraries allow: a `BareHandler` with a `ThinStore`. The difference
+/// is all that this program adds to HTTP, SQLite, the disk, and the change of threads between them.
+struct ThinBenchmark {
+    private static let burstSeconds = 0.15
+    private static let text = "Buy groceries and cook dinner"
+    private static let burstsPerSecondOfPoint = 15.0
+
+    let fleet: Fleet
+    let options: ClusterBenchmark.Options
+
+    private var rounds: Int { max(2, Int(options.secondsPerPoint * Self.burstsPerSecondOfPoint)) }
+
+    func run(_ progress: (String) -> Void) throws(BenchmarkError) -> BenchmarkReport.Table {
+        var table = BenchmarkReport.Table(
+            "A node beside the thinnest service", subject: "load", columns: ["ratio", "first", "second"],
+            goals: [.more],
+            note: """
+                The thin service is the HTTP library with a handler that waits for the loop in C, which runs on another \
+                thread. It parses no JSON, makes none, and replicates nothing. The first of a pair is the node, and the second the thin \
+                service, unless the row names others. A ratio above 1 means that the first is faster. \
+                Rates are requests per second, as medians of \(rounds) alternating bursts. For a write to three thin \
+                services, the client takes the transport's place: it sends a POST to two of them when the first one has \
+                answered, and polls as it does for nodes.
+                """)
+        let node = try MeasuredNode.alone("beside-thin", in: fleet)
+        defer { node.stop() }
+        try node.create("first")
+        var handlers: [BareHandler] = []
+        defer { for handler in handlers { handler.stop() } }
+        for index in 0..<5 { handlers.append(try BareHandler(like: node, "/todos/1", hasStore: index > 0, in: fleet)) }
+        let (bare, thin) = (handlers[0].port, handlers[1].port)
+        for (name, ports, connections, isCreate) in [
+            ("create, 1 connection", [node.httpPort, thin], 1, true),
+            ("create, 64 connections", [node.httpPort, thin], 64, true),
+            ("read one todo, 64 connections", [node.httpPort, thin], 64, false),
+            ("the same, thin service and bare handler", [thin, bare], 64, false),
+        ] {
+            progress("thin service: \(name)")
+            table.add(name, try rates(at: ports, connections: connections, isCreate: isCreate))
+        }
+        for transport in options.transports.prefix(1) {
+            progress("thin service: a write to three")
+            try measureWrites(over: transport, beside: handlers.suffix(3).map(\.port), &table)
+        }
+        return table
+    }
+
+    /// Requests per second of the two servers at `ports`: of creates, or of reads of one todo.
+    private func rates(at ports: [UInt16], connections: Int, isCreate: Bool) throws(BenchmarkError) -> [Double?] {
+        let read = HTTPRequestText.get("/todos/1")
+        let loads = try ports.map { (port) throws(BenchmarkError) in
+            try HTTPLoad(port: port, connections: connections, expectedStatus: isCreate ? 201 : 200)
+        }
+        let samples = try PairedSamples(rounds: rounds, isTime: false) { (server, round) throws(BenchmarkError) in
+            let result = try loads[server].run(until: .after(.seconds(Self.burstSeconds))) {
+                isCreate ? HTTPRequestText.create("\(connections)-\(round)-\($0)", Self.text) : read
+            }
+            guard result.unexpectedCount == 0 else { throw .failed("\(result.unexpectedCount) other answers") }
+            return result.perSecond
+        }
+        return Array(samples.figures.prefix(1) + samples.figures.suffix(2))
+    }
+
+    private func measureWrites(
+        over transport: String, beside ports: [UInt16], _ table: inout BenchmarkReport.Table
+    ) throws(BenchmarkError) {
+        let cluster = try TestedCluster.start(3, named: "thin", in: fleet, transport: transport, key: options.key)
+            .cluster
+        defer { cluster.stop() }
+        let services = try ports.map { (port) throws(BenchmarkError) in
+            (
+                posts: try HTTPConnection(port: port, isWaiting: true),
+                gets: try HTTPConnection(port: port, isWaiting: true)
+            )
+        }
+        var (ours, theirs) = ([Double](), [Double]())
+        for round in 0..<options.latencyRounds {
+            ours.append(try cluster.replicate(round: round).visible)
+            theirs.append(try write(round: round, to: services))
+        }
+        for (name, share) in [("p50", 0.5), ("p99", 0.99)] {
+            guard let node = Percentiles(ours).at(share), let thin = Percentiles(theirs).at(share) else { continue }
+            table.add("POST until visible on three (\(transport)), \(name) ms", [thin / node, node, thin])
+        }
+    }
+
+    /// Returns the milliseconds from the first POST until both other services show the todo.
+    private func write(
+        round: Int, to services: [(posts: HTTPConnection, gets: HTTPConnection)]
+    ) throws(BenchmarkError) -> Double {
+        let (post, get) = (
+            HTTPRequestText.create("round-\(round)", Self.text), HTTPRequestText.get("/todos/\(round + 1)")
+        )
+        let others = (1..<services.count).map { services[(round + $0) % services.count] }
+        let stopwatch = Stopwatch()
+        _ = try services[round % services.count].posts.ask(post)
+        for other in others { try other.posts.send(post) }
+        for other in others {
+            try waitUntil(10, "the thin service has the todo", pause: 0) { () throws(BenchmarkError) in
+                try other.gets.ask(get).status == 200
+            }
+        }
+        let milliseconds = stopwatch.seconds * 1_000
+        for other in others {
+            try waitUntil(10, "the thin service answers") { () throws(BenchmarkError) in
+                try other.posts.receive() != nil
+            }
+        }
+        return milliseconds
+    }
+}
