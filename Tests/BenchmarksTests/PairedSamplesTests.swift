@@ -29,7 +29,7 @@ struct PairedSamplesTests {
         let samples = try PairedSamples(rounds: 8, isTime: false) { program, round in
             program == 0 ? Double(round + 1) : 1
         }
-        let expected: [Double?] = [4, 2, 6, 4, 1]
+        let expected: [Double?] = [4.5, 2, 6, 4, 1]
         #expect(samples.figures == expected)
     }
 }

@@ -10,7 +10,7 @@ package struct ClusterBenchmark: Sendable {
         case single
         /// From a POST until the todo is on three nodes.
         case latency
-        /// Both of these beside the thinnest service that the libraries allow.
+        /// Both of these beside a thin service without an application.
         case thin
         /// Three nodes from their start to a failure.
         case life

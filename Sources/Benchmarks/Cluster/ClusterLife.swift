@@ -35,7 +35,7 @@ final class ClusterLife {
 
     // MARK: Idling
 
-    /// Starts to count processor time. The result ends that.
+    /// Starts to count processor time. Call the returned closure at the end of the idle phase.
     func beginIdling() -> () -> Void {
         let (used, stopwatch) = (processorSeconds, Stopwatch())
         return { [self] in
@@ -68,7 +68,7 @@ final class ClusterLife {
         defer { node.stop() }
         note(.newNode, try secondsToStart(node))
         let count = try node.info().todo_count
-        guard count == todoCount else { throw .node("ready with \(count) todos", log: node.logPath) }
+        guard count == todoCount else { throw .node("ready with \(count) todos", log: node.logEnd) }
     }
 
     private func secondsToStart(_ node: MeasuredNode) throws(BenchmarkError) -> Double {

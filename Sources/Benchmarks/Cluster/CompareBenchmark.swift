@@ -85,9 +85,9 @@ package struct CompareBenchmark: Sendable {
     private func idleBytes(of life: LifeBenchmark, _ progress: (String) -> Void) throws(BenchmarkError) -> PairedSamples
     {
         progress("\(life.transport): idle traffic")
-        return try PairedSamples(rounds: 1, isTime: true) { (program, _) throws(BenchmarkError) in
+        return try PairedSamples(rounds: 2, isTime: true) { (program, round) throws(BenchmarkError) in
             let copies = [Fleet](repeating: fleets[program], count: Self.livesAtOnce)
-            return try life.idleBytes(in: copies, named: "\(life.transport)-idle")
+            return try life.idleBytes(in: copies, named: "\(life.transport)-idle-\(round)")
         }
     }
 

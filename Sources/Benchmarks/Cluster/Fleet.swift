@@ -1,10 +1,14 @@
 internal import Foundation
+internal import Runtime
 
 /// The processes of a benchmark and the directory of their files. `endAll` ends every process and removes the
 /// directory; any thread may call it.
 ///
 /// `@unchecked Sendable`: all mutable state is touched under `lock` only.
 package final class Fleet: @unchecked Sendable {
+    /// The ports that `freePorts` has not tried yet. A node that has not started yet does not hold its ports.
+    private static let untriedPorts = LockedBox((UInt16(10_000)..<32_000).shuffled())
+
     let executable: String
     private let temporary: TemporaryDirectory
     private let lock = NSLock()
@@ -33,6 +37,8 @@ package final class Fleet: @unchecked Sendable {
             _ = FileManager.default.createFile(atPath: log, contents: nil)
         }
         let handle = try FileHandle(forWritingTo: URL(fileURLWithPath: log))
+        // Foundation would keep the handle open for ever.
+        defer { try? handle.close() }
         try handle.seekToEnd()
         (process.standardOutput, process.standardError) = (handle, handle)
         return try lock.withLock {
@@ -74,14 +80,14 @@ package final class Fleet: @unchecked Sendable {
         }
     }
 
-    /// Different ports that were free a moment ago. They lie below the ports that Linux gives to connections, of which a
-    /// large cluster opens thousands while its last nodes start.
+    /// Ports that were free a moment ago, each given out once. They lie below the ports that Linux gives to
+    /// connections, of which a large cluster opens thousands while its last nodes start. For one thread at a time.
     static func freePorts(_ count: Int) throws(BenchmarkError) -> [UInt16] {
         var ports: [UInt16] = []
-        for port in (UInt16(10_000)..<32_000).shuffled() where ports.count < count && isFree(port) {
-            ports.append(port)
+        while ports.count < count {
+            guard let port = untriedPorts.value.popLast() else { throw .failed("no free port") }
+            if isFree(port) { ports.append(port) }
         }
-        guard ports.count == count else { throw .failed("no free port") }
         return ports
     }
 

@@ -162,7 +162,7 @@ struct LargeBenchmark: Sendable {
         for number in 0..<Self.differingTodos {
             let index = number * (options.largeTodos / Self.differingTodos)
             let answer = try donor.ask(HTTPRequestText.complete(SampleRows.key(index)))
-            guard answer.status == 200 else { throw BenchmarkError.node("no update", log: donor.logPath) }
+            guard answer.status == 200 else { throw BenchmarkError.node("no update", log: donor.logEnd) }
         }
         let logged = joiner.logBytes
         let (used, stopwatch) = (ResourceUse.now, Stopwatch())

@@ -3,8 +3,8 @@ internal import Runtime
 
 /// Runs clusters of three from their start to the failure of a node, and measures every `Scene`.
 ///
-/// The clusters run at the same time. They take turns in the scenes that need the processor, and go through those
-/// together that mostly wait. So a slow minute of the machine affects all of them.
+/// The clusters run at the same time. They take turns in the scenes that need the processor. They idle together, and
+/// lose their nodes together. So a slow minute of the machine affects all of them.
 struct LifeBenchmark {
     let options: ClusterBenchmark.Options
     let transport: String

@@ -105,7 +105,7 @@ final class MeasuredNode {
 
     /// Returns `false` also while the node does not listen yet. Throws when the process has ended.
     func isReady() throws(BenchmarkError) -> Bool {
-        guard process?.isRunning == true else { throw .node("\(name) ended", log: logPath) }
+        guard process?.isRunning == true else { throw .node("\(name) ended", log: logEnd) }
         do throws(BenchmarkError) {
             return try ask(HTTPRequestText.get("/health/ready")).status == 200
         } catch {
@@ -124,7 +124,7 @@ final class MeasuredNode {
 
     func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") throws(BenchmarkError) {
         let answer = try ask(HTTPRequestText.create(externID, text))
-        guard answer.status == 201 else { throw .node("\(name) answered \(answer.status) to a POST", log: logPath) }
+        guard answer.status == 201 else { throw .node("\(name) answered \(answer.status) to a POST", log: logEnd) }
     }
 
     func has(_ externID: String) throws(BenchmarkError) -> Bool {
@@ -132,6 +132,9 @@ final class MeasuredNode {
     }
 
     // MARK: Its log
+
+    /// The last lines, for the message of an error.
+    var logEnd: String { Self.contents(logPath).split(separator: "\n").suffix(5).joined(separator: "\n") }
 
     var logBytes: Int { Self.contents(logPath).utf8.count }
 

@@ -1,10 +1,10 @@
 internal import Reports
 
-/// Compares a node with the thinnest service that its libraries allow: a `BareHandler` with a `ThinStore`. The difference
-/// is all that this program adds to HTTP, SQLite, the disk, and the change of threads between them.
+/// Compares a node with a thin service, which has no application: a `BareHandler` with a `ThinStore`.
 struct ThinBenchmark {
     private static let burstSeconds = 0.15
     private static let text = "Buy groceries and cook dinner"
+    private static let writesPerTurn = 50
     private static let burstsPerSecondOfPoint = 15.0
 
     let fleet: Fleet
@@ -14,15 +14,15 @@ struct ThinBenchmark {
 
     func run(_ progress: (String) -> Void) throws(BenchmarkError) -> BenchmarkReport.Table {
         var table = BenchmarkReport.Table(
-            "A node beside the thinnest service", subject: "load", columns: ["ratio", "first", "second"],
+            "A node beside a thin service", subject: "load", columns: ["ratio", "first", "second"],
             goals: [.more],
             note: """
-                The thin service is the HTTP library with a handler that waits for the loop in C, which runs on another \
-                thread. It parses no JSON, makes none, and replicates nothing. The first of a pair is the node, and the second the thin \
-                service, unless the row names others. A ratio above 1 means that the first is faster. \
-                Rates are requests per second, as medians of \(rounds) alternating bursts. For a write to three thin \
-                services, the client takes the transport's place: it sends a POST to two of them when the first one has \
-                answered, and polls as it does for nodes.
+                The thin service is the HTTP library as it comes. Its handler waits for the loop in C, which runs on \
+                another thread. It parses no JSON, makes none, and replicates nothing. The first of a pair is the node, \
+                and the second the thin service, unless the row names others. A ratio above 1 means that the first is \
+                faster. Rates are requests per second, as medians of \(rounds) alternating bursts. For a write to three \
+                thin services, the client takes the transport's place: it sends a POST to two of them when the first \
+                one has answered, and polls as it does for nodes.
                 """)
         let node = try MeasuredNode.alone("beside-thin", in: fleet)
         defer { node.stop() }
@@ -76,9 +76,10 @@ struct ThinBenchmark {
             )
         }
         var (ours, theirs) = ([Double](), [Double]())
-        for round in 0..<options.latencyRounds {
-            ours.append(try cluster.replicate(round: round).visible)
-            theirs.append(try write(round: round, to: services))
+        for first in stride(from: 0, to: options.latencyRounds, by: Self.writesPerTurn) {
+            let turn = first..<min(first + Self.writesPerTurn, options.latencyRounds)
+            for round in turn { ours.append(try cluster.replicate(round: round).visible) }
+            for round in turn { theirs.append(try write(round: round, to: services)) }
         }
         for (name, share) in [("p50", 0.5), ("p99", 0.99)] {
             guard let node = Percentiles(ours).at(share), let thin = Percentiles(theirs).at(share) else { continue }

@@ -23,6 +23,8 @@ struct PairedSamples {
     /// program 0 is faster.
     var figures: [Double?] {
         let ratios = Percentiles(zip(samples[0], samples[1]).map { isTime ? $1 / $0 : $0 / $1 })
-        return [ratios.p50, ratios.at(0.25), ratios.at(0.75)] + samples.map { Percentiles($0).p50 }
+        // Of two middle ratios, the lower one alone would count against program 0.
+        let median = ratios.p50.flatMap { lower in ratios.at(0.5.nextUp).map { (lower + $0) / 2 } }
+        return [median, ratios.at(0.25), ratios.at(0.75)] + samples.map { Percentiles($0).p50 }
     }
 }

@@ -10,7 +10,7 @@ package enum BenchmarkError: Error, Equatable, CustomStringConvertible {
     case noAnswer
     /// The system has no descriptor left for this process.
     case outOfDescriptors
-    /// A node behaved unexpectedly. `log`: the file with its output.
+    /// A node behaved unexpectedly. `log`: the end of its output. The file is gone when the error is shown.
     case node(String, log: String)
     /// An expected event did not happen in time.
     case late(String)
@@ -25,7 +25,7 @@ package enum BenchmarkError: Error, Equatable, CustomStringConvertible {
         case .unreadableAnswer: "a node gave an answer that cannot be read"
         case .noAnswer: "a node gave no answer for 30 s"
         case .outOfDescriptors: "there are too few file descriptors"
-        case .node(let what, let log): "\(what); what it said is in \(log)"
+        case .node(let what, let log): log.isEmpty ? what : "\(what). Its log ends with:\n\(log)"
         case .late(let what): "\(what): not in time"
         case .failed(let what): what
         }

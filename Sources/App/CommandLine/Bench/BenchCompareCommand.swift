@@ -16,7 +16,7 @@ struct BenchCompareCommand: AsyncParsableCommand {
     @Argument(help: "The executable of the other build.") var program: String
     @Option(help: "Bursts for each load and program.") var rounds = 60
     @Option(
-        help: "Clusters that also compare start, idling, full sync and failure. Eight take 3 minutes a transport.")
+        help: "Clusters that also compare start, idling, full sync and failure. Eight take 5 minutes a transport.")
     var lives = 0
     @Option(help: "Where the databases are put.") var directory: String?
     @OptionGroup var output: BenchOutput
