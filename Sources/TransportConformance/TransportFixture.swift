@@ -39,7 +39,7 @@ extension TransportFixture {
     /// See `TransportFixture`.
     public func unusedAddress() throws -> PeerAddress {
         // Linux gives ports from 32,768 on to connections and to binds of port 0, so another test may get such a port.
-        for port in (UInt16(10_000)..<32_000).shuffled() {
+        for port in (UInt16(10_000)..<20_000).shuffled() {
             guard let (socket, address) = try? StreamSocket.listen(on: SilentListeners.loopback.with(port: port)) else {
                 continue
             }

@@ -50,13 +50,16 @@ struct LogTests {
         #expect(ContinuousClock.now - start < .seconds(5))
         var (text, later) = ("", 0)
         while !text.contains("later\n"), later < 100 {
-            writer.write("later\n")
+            writer.write("\(later) later\n")
             later += 1
             text += pipe.read(until: "later\n", patience: 200)
         }
         let numbers = text.matches(of: /line ([0-9]+) x/).compactMap { Int($0.1) }
         let notes = text.matches(of: /count=([0-9]+) .* Lines of the log were dropped/).compactMap { Int($0.1) }
-        #expect(!notes.isEmpty && numbers.count + notes.reduce(0, +) == count + later - 1, "\(numbers.count) \(notes)")
+        // The later lines before the first one that came were dropped too.
+        let droppedLater = try #require(text.firstMatch(of: /([0-9]+) later\n/).flatMap { Int($0.1) })
+        #expect(!notes.isEmpty)
+        #expect(numbers.count + notes.reduce(0, +) == count + droppedLater, "\(numbers.count) \(notes)")
         #expect(numbers == numbers.sorted() && numbers.first == 0)
     }
 

@@ -63,12 +63,14 @@ struct StopSignalsTests {
         let patient = signals(SIGUSR1, limit: .seconds(60))
         patient.set(actions(drain: .milliseconds(300)))
         let start = ContinuousClock.now
-        try await send(SIGUSR1) { patient.isAsked }
+        // `send` repeats its signal, and a repetition would be the second one.
+        patient.ask()
         try await eventually("the stop begins") { patient.isStopping }
-        #expect(ContinuousClock.now - start >= .milliseconds(300) || stopCount == 1)
+        #expect(ContinuousClock.now - start >= .milliseconds(300))
         let hurried = signals(SIGUSR2, limit: .seconds(60))
         hurried.set(actions(drain: .seconds(3600)))
-        try await send(SIGUSR2) { hurried.isAsked }
+        hurried.ask()
+        try await eventually("the drain begins") { hurried.isAsked }
         #expect(!hurried.isStopping)
         try await send(SIGUSR2) { hurried.isStopping }
     }

@@ -60,6 +60,7 @@ struct ApartTests {
         try await cluster[2].create("of-other", "text")
         try await cluster.has(1, "of-one")
         try await cluster.has(3, "of-other")
+        try await cluster.founded(0..<4)
         cluster.crash(1)
         try await cluster.eventually("the member has failed", within: .seconds(20)) {
             try await cluster[0].info().status(of: "node-2") == "failed"
@@ -88,12 +89,14 @@ struct ApartTests {
         try await cluster.startAll()
         try await cluster[0].create("old", "old")
         try await cluster.has(2, "old")
+        try await cluster.founded(0..<3)
         for index in 0..<3 { try cluster.stop(index) }
         for index in 0..<2 { try cluster.removeDatabase(index) }
         for index in 0..<2 { try cluster.start(index) }
         for index in 0..<2 { try await cluster.ready(index) }
         try await cluster[0].create("new", "new")
         try await cluster.has(1, "new")
+        try await cluster.founded(0..<2)
         try cluster.start(2)
         try await cluster.ready(2)
         try await cluster.eventually("the survivor says what to do", within: .seconds(20)) {
@@ -222,6 +225,13 @@ struct ApartTests {
 }
 
 extension TestCluster {
+    /// Waits until these nodes have stored their cluster as founded. A node is ready before that.
+    func founded(_ indices: Range<Int>) async throws {
+        try await eventually("the cluster is founded") {
+            try indices.allSatisfy { try database($0).rows("SELECT stage FROM cluster") == ["2"] }
+        }
+    }
+
     func removeDatabase(_ index: Int) throws {
         try FileManager.default.removeItem(at: directory.appendingPathComponent(members[index].database))
     }

@@ -24,9 +24,7 @@ struct BackupTests {
         try await cluster.allReady()
         #expect(try await cluster[2].todos().map(\.extern_id) == ["kept"])
         try await cluster.converged(count: 1, within: .seconds(10))
-        try await cluster.eventually("the cluster is founded") {
-            try cluster.database(2).rows("SELECT stage FROM cluster") == ["2"]
-        }
+        try await cluster.founded(2..<3)
 
         for index in 0...2 { try cluster.stop(index) }
         for index in 0...1 { try cluster.removeDatabase(index) }

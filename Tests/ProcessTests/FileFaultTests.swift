@@ -60,7 +60,10 @@ struct FileFaultTests {
         try await counts("acs_store_recovered_files_total", cluster)
         try await cluster[0].create("first", "x")
 
+        // The node must not recover one file while the others are still being removed.
+        try cluster.process(0).signal(SIGSTOP)
         for suffix in ["", "-wal", "-shm", "-lock"] { try FileManager.default.removeItem(atPath: path + suffix) }
+        try cluster.process(0).signal(SIGCONT)
         try await cluster[1].create("meanwhile", "x")
         #expect(try await cluster[0].todo("first") != nil)
         try await counts("acs_store_recovered_files_total", atLeast: 2, cluster)

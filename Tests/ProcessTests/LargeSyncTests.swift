@@ -48,7 +48,10 @@ struct LargeSyncTests {
         }
         let time = ContinuousClock.now - start
         let infos = [try await cluster[0].info(), try await cluster[1].info()]
-        #expect(infos[1].synced)
+        // The last rows are stored before the walk has ended.
+        try await cluster.eventually("the new node is synced", within: .seconds(10)) {
+            try await cluster[1].info().synced
+        }
         #expect(infos[1].todo_count == Self.rowCount + ownCount)
         let growth = [donorPeak - before, joinerPeak - idle].map { $0 >> 10 }
         print(

@@ -38,11 +38,17 @@ struct MetricsTests {
         #expect(writer["acs_store_database_bytes"] ?? 0 > 0 && writer["acs_store_log_bytes"] ?? 0 > 0)
         #expect(writer["acs_replication_sent_rows_total"] == 50)
         #expect(writer.sum("acs_transport_sent_messages_total") > before.sum("acs_transport_sent_messages_total"))
+        // Several commits may share a message.
+        let sent = try #require(writer[#"acs_replication_sent_changes_total{way="broadcast"}"#])
+        #expect((1...50).contains(sent))
         for index in 1...2 {
+            try await cluster.eventually("all rows and messages are counted", within: .seconds(10)) {
+                let reader = try await cluster[index].scrape()
+                return reader["acs_replication_merged_rows_total"] == 50
+                    && reader[#"acs_transport_received_messages_total{channel="replication"}"#] ?? 0 >= sent
+            }
             let reader = try await cluster[index].scrape()
-            #expect(reader["acs_replication_merged_rows_total"] == 50)
             #expect(reader["acs_replication_ready"] == 1 && reader["acs_replication_synced"] == 1)
-            #expect(reader[#"acs_transport_received_messages_total{channel="replication"}"#] ?? 0 >= 50)
             #expect(reader[#"acs_transport_received_bytes_total{channel="membership"}"#] ?? 0 > 0)
             #expect(reader[#"acs_membership_members{state="alive"}"#] == 3)
             #expect(reader[#"acs_replication_lag_seconds{peer="node-1"}"#] == 0)

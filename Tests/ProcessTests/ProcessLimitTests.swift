@@ -45,6 +45,8 @@ final class ProcessLimitTests: SingleNode {
         {
             #expect(chmod(path + suffix, mode) == 0)
             let node = try await run(http())
+            // The log may lag behind the answers. This line comes after the warning.
+            try await node.prints("Node is ready")
             #expect(node.hasLogged("can read the database", "path=\(path) ", "chmod 600") == warns, "\(node.output)")
             // After a crash the database's log stays, with its mode.
             node.crash()

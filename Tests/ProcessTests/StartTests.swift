@@ -94,8 +94,10 @@ struct StartTests {
         for index in 0..<3 { try cluster.start(index) }
         var isChecked = false
         try await cluster.eventually("all are ready", within: .seconds(60)) {
-            let areReady = await (0..<3).asyncMap { await cluster[$0].isReady }
-            if areReady[2], !isChecked {
+            // The empty node is asked first, so that the answers of the others are not older than its answer.
+            let isEmptyOneReady = await cluster[2].isReady
+            let areReady = await (0..<2).asyncMap { await cluster[$0].isReady } + [isEmptyOneReady]
+            if isEmptyOneReady, !isChecked {
                 isChecked = true
                 #expect(areReady[0] || areReady[1])
                 let found = try await cluster[2].info().todo_count

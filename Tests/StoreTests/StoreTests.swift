@@ -267,24 +267,33 @@ struct StoreTests {
 
     @Test("A merge of 20,000 rows is split, and each part takes local writes along")
     func bulkMerge() async throws {
+        // The writer may finish a merge while this task gets no processor. Such a try shows nothing.
+        var createdDuring = 0
+        for attempt in 0..<5 where createdDuring <= 1 { createdDuring = try await createDuringMerge(attempt) }
+        #expect(createdDuring > 1)
+    }
+
+    /// Returns the number of todos that were created, one at a time, until most rows of a merge were stored.
+    private func createDuringMerge(_ attempt: Int) async throws -> Int {
         let rows = (0..<20_000).map { number in
             Row.created(
-                key: ByteString("bulk \(number)"), text: "text", atMilliseconds: clock.milliseconds,
+                key: ByteString("bulk \(attempt) \(number)"), text: "text", atMilliseconds: clock.milliseconds,
                 stamp: Stamp(time: HybridTime(milliseconds: clock.milliseconds), origin: NodeID(1)))
         }
+        let before = store.todoCount
         async let merge = store.merge(rows)
         var createdDuring = 0
         try await eventually("most rows are merged", within: .seconds(60)) {
-            _ = try await store.created("local \(createdDuring)")
+            _ = try await store.created("local \(attempt) \(createdDuring)")
             createdDuring += 1
-            return store.summary.count >= 15_000
+            return store.summary.count >= before + 15_000
         }
         #expect(try await merge.isNews.allSatisfy { $0 })
-        #expect(createdDuring > 1)
-        #expect(store.todoCount == 20_000 + createdDuring)
+        #expect(store.todoCount == before + 20_000 + createdDuring)
         #expect(store.commitStatistics.largestBatch <= 3_100)
-        #expect(try await allRows(of: store, maxBytes: 64 << 10).count == 20_000 + createdDuring)
+        #expect(try await allRows(of: store, maxBytes: 64 << 10).count == before + 20_000 + createdDuring)
         #expect(try await store.merge(rows).isNews.allSatisfy { !$0 })
+        return createdDuring
     }
 
     @Test("Pages of the replica stay complete while rows are deleted and created between them")

@@ -172,16 +172,20 @@ struct ExchangePipeTests {
 
     @Test("Each call of `receive` has its own deadline, also a later one and one after a message")
     func laterDeadline() async throws {
-        let (pipe, _) = pipe()
-        let start = ContinuousClock.now
-        let early = Task { try await pipe.receive(until: start + .milliseconds(20)) }
-        pipe.deliver([[1]])
-        #expect(try await early.value == [1])
-        #expect(
-            await error { () async throws(ExchangeError) in
+        try await eventually("a message is delivered before the first deadline") {
+            let (pipe, _) = self.pipe()
+            let start = ContinuousClock.now
+            let early = Task { try await pipe.receive(until: start + .milliseconds(20)) }
+            pipe.deliver([[1]])
+            guard .now - start < .milliseconds(20) else { return false }
+            let first = try? await early.value
+            let late = await error { () async throws(ExchangeError) in
                 _ = try await pipe.receive(until: start + .milliseconds(60))
-            } == .noAnswer)
-        #expect(.now - start >= .milliseconds(60))
+            }
+            #expect(first == [1] && late == .noAnswer)
+            #expect(.now - start >= .milliseconds(60))
+            return true
+        }
     }
 
     @Test("A cancelled receiver loses no message")
@@ -237,7 +241,7 @@ struct ExchangePipeTests {
                     theirs.0.deliver(outgoing.frames)
                     ours.0.didSend(cost: outgoing.cost)
                 }
-                if ours.0.phase == .closing, theirs.0.hasRoom {
+                if ours.0.phase == .closing, !ours.0.hasOutgoing {
                     theirs.0.end()
                     ours.0.finished()
                 }

@@ -218,10 +218,11 @@ struct StreamConnectionTests {
         try owner.run()
         defer { owner.add(.stop) }
         let silent = try (0..<300).map { _ in try StreamSocket.connect(to: owner.address) }
+        // At most 256 connections may be in their handshake. The member comes when all strangers are there.
+        var gone = 0
+        while gone < 300 - 256, let more = await owner.ends.next() { gone += more.count }
         let exchange = try await owner.dial()
         #expect(owner.events.totals.refusals.isEmpty)
-        // At most 256 connections may be in their handshake.
-        var gone = 0
         while gone < 300 + 1 - 256, let more = await owner.ends.next() { gone += more.count }
         exchange.close()
         for socket in silent { socket.close() }

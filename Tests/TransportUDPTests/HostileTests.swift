@@ -41,9 +41,10 @@ struct HostileTests {
                 socket.send(bytes, to: nodes[0].boundAddress)
                 if round % 50 == 0 { try await Task.sleep(for: .milliseconds(1)) }
             }
-            nodes[1].send([8, 77], on: .membership, to: nodes[0].boundAddress)
             try await eventually("an honest message arrives") {
-                nodes[0].arrivals(on: .membership).takeNow().contains { $0.message == [8, 77] }
+                // The flood may still fill the socket's buffer.
+                nodes[1].send([8, 77], on: .membership, to: nodes[0].boundAddress)
+                return nodes[0].arrivals(on: .membership).takeNow().contains { $0.message == [8, 77] }
             }
             if isKeyed { #expect(nodes[0].arrivals(on: .replication).takeNow().isEmpty) }
             // Each refusal is reported once, and each of a few causes once a second, however slow the machine is.

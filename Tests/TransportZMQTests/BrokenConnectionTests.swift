@@ -75,7 +75,9 @@ extension FaultTests {
             #expect(await ending(of: theirs) == .closed)
             try await eventually("the end is reported") { node.count(.disconnected(address)) == 1 }
             // A message to a dead peer must not wait for its restart.
+            let dropCount = node.dropped(.unreachable)
             node.transport.send(numbered(66), on: .replication, to: address)
+            try await eventually("the message is dropped") { node.dropped(.unreachable) > dropCount }
             let again = try RunningNode {
                 $0.bindAddress = address
                 if atSamePublishAddress { $0.publishAddress = old.transport.publishAddress }

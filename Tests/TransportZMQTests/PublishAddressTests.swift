@@ -72,8 +72,8 @@ extension FaultTests {
 
         @Test("An unreachable publisher is reported once, with both addresses of its node")
         func unheard() async throws {
-            let (socket, closed) = try StreamSocket.listen(on: PeerAddress(host: .v4(0x7f00_0001), port: 0))
-            socket.close()
+            // The system never gives this port to a socket that asks for any.
+            let closed = PeerAddress(host: .v4(0x7f00_0001), port: 1)
             let (node, other) = (try RunningNode(), try RunningNode { $0.publishAdvertiseAddress = closed })
             node.setPeers([other.address])
             let event = TransportEvent.unheard(other.address, publisher: closed)

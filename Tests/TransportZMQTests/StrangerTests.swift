@@ -33,7 +33,7 @@ extension FaultTests {
             #expect(seen.count == 4, "\(seen)")
         }
 
-        /// libzmq keeps the peer's own name for some connections, see `ZMQReactor`. If it did for all, it would serve one.
+        /// Some connections keep the peer's name, see `ZMQReactor`. Without the node's names, only one peer is served.
         @Test("With a key the node names connections, so several peers that chose the same name are served")
         func names() async throws {
             let keys = CurveKeys(linksWith: try ClusterKey(RunningNode.keyBytes))

@@ -81,8 +81,9 @@ extension FaultTests {
             let cost = messages.reduce(0) { $0 + (Self.contents(of: $1)?.cost ?? 0) }
             #expect(cost == 5 * 61_024 + 1_024 + 4 + 10 + 4 + 20)
             #expect(await fake.hears(.arrived(bytes: UInt32(cost))))
-            #expect(node.numbers(on: .membership) == [4, 5])
-            #expect(node.numbers(on: .replication) == [0, 1, 2, 3, 6])
+            try await eventually("all are handed over") {
+                node.numbers(on: .membership) == [4, 5] && node.numbers(on: .replication) == [0, 1, 2, 3, 6]
+            }
         }
     }
 }

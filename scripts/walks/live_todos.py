@@ -11,6 +11,14 @@ TRIES = 9
 MANY = 20_000
 
 
+def unanswered(page):
+    """The ids of the page's requests for single todos that are still on their way."""
+    asked = {one["requestId"] for one in page.events_named("Network.requestWillBeSent")
+             if "/by-extern-id/" in one["request"]["url"]}
+    ended = page.events_named("Network.responseReceived") + page.events_named("Network.loadingFailed")
+    return asked - {one["requestId"] for one in ended}
+
+
 def writes(walk):
     page, other = walk.first, walk.second
     page.add("Buy milk")
@@ -24,6 +32,7 @@ def writes(walk):
     other.expect("an edit reaches the other page", ".todo:has(:checked)", "Buy oat milk")
     expect("the editor closes", lambda: page.shown("dialog"), [])
 
+    expect("its own page shows the edit", lambda: page.todos()[0], "Buy oat milk")
     everything = page.todos()
     for value, wanted in [("true", everything[:1]), ("false", everything[1:]), ("", everything)]:
         page.click(f"#page-kinds [value='{value}']")
@@ -167,6 +176,7 @@ def keyboard(walk):
     expect("Enter starts a delete", page.focus, "Undo the delete: By keys alone")
     page.press("Enter")
     expect("Enter undoes it", page.focus, "Delete: By keys alone")
+    expect("the page has the answers to its requests for todos", lambda: unanswered(page), set())
     page.node.delete("By keys alone")
     expect("the focus leaves a deleted todo for its neighbour", page.focus, neighbour)
     page.press("/")
