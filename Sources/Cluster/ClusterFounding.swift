@@ -18,7 +18,7 @@ struct ClusterFounding: Sendable {
     /// A large cluster agrees only after it has not grown for this long. Each step makes every node gossip about every
     /// other one, which would take processor time from the joins.
     private static let rest: Duration = .seconds(2)
-    /// A cluster that grows on and on rests only in this time after the node's start.
+    /// The node waits for a rest only this long after its start, since a cluster may never stop growing.
     private static let restingTime: Duration = .seconds(30)
 
     /// How long the founding waits for a failed member.

@@ -3,9 +3,9 @@ internal import Replication
 /// A pass that compares the hash tree with the tables, some buckets in each step. It finds damage in rows that no client
 /// and no peer asks for. When a pass has ended, the next one begins.
 package struct Scrub: Sendable {
-    /// A step reads whole buckets until it has read this many rows: about 2 ms.
+    /// A step reads whole buckets until it has read this many rows: a few milliseconds.
     static let rowsPerStep = 256
-    /// The page cache is emptied after this many rows. Nearly each row lies on pages that no other row of the step needs.
+    /// The page cache is emptied after this many rows. The rows of a step seldom share a page.
     private static let rowsPerCache = 16
 
     private var nextBucket = 0
