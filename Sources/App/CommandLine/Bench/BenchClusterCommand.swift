@@ -41,7 +41,7 @@ struct BenchClusterCommand: AsyncParsableCommand {
         let chosen = transports.split(separator: ",").map(String.init)
         let kinds = TransportRegistry.current.kinds
         guard !chosen.isEmpty, Set(chosen).count == chosen.count, chosen.allSatisfy(kinds.contains)
-        else { throw ValidationError("--transports: \(transports) is not a list of \(kinds)") }
+        else { throw ValidationError("--transports: \(transports) is not a list of \(kinds.joined(separator: ", "))") }
         var options = ClusterBenchmark.Options(transports: chosen)
         if encrypted { options.key = try ClusterKey.random().base64 }
         options.secondsPerPoint = seconds ?? (quick ? 1 : 3)

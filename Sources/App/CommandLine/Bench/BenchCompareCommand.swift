@@ -10,13 +10,13 @@ struct BenchCompareCommand: AsyncParsableCommand {
         discussion: """
             Starts nodes of both programs on free ports of 127.0.0.1, and ends them. The speed of a machine changes from \
             minute to minute. So the programs take turns in very short bursts, and only the ratio of their speeds \
-            counts. Takes about three minutes.
+            counts. A ratio above 1 means that this program is faster. Takes about three minutes.
             """, helpNames: CommandLineNames.help)
 
     @Argument(help: "The executable of the other build.") var program: String
     @Option(help: "Bursts for each load and program.") var rounds = 60
     @Option(
-        help: "Clusters that also compare start, idling, full sync and failure. Eight take 5 minutes a transport.")
+        help: "Also runs this many clusters of each program from start to failure. 16 take 20 minutes.")
     var lives = 0
     @Option(help: "Where the databases are put.") var directory: String?
     @OptionGroup var output: BenchOutput
