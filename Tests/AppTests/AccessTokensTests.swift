@@ -170,12 +170,11 @@ extension RESTFixture {
     }
 }
 
-extension Request {
+extension HTTPRequest {
     /// `GET /todos` with a token.
-    static func bearing(_ token: String) -> Request {
-        Request(
-            head: HTTPRequest(
-                method: .get, scheme: nil, authority: nil, path: "/todos",
-                headerFields: [.authorization: "Bearer \(token)"]), body: RequestBody(buffer: ByteBuffer()))
+    static func bearing(_ token: String) -> Self {
+        Self(
+            method: .get, scheme: nil, authority: nil, path: "/todos", headerFields: [.authorization: "Bearer \(token)"]
+        )
     }
 }

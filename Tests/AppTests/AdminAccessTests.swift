@@ -27,7 +27,7 @@ struct AdminAccessTests {
         let responder = Responder(
             api, browsers: BrowserRules(origins: ["https://app.example"]), tokens: try tokens(token))
         let status = try await responder.respond(
-            to: Request(head: head, body: RequestBody(buffer: ByteBuffer())), from: Client(address: { address })
+            to: head, from: Client(address: { address })
         ).status.code
         #expect(api.statuses(of: operation, wantsToken: token != nil).contains(status))
         return status

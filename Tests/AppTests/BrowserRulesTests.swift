@@ -124,7 +124,7 @@ struct BrowserRulesTests {
         ).finished(hostName: "m")
         func refuses(_ rules: BrowserRules, _ host: String) -> Bool {
             let head = HTTPRequest(method: .get, scheme: "http", authority: host, path: "/todos")
-            return (try? rules.checkHost(of: Request(head: head, body: RequestBody(buffer: ByteBuffer())))) == nil
+            return (try? rules.checkHost(of: head)) == nil
         }
         let own = ["node", "todos", "probes", "bound", "told"].map { "\($0).example" }
         for rules in [settings.browserRules, settings.adminBrowserRules] {

@@ -84,7 +84,7 @@ struct DocsTests {
         let responder = Responder(api)
         var head = HTTPRequest(method: .get, scheme: "http", authority: "test", path: "/docs")
         head.headerFields[.ifNoneMatch] = ifNoneMatch
-        let response = try await responder.respond(to: Request(head: head, body: RequestBody(buffer: ByteBuffer())))
+        let response = try await responder.respond(to: head)
         let collector = Collector()
         try await response.body.write(collector)
         return Answer(status: response.status.code, headers: response.headers, bytes: collector.bytes)

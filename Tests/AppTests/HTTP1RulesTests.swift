@@ -41,6 +41,21 @@ struct HTTP1RulesTests {
     }
 
     @Test(
+        "A target may name a host (RFC 9112 §3.2.2), and two slashes begin no host",
+        arguments: [
+            ("http://x/todos?limit=1", 200), ("http://x/todos?limit=0", 422), ("/todos?limit=0", 422),
+            ("//x/todos", 404),
+        ])
+    func target(target: String, status: Int) async throws {
+        try await withServer { port, _ in
+            try await RawConnection.with(port: port) { connection in
+                try await connection.send("GET \(target) HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+                #expect(try await connection.receiveAll().hasPrefix("HTTP/1.1 \(status) "))
+            }
+        }
+    }
+
+    @Test(
         "A connection that goes on does, and its answers do not say otherwise",
         arguments: ["", "Connection: keep-alive\r\n"])
     func goingOn(field: String) async throws {

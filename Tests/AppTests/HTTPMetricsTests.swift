@@ -64,8 +64,7 @@ struct HTTPMetricsTests {
         fixture.isReady.withLockedValue { $0 = false }
         for path in ["/todos", "/nowhere"] {
             let head = HTTPRequest(method: .post, scheme: "https", authority: "test", path: path)
-            let request = Request(head: head, body: RequestBody(buffer: ByteBuffer()))
-            let answer = try await fixture.responder.respond(to: request, refusal: .headersTooLarge)
+            let answer = try await fixture.responder.respond(to: head, refusal: .headersTooLarge)
             #expect(answer.status.code == 431 && answer.headers[.connection] == "close")
         }
         #expect(requests(fixture.metrics, "create-todo", "431") == 1 && requests(fixture.metrics, "none", "431") == 1)

@@ -61,10 +61,9 @@ struct RESTFixture {
             head.headerFields[.contentType] = type
         }
         head.headerFields[values: .authorization] = authorization
-        let request = Request(head: head, body: RequestBody(buffer: ByteBuffer(bytes: bytes ?? [])))
-        let response = try await responder.respond(to: request)
+        let response = try await responder.respond(to: head, body: RequestBody(buffer: ByteBuffer(bytes: bytes ?? [])))
         // Whatever a test is about: no operation answers with a status that its description does not name.
-        if case .endpoint(let endpoint, _) = routes.match(method, request.uri.path) {
+        if case .endpoint(let endpoint, _) = routes.match(method, head.pathBytes) {
             #expect(
                 api.statuses(of: endpoint.operation, wantsToken: wantsToken).contains(response.status.code),
                 "\(endpoint.operation.id) says \(response.status)")

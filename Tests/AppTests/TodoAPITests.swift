@@ -85,9 +85,7 @@ struct TodoAPITests {
     @Test("A list that fails on its first page is a 500, later it breaks off")
     func failingList() async throws {
         api.service.fill(300, text: "x")
-        let request = Request(
-            head: HTTPRequest(method: .get, scheme: nil, authority: nil, path: "/todos"),
-            body: RequestBody(buffer: .init()))
+        let request = HTTPRequest(method: .get, scheme: nil, authority: nil, path: "/todos")
         let response = try await api.responder.respond(to: request)
         api.service.failure = CocoaError(.fileNoSuchFile)
         await #expect(throws: CocoaError.self) { try await response.body.write(Collector()) }

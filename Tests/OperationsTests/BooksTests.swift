@@ -21,8 +21,7 @@ struct BooksTests {
     ) async throws -> (status: Int, headers: HTTPFields, body: String) {
         var head = HTTPRequest(method: method, scheme: "http", authority: "test", path: path)
         head.headerFields[.contentLength] = body.map { String($0.utf8.count) }
-        let request = Request(head: head, body: RequestBody(buffer: ByteBuffer(string: body ?? "")))
-        let response = try await responder.respond(to: request)
+        let response = try await responder.respond(to: head, body: RequestBody(buffer: ByteBuffer(string: body ?? "")))
         let collector = Collector()
         try await response.body.write(collector)
         return (response.status.code, response.headers, String(decoding: collector.bytes, as: UTF8.self))

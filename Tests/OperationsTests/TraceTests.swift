@@ -28,7 +28,7 @@ struct TraceTests {
         for (key, value) in [(InMemoryTracer.traceIDKey, "trace"), (InMemoryTracer.spanIDKey, "caller")] {
             head.headerFields[try #require(HTTPField.Name(key))] = value
         }
-        _ = try await responder.respond(to: Request(head: head, body: RequestBody(buffer: ByteBuffer())))
+        _ = try await responder.respond(to: head)
         let span = try #require(tracer.finishedSpans.first)
         #expect(span.operationName == "GET /books/{isbn}" && span.kind == .server)
         #expect(span.traceID == "trace" && span.parentSpanID == "caller")

@@ -1,5 +1,4 @@
 internal import HTTPTypes
-internal import Hummingbird
 internal import Runtime
 
 /// The tokens that the server accepts (RFC 6750). The set can change while the server runs.
@@ -44,8 +43,8 @@ package final class AccessTokens: Sendable {
     }
 
     /// `nil` if the request has an accepted token.
-    func refusal(of request: Request) -> Refusal? {
-        let fields = request.headers[values: .authorization]
+    func refusal(of request: HTTPRequest) -> Refusal? {
+        let fields = request.headerFields[values: .authorization]
         guard fields.count <= 1 else { return .repeated }
         guard let token = fields.first.flatMap(Self.token) else { return .missing }
         return secrets.value.contains(Array(token)) ? nil : .unknown

@@ -54,8 +54,8 @@ package struct BrowserRules: Sendable {
     }
 
     /// Refuses a request whose host name is not one of the server's.
-    func checkHost(of request: Request) throws(Problem) {
-        guard let hosts, let authority = request.head.authority, !Self.isSafe(authority) else { return }
+    func checkHost(of request: HTTPRequest) throws(Problem) {
+        guard let hosts, let authority = request.authority, !Self.isSafe(authority) else { return }
         // Without the final dot of a complete name, a name may be safe after all.
         let name = Self.name(in: authority)
         guard !Self.isSafe(name), !hosts.contains(name) else { return }
@@ -63,22 +63,22 @@ package struct BrowserRules: Sendable {
     }
 
     /// Refuses a write from a page of another origin, before the body is read.
-    func checkOrigin(of request: Request) throws(Problem) {
+    func checkOrigin(of request: HTTPRequest) throws(Problem) {
         if !request.method.isRead { try checkPage(of: request) }
     }
 
     /// Refuses any request from a page of another origin.
-    func checkPage(of request: Request) throws(Problem) {
-        let origin = request.headers.value(of: .origin)?.lowercased()
+    func checkPage(of request: HTTPRequest) throws(Problem) {
+        let origin = request.headerFields.value(of: .origin)?.lowercased()
         if let origin, origins.contains(origin) { return }
-        switch request.headers.value(of: .secFetchSite) {
+        switch request.headerFields.value(of: .secFetchSite) {
         // `same-origin`: a page of the server itself, even if a proxy has changed `Host`. `none`: the user, not a page.
         case "same-origin", "none": return
         // Older browsers never send the header. Newer ones omit it for addresses without TLS, except this machine's
         // own.
         case nil:
             guard let origin else { return }
-            let authority = request.head.authority?.lowercased()
+            let authority = request.authority?.lowercased()
             guard origin != "http://\(authority ?? "")", origin != "https://\(authority ?? "")" else { return }
         case .some: break
         }
@@ -87,9 +87,9 @@ package struct BrowserRules: Sendable {
 
     /// The answer to a CORS preflight request (Fetch §3.3); `nil` if the request is no preflight, or its origin is not
     /// allowed.
-    func preflight(_ request: Request) -> Response? {
-        guard request.method == .options, request.headers.contains(.accessControlRequestMethod),
-            let origin = request.headers.value(of: .origin), origins.contains(origin.lowercased())
+    func preflight(_ request: HTTPRequest) -> Response? {
+        guard request.method == .options, request.headerFields.contains(.accessControlRequestMethod),
+            let origin = request.headerFields.value(of: .origin), origins.contains(origin.lowercased())
         else { return nil }
         return Response(
             status: .noContent,
@@ -102,11 +102,13 @@ package struct BrowserRules: Sendable {
     }
 
     /// Adds the headers that let pages of the allowed origins read the answer.
-    func complete(_ headers: inout HTTPFields, for request: Request) {
+    func complete(_ headers: inout HTTPFields, for request: HTTPRequest) {
         guard !origins.isEmpty else { return }
         // Requests without an origin get this header too: a cache could give their answers to a page.
         headers.append(HTTPField(name: .vary, value: "Origin"))
-        guard let origin = request.headers.value(of: .origin), origins.contains(origin.lowercased()) else { return }
+        guard let origin = request.headerFields.value(of: .origin), origins.contains(origin.lowercased()) else {
+            return
+        }
         headers[.accessControlAllowOrigin] = origin
         headers[.accessControlExposeHeaders] = "ETag, Link, Location, Retry-After"
     }

@@ -5,9 +5,12 @@ package import NIOCore
 extension Response {
     /// An answer whose body is JSON already.
     package static func json(
-        _ status: HTTPResponse.Status, _ buffer: ByteBuffer, _ headers: HTTPFields = [.contentType: "application/json"]
+        _ status: HTTPResponse.Status, _ buffer: ByteBuffer,
+        _ headers: consuming HTTPFields = [.contentType: "application/json"]
     ) -> Response {
-        Response(status: status, headers: headers, body: ResponseBody(byteBuffer: buffer))
+        // The library would copy the fields to add this one.
+        headers.append(HTTPField(name: .contentLength, value: String(buffer.readableBytes)))
+        return Response(status: status, headers: headers, body: ResponseBody(byteBuffer: buffer))
     }
 
     /// An answer with `value` as its body.
@@ -23,10 +26,15 @@ extension HTTPFields {
     /// whether the answer is current (RFC 9111 §5.2.2.4). Otherwise a cache may guess how long the answer stays current
     /// (§4.2.2).
     package static func json(_ tag: EntityTag) -> HTTPFields {
-        var fields = revalidated
+        var fields = HTTPFields()
+        // The server adds further fields.
+        fields.reserveCapacity(8)
+        fields.append(json)
+        fields.append(revalidated)
         fields.append(HTTPField(name: .eTag, value: tag.description))
         return fields
     }
 
-    private static let revalidated: HTTPFields = [.contentType: "application/json", .cacheControl: "no-cache"]
+    private static let json = HTTPField(name: .contentType, value: "application/json")
+    private static let revalidated = HTTPField(name: .cacheControl, value: "no-cache")
 }

@@ -60,7 +60,7 @@ extension Schema {
                 faults.add(message, at: location(), .object(object))
                 continue
             }
-            if isClosed, value == .null, !property.isRequired { continue }
+            if isClosed, !property.isRequired, value == .null { continue }
             property.schema.check(value, at: "\(location()).\(property.name)", &faults)
         }
         guard isClosed else { return }
@@ -85,7 +85,9 @@ extension Schema {
     private func checkText(_ text: String, at location: @autoclosure () -> String, _ faults: inout RequestFaults) {
         guard case .string(let rule) = kind else { return }
         if let range = rule.length {
-            let length = text.unicodeScalars.count
+            // Each scalar has exactly one byte that is not a continuation byte.
+            var text = text
+            let length = text.withUTF8 { $0.count(where: { !UTF8.isContinuation($0) }) }
             if length < range.lowerBound {
                 faults.add("expected length >= \(range.lowerBound)", at: location(), .string(text))
             }

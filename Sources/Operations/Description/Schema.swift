@@ -43,21 +43,21 @@ package struct Schema: Sendable {
         }
     }
 
-    /// A member of an object.
-    package struct Property: Sendable {
-        var name: String
-        var schema: Schema
-        var isRequired: Bool
+    /// A member of an object. It is a class, so that the check of a request does not copy it.
+    package final class Property: Sendable {
+        let name: String
+        let schema: Schema
+        let isRequired: Bool
+
+        private init(_ name: String, _ schema: Schema, isRequired: Bool) {
+            (self.name, self.schema, self.isRequired) = (name, schema, isRequired)
+        }
 
         /// A member that must be present.
-        package static func required(_ name: String, _ schema: Schema) -> Self {
-            Self(name: name, schema: schema, isRequired: true)
-        }
+        package static func required(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: true) }
 
         /// A member that may be missing.
-        package static func optional(_ name: String, _ schema: Schema) -> Self {
-            Self(name: name, schema: schema, isRequired: false)
-        }
+        package static func optional(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: false) }
     }
 
     var kind: Kind

@@ -145,14 +145,14 @@ extension JSONParser {
         }
         if current == UInt8(ascii: "\"") {
             defer { position += 1 }
-            return try text(bytes[start..<position], from: start)
+            return try text(bytes.extracting(start..<position).span, from: start)
         }
         var unescaped = Array(bytes[start..<position])
         while let byte = current {
             switch byte {
             case UInt8(ascii: "\""):
                 position += 1
-                return try text(unescaped[...], from: start)
+                return try text(unescaped.span, from: start)
             case UInt8(ascii: "\\"):
                 try escape(into: &unescaped)
             case 0..<0x20:
@@ -165,11 +165,10 @@ extension JSONParser {
         throw error("a string without end")
     }
 
-    private func text(_ bytes: some Sequence<UInt8>, from start: Int) throws(JSONSyntaxError) -> String {
-        guard let text = String(validating: bytes, as: UTF8.self) else {
+    private func text(_ bytes: Span<UInt8>, from start: Int) throws(JSONSyntaxError) -> String {
+        do { return String(copying: try UTF8Span(validating: bytes)) } catch {
             throw JSONSyntaxError(message: "not UTF-8 in the string", offset: start)
         }
-        return text
     }
 
     private mutating func escape(into bytes: inout [UInt8]) throws(JSONSyntaxError) {

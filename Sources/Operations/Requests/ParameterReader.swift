@@ -1,15 +1,14 @@
 internal import HTTPTypes
-internal import Hummingbird
 
 /// Finds the parameters of a request in its path, its query and its headers, and converts each by its schema.
 struct ParameterReader {
-    private let request: Request
+    private let request: HTTPRequest
     private var pathSegments: ArraySlice<Substring.UTF8View>
     /// Names and values, still percent-encoded; `nil` until a parameter of the query is read.
     private var queryItems: [(name: Substring.UTF8View, value: Substring.UTF8View)]?
 
     /// - Parameter pathSegments: the path's parameters in order, still percent-encoded.
-    init(request: Request, pathSegments: [Substring.UTF8View]) {
+    init(request: HTTPRequest, pathSegments: [Substring.UTF8View]) {
         self.request = request
         self.pathSegments = pathSegments[...]
     }
@@ -28,7 +27,7 @@ struct ParameterReader {
             }
             return decode(value, parameter, &faults)
         case .header:
-            guard let field = parameter.field, let text = request.headers[field] else { return nil }
+            guard let field = parameter.field, let text = request.headerFields.value(of: field) else { return nil }
             return parameter.schema.read(text, at: parameter.location, &faults)
         }
     }
@@ -45,7 +44,7 @@ struct ParameterReader {
 
     /// Unknown parameters are no faults: some clients add one to bypass caches.
     private mutating func queryValues(_ name: String) -> [Substring.UTF8View] {
-        let items = queryItems ?? Self.items(request.uri.query ?? "")
+        let items = queryItems ?? Self.items(request.queryBytes)
         queryItems = items
         return items.filter {
             $0.name.elementsEqual(name.utf8) || PercentEncoding.decode($0.name)?.isSame(as: name) == true
@@ -53,8 +52,8 @@ struct ParameterReader {
         .map(\.value)
     }
 
-    private static func items(_ query: String) -> [(name: Substring.UTF8View, value: Substring.UTF8View)] {
-        query[...].utf8.split(separator: UInt8(ascii: "&")).map { item in
+    private static func items(_ query: Substring.UTF8View) -> [(name: Substring.UTF8View, value: Substring.UTF8View)] {
+        query.split(separator: UInt8(ascii: "&")).map { item in
             let parts = item.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
             return (parts[0], parts.count > 1 ? parts[1] : item[item.endIndex...])
         }

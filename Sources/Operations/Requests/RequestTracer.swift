@@ -17,9 +17,10 @@ struct RequestTracer: Sendable {
     init?() { if tracer is NoOpTracer { return nil } }
 
     /// - Parameter route: the path in the description of the operation; `nil`: no operation has the path and the method.
-    func trace(_ request: Request, route: String?, _ respond: () async throws -> Response) async throws -> Response {
+    func trace(_ request: HTTPRequest, route: String?, _ respond: () async throws -> Response) async throws -> Response
+    {
         var context = ServiceContext.topLevel
-        instrument.extract(request.headers, into: &context, using: HeaderExtractor())
+        instrument.extract(request.headerFields, into: &context, using: HeaderExtractor())
         let name = route.map { "\(request.method) \($0)" } ?? "HTTP"
         return try await tracer.withSpan(name, context: context, ofKind: .server) { span in
             span.attributes["http.request.method"] = request.method.rawValue

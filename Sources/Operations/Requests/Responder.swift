@@ -5,12 +5,26 @@ internal import NIOCore
 /// Answers requests: finds the endpoint, checks the request against the description, and runs the endpoint. A class,
 /// since a value would be copied for each request.
 final class Responder: Sendable {
-    /// The facts about a request that are known while it is answered.
-    private struct Progress {
-        var operationID = ""
+    /// A request, and the facts that become known while it is answered. For the request's task alone.
+    private final class Call {
+        let request: HTTPRequest
+        let body: RequestBody
+        let match: RouteTable.Match
+        let client: Client
+        let isGuest: Bool
+        let refusal: Problem?
         var isBodyRead = false
-        var reportsHealth = false
+
+        init(
+            _ request: HTTPRequest, _ body: RequestBody, _ match: RouteTable.Match, _ client: Client,
+            _ refusal: Problem?
+        ) {
+            (self.request, self.body, self.match, self.client, self.refusal) = (request, body, match, client, refusal)
+            isGuest = client.isGuest()
+        }
     }
+
+    private static let noSniffing = HTTPField(name: .xContentTypeOptions, value: "nosniff")
 
     private let api: API
     private let routes: RouteTable
@@ -38,113 +52,99 @@ final class Responder: Sendable {
     ///
     /// Throws only the errors that the connection throws while the body is read.
     ///
-    /// - Parameters:
-    ///   - refusal: a problem that the connection has found. It becomes the answer, and the observer learns of it as of
-    ///     any answer.
-    ///   - bodyWanted: called before the body is read. Not called if the body is not read.
+    /// - Parameter refusal: a problem that the connection has found. It becomes the answer, and the observer learns of
+    ///   it as of any answer.
     func respond(
-        to request: Request, from client: Client = Client(), refusal: Problem? = nil, bodyWanted: () -> Void = {}
+        to request: HTTPRequest, body: RequestBody = RequestBody(buffer: ByteBuffer()), from client: Client = Client(),
+        refusal: Problem? = nil
     ) async throws -> Response {
-        let (match, parent) = (routes.match(request.method, request.uri.path), TraceParent(request.headers))
-        guard parent != nil || tracer != nil else {
-            return try await observe(request, match, client, refusal, bodyWanted)
-        }
+        let call = Call(request, body, routes.match(request.method, request.pathBytes), client, refusal)
+        let parent = TraceParent(request.headerFields)
+        guard parent != nil || tracer != nil else { return try await observe(call) }
         return try await TraceParent.$current.withValue(parent) {
-            guard let tracer else { return try await observe(request, match, client, refusal, bodyWanted) }
-            return try await tracer.trace(request, route: match.route) {
-                try await observe(request, match, client, refusal, bodyWanted)
-            }
+            guard let tracer else { return try await observe(call) }
+            return try await tracer.trace(request, route: call.match.route) { try await observe(call) }
         }
     }
 
     /// Answers a request, and tells the observer.
-    private func observe(
-        _ request: Request, _ match: RouteTable.Match, _ client: Client, _ refusal: Problem?, _ bodyWanted: () -> Void
-    ) async throws -> Response {
+    private func observe(_ call: Call) async throws -> Response {
         let start = ContinuousClock.now
-        var progress = Progress()
         var response: Response
         var status: Int?
         observer.requestBegan()
         defer {
             observer.requestEnded(
                 EndedRequest(
-                    method: request.method, operationID: progress.operationID, status: status,
+                    method: call.request.method, operationID: call.match.operationID, status: status,
                     duration: ContinuousClock.now - start))
         }
         do {
-            response = try await answer(request, match, client, refusal, &progress, bodyWanted)
+            response = try await answer(call)
         } catch let problem as Problem {
             response = problem.response()
         }
         // The answer to a successful write is always sent, so the client learns of the change.
-        if request.method.isRead || response.status.code >= 400, !progress.reportsHealth,
-            response.body.contentLength ?? 0 >= SharedRoom.minimumBytes, !client.hasRoom()
+        if response.body.contentLength ?? 0 >= SharedRoom.minimumBytes, !call.match.reportsHealth,
+            call.request.method.isRead || response.status.code >= 400, !call.client.hasRoom()
         {
             response = Problem.crowded.response()
         }
         status = response.status.code
-        response.headers[.xContentTypeOptions] = "nosniff"
-        browsers.complete(&response.headers, for: request)
-        if client.isGuest || !progress.isBodyRead && request.hasLongBody { response.headers[.connection] = "close" }
+        response.headers.append(Self.noSniffing)
+        browsers.complete(&response.headers, for: call.request)
+        if call.isGuest || !call.isBodyRead && call.request.hasLongBody { response.headers[.connection] = "close" }
         return response
     }
 
-    private func answer(
-        _ request: Request, _ match: RouteTable.Match, _ client: Client, _ refusal: Problem?,
-        _ progress: inout Progress,
-        _ bodyWanted: () -> Void
-    ) async throws -> Response {
-        // The observer learns the operation of refused requests too.
-        if case .endpoint(let found, _) = match { progress.operationID = found.operation.id }
-        progress.reportsHealth = match.reportsHealth
-        if let refusal { throw refusal }
-        if client.isGuest, !match.reportsHealth { throw Problem.crowded }
+    private func answer(_ call: Call) async throws -> Response {
+        if let refusal = call.refusal { throw refusal }
+        if call.isGuest, !call.match.reportsHealth { throw Problem.crowded }
         // Browsers send preflight requests without a token.
-        if let answer = browsers.preflight(request) { return answer }
-        if !match.isOpen { try browsers.checkHost(of: request) }
-        try browsers.checkOrigin(of: request)
-        // The token comes before 404 and 405, so a stranger cannot tell which paths exist.
-        if !match.isOpen { try checkAccess(of: request, client, isAdmin: match.isAdmin) }
-
-        let endpoint: Endpoint
-        let segments: [Substring.UTF8View]
-        switch match {
-        case .nothing: throw Problem.notFound
-        case .methodNotAllowed(let allow): throw Problem.methodNotAllowed(allow: allow)
-        case .endpoint(let found, let parameters): (endpoint, segments) = (found, parameters)
-        }
-        if !endpoint.operation.isAlwaysServed, let refusal = api.refusal() { throw refusal }
-
+        if let answer = browsers.preflight(call.request) { return answer }
+        let (endpoint, segments) = try admit(call)
         var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
-        var arguments = Arguments(client: client)
+        var arguments = Arguments(client: call.client)
         if !endpoint.operation.answer.events.isEmpty {
-            arguments.isStillAllowed = { [tokens, refusal = api.refusal] in
+            arguments.isStillAllowed = { [tokens, refusal = api.refusal, request = call.request] in
                 tokens?.refusal(of: request) == nil && refusal() == nil
             }
         }
-        var reader = ParameterReader(request: request, pathSegments: segments)
-        for parameter in endpoint.operation.parameters {
-            arguments.parameters.append((parameter.name, reader.read(parameter, &faults)))
-        }
+        var reader = ParameterReader(request: call.request, pathSegments: segments)
+        arguments.parameters = endpoint.operation.parameters.map { ($0.name, reader.read($0, &faults)) }
         if let schema = endpoint.operation.body {
-            try request.checkBodyIsJSON(maximumBytes: limits.maximumBodyBytes)
-            progress.isBodyRead = true
-            bodyWanted()
-            let bytes = try await readBody(of: request)
-            arguments.body = try Self.read(bytes, schema, &faults)
+            try call.request.checkBodyIsJSON(maximumBytes: limits.maximumBodyBytes)
+            call.isBodyRead = true
+            if call.request.headerFields.contains(.expect) { call.client.askForBody() }
+            arguments.body = try Self.read(try await collect(call.body), schema, &faults)
         }
         guard faults.list.isEmpty else { throw Problem.invalid(faults) }
         do {
             return try await endpoint.run(arguments)
         } catch {
             let problem = api.problem(for: error)
-            if problem.isFault { observer.operationFailed(error, operationID: progress.operationID) }
+            if problem.isFault { observer.operationFailed(error, operationID: endpoint.operation.id) }
             throw problem
         }
     }
 
-    private func checkAccess(of request: Request, _ client: Client, isAdmin: Bool) throws(Problem) {
+    /// The endpoint that may serve the request, and the segments of the path that stand for parameters.
+    private func admit(_ call: Call) throws(Problem) -> (Endpoint, [Substring.UTF8View]) {
+        let (request, match) = (call.request, call.match)
+        if !match.isOpen { try browsers.checkHost(of: request) }
+        try browsers.checkOrigin(of: request)
+        // The token comes before 404 and 405, so a stranger cannot tell which paths exist.
+        if !match.isOpen { try checkAccess(of: request, call.client, isAdmin: match.isAdmin) }
+        switch match {
+        case .nothing: throw .notFound
+        case .methodNotAllowed(let allow): throw .methodNotAllowed(allow: allow)
+        case .endpoint(let endpoint, let segments):
+            if !endpoint.operation.isAlwaysServed, let refusal = api.refusal() { throw refusal }
+            return (endpoint, segments)
+        }
+    }
+
+    private func checkAccess(of request: HTTPRequest, _ client: Client, isAdmin: Bool) throws(Problem) {
         if let refusal = (isAdmin ? api.adminTokens ?? tokens : tokens)?.refusal(of: request) {
             if refusal == .unknown { observer.tokenRefused(client: client.address()) }
             throw refusal.problem(realm: api.title)
@@ -153,9 +153,9 @@ final class Responder: Sendable {
     }
 
     /// Throws when the body exceeds `maximumBodyBytes`, whatever length the client has announced.
-    private func readBody(of request: Request) async throws -> ByteBuffer {
+    private func collect(_ chunks: RequestBody) async throws -> ByteBuffer {
         var body = ByteBuffer()
-        for try await var chunk in request.body {
+        for try await var chunk in chunks {
             if body.readableBytes == 0 { body = chunk } else { body.writeBuffer(&chunk) }
             guard body.readableBytes <= limits.maximumBodyBytes else {
                 throw Problem.tooLarge(limit: limits.maximumBodyBytes)
@@ -180,20 +180,20 @@ final class Responder: Sendable {
     }
 }
 
-extension Request {
+extension HTTPRequest {
     /// Whether an unread body may be so long that closing the connection costs less than reading to its end.
     fileprivate var hasLongBody: Bool {
-        if headers.contains(.transferEncoding) { return true }
-        guard let length = headers.value(of: .contentLength) else { return false }
+        if headerFields.contains(.transferEncoding) { return true }
+        guard let length = headerFields.value(of: .contentLength) else { return false }
         // After an early answer, a client with `Expect: 100-continue` may leave out the body and send its next request.
-        return (Int(length) ?? .max) > (headers.contains(.expect) ? 0 : 64 << 10)
+        return (Int(length) ?? .max) > (headerFields.contains(.expect) ? 0 : 64 << 10)
     }
 
     /// Checks the headers that concern the body, before any of the body is read.
     fileprivate func checkBodyIsJSON(maximumBytes: Int) throws(Problem) {
-        let length = headers.value(of: .contentLength).map { Int($0) ?? .max }
-        guard headers.contains(.transferEncoding) || (length ?? 0) > 0 else { throw .bodyRequired }
-        if let type = headers.value(of: .contentType), !type.isJSONMediaType { throw .unsupportedMediaType }
+        let length = headerFields.value(of: .contentLength).map { Int($0) ?? .max }
+        guard headerFields.contains(.transferEncoding) || (length ?? 0) > 0 else { throw .bodyRequired }
+        if let type = headerFields.value(of: .contentType), !type.isJSONMediaType { throw .unsupportedMediaType }
         if let length, length > maximumBytes { throw .tooLarge(limit: maximumBytes) }
     }
 }

@@ -14,6 +14,9 @@ struct RouteTable: Sendable {
         /// The path in the description of the operation.
         var route: String? { if case .endpoint(let endpoint, _) = self { endpoint.operation.path } else { nil } }
 
+        /// Empty if no operation has the path and the method.
+        var operationID: String { if case .endpoint(let endpoint, _) = self { endpoint.operation.id } else { "" } }
+
         /// Whether the request needs no token.
         var isOpen: Bool {
             switch self {
@@ -87,8 +90,8 @@ struct RouteTable: Sendable {
 
     /// `HEAD` finds the endpoint of `GET`. `path` has no query. It may begin with the base path, since some proxies
     /// keep the base path and others remove it.
-    func match(_ method: HTTPRequest.Method, _ path: String) -> Match {
-        var parts = path[...].utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+    func match(_ method: HTTPRequest.Method, _ path: Substring.UTF8View) -> Match {
+        var parts = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
         guard parts.count > 1, parts.removeFirst().isEmpty else { return .nothing }
         if !base.isEmpty, parts.count >= base.count, zip(base, parts).allSatisfy({ $1.elementsEqual($0.utf8) }) {
             // The base path alone means the root, unless the API has that path itself.

@@ -43,11 +43,12 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private let limits: HTTPLimits
     private let date: HTTPDate
     private let isHTTP2: Bool
-    private let turns: AsyncStream<HeldRequests.Turn>.Continuation
     /// `nil` for HTTP/2: `SecureChannel` tells the place of each stream.
     private let place: ConnectionPlace?
     private var context: ChannelHandlerContext?
     private var held: HeldRequests
+    /// The connection's task, while it waits for a request.
+    private var task: UnsafeContinuation<HeldRequests.Turn?, Never>?
     private let output: AnswerOutput
     private var watch: ConnectionWatch
     private var input = Input.open {
@@ -60,11 +61,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private var hasClientClosed = false
     private var isShuttingDown = false
 
-    init(
-        _ channel: any Channel, turns: AsyncStream<HeldRequests.Turn>.Continuation, limits: HTTPLimits,
-        common: CommonRoom, date: HTTPDate, isHTTP2: Bool
-    ) {
-        (self.turns, self.limits, self.date, self.isHTTP2) = (turns, limits, date, isHTTP2)
+    init(_ channel: any Channel, limits: HTTPLimits, common: CommonRoom, date: HTTPDate, isHTTP2: Bool) {
+        (self.limits, self.date, self.isHTTP2) = (limits, date, isHTTP2)
         let place = (isHTTP2 ? channel.parent : channel).flatMap { common.places.place(of: $0) }
         self.place = isHTTP2 ? nil : place
         held = HeldRequests(
@@ -83,10 +81,20 @@ final class ConnectionHandler: ChannelDuplexHandler {
         watch.stop()
         dropRequests()
         output.resume(throwing: ChannelError.ioOnClosedChannel)
-        turns.finish()
+        dismissTask()
     }
 
     // MARK: Requests
+
+    /// Resumes `task` with the next request when its turn has come, or with `nil` when the connection has ended.
+    func waitForTurn(_ task: UnsafeContinuation<HeldRequests.Turn?, Never>) {
+        guard let context else { return task.resume(returning: nil) }
+        self.task = task
+        if held.count > 0 { goOn(context) }
+    }
+
+    /// Ends the task's wait for a turn, if it waits.
+    func dismissTask() { task.take()?.resume(returning: nil) }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let part = unwrapInboundIn(data)
@@ -165,9 +173,9 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// Takes the next step that the state allows.
     private func goOn(_ context: ChannelHandlerContext) {
         if !isAnswering, held.count > 0 {
-            if context.channel.isWritable, let turn = held.beginTurn() {
+            if task != nil, context.channel.isWritable, let turn = held.beginTurn() {
                 isAnswering = true
-                turns.yield(turn)
+                task.take()?.resume(returning: turn)
             }
         } else if !isAnswering {
             switch input {
@@ -294,16 +302,5 @@ final class ConnectionHandler: ChannelDuplexHandler {
             endInput(.ended, Problem.tooSlow)
         }
         setTimer(context)
-    }
-}
-
-extension Problem {
-    /// The head of an answer with this problem, after which the connection ends.
-    fileprivate func lastAnswer(date: String) -> HTTPResponse {
-        var head = response().head
-        head.headerFields[.date] = date
-        head.headerFields[.xContentTypeOptions] = "nosniff"
-        head.headerFields[.connection] = "close"
-        return head
     }
 }

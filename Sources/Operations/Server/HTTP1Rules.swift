@@ -53,7 +53,7 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
         let fields = Fields(head.headers)
         let (isOld, isHead) = (head.version != .http1_1, head.method == .HEAD)
         guard isOld ? fields.areSoundInHTTP10 : fields.areSound,
-            var request = try? HTTPRequest(head, secure: false, splitCookie: false)
+            var request = try? Self.convert(head, host: fields.host)
         else {
             isRefused = true
             let problem: Problem = !isOld && fields.haveUnknownCoding ? .unknownCoding : .unreadable
@@ -64,6 +64,16 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
         }
         pending.append(Pending(isOld: isOld, isHead: isHead, awaitsContinue: !isOld && fields.awaitContinue))
         context.fireChannelRead(wrapInboundOut(.head(request)))
+    }
+
+    /// The library parses each target as a URL, in case it names a host. A target that begins with a slash names none.
+    private static func convert(_ head: HTTPRequestHead, host: String?) throws -> HTTPRequest {
+        guard head.uri.utf8.first == UInt8(ascii: "/") else {
+            return try HTTPRequest(head, secure: false, splitCookie: false)
+        }
+        return HTTPRequest(
+            method: try HTTPRequest.Method(head.method), scheme: "http", authority: host, path: head.uri,
+            headerFields: HTTPFields(head.headers, splitCookie: false))
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
@@ -100,6 +110,7 @@ private struct Fields {
     private var hostCount = 0
     private var areHostsSound = true
     private var codings: [String] = []
+    private(set) var host: String?
     private(set) var awaitContinue = false
     private(set) var offersUpgrade = false
 
@@ -109,7 +120,7 @@ private struct Fields {
             switch name.utf8.count {
             case 4:
                 guard name.lowercased() == "host" else { break }
-                hostCount += 1
+                (host, hostCount) = (value, hostCount + 1)
                 areHostsSound = areHostsSound && HostField.isSound(value)
             case 6: if name.lowercased() == "expect" { awaitContinue = value.lowercased() == "100-continue" }
             case 7: if name.lowercased() == "upgrade" { offersUpgrade = true }

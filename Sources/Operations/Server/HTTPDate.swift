@@ -1,22 +1,23 @@
 internal import Foundation
+internal import HTTPTypes
 
-/// The current time as HTTP writes it. The text is made once a second.
+/// The header `Date` with the current time. The field is made once a second.
 ///
 /// `@unchecked Sendable`: all mutable state is accessed only under `lock`.
 final class HTTPDate: @unchecked Sendable {
     private let lock = NSLock()
     private var second: Int = .min
-    private var text = ""
+    private var field = HTTPField(name: .date, value: "")
 
-    var now: String {
+    var now: HTTPField {
         var time = timespec()
         clock_gettime(CLOCK_REALTIME_COARSE, &time)
         return lock.withLock {
             if time.tv_sec != second {
                 second = time.tv_sec
-                text = Self.text(second: second)
+                field.value = Self.text(second: second)
             }
-            return text
+            return field
         }
     }
 

@@ -15,7 +15,8 @@ struct HeldRequests {
         let body: RequestBody
     }
 
-    private struct Held {
+    /// One request. It is a class, so that a look into the queue does not copy it.
+    private final class Held {
         let head: HTTPRequest
         var body = ByteBuffer()
         /// `nil` while more of the body is awaited.
@@ -25,9 +26,13 @@ struct HeldRequests {
         var bytes: Int
         let freeBytes: Int
 
+        init(_ head: HTTPRequest, freeBytes: Int) {
+            (self.head, bytes, self.freeBytes) = (head, head.heldBytes, freeBytes)
+        }
+
         var countedBytes: Int { max(0, bytes - freeBytes) }
 
-        mutating func handOver() {
+        func handOver() {
             guard let end, let reader else { return }
             reader.yield(with: end.map { body })
             reader.finish()
@@ -50,7 +55,7 @@ struct HeldRequests {
 
     /// Adds a new request. Returns `false`, and changes nothing, if there is no room for its header.
     mutating func begin(_ head: HTTPRequest) -> Bool {
-        let request = Held(head: head, bytes: head.heldBytes, freeBytes: requests.isEmpty ? Self.freeBytes : 0)
+        let request = Held(head, freeBytes: requests.isEmpty ? Self.freeBytes : 0)
         guard share.take(request.countedBytes) else { return false }
         requests.append(request)
         return true
@@ -58,31 +63,31 @@ struct HeldRequests {
 
     /// Adds a part of the newest request's body. Returns `false`, and changes nothing, if there is no room. A body ends
     /// with the part that makes it too long, and later parts are dropped.
-    mutating func add(_ part: ByteBuffer) -> Bool {
-        guard let index = unfinished else { return true }
-        let bytes = requests[index].bytes + part.readableBytes
-        guard share.take(max(0, bytes - requests[index].freeBytes) - requests[index].countedBytes) else { return false }
-        requests[index].bytes = bytes
+    func add(_ part: ByteBuffer) -> Bool {
+        guard let request = unfinished else { return true }
+        let bytes = request.bytes + part.readableBytes
+        guard share.take(max(0, bytes - request.freeBytes) - request.countedBytes) else { return false }
+        request.bytes = bytes
         // A copy, since a small part would keep the whole buffer that it arrived in.
-        requests[index].body.writeImmutableBuffer(part)
-        if requests[index].body.readableBytes > maximumBodyBytes { endBody(.success(())) }
+        request.body.writeImmutableBuffer(part)
+        if request.body.readableBytes > maximumBodyBytes { endBody(.success(())) }
         return true
     }
 
     /// Ends the body of the newest request, if that is still awaited. Its reader gets the body or the error.
-    mutating func endBody(_ end: Result<Void, any Error>) {
-        guard let index = unfinished else { return }
-        requests[index].end = end
-        requests[index].handOver()
+    func endBody(_ end: Result<Void, any Error>) {
+        guard let request = unfinished else { return }
+        request.end = end
+        request.handOver()
     }
 
     /// The oldest request, for its answer. Call this once for each request.
-    mutating func beginTurn() -> Turn? {
+    func beginTurn() -> Turn? {
         guard let request = requests.first else { return nil }
         if case .success = request.end { return Turn(head: request.head, body: RequestBody(buffer: request.body)) }
         let (body, reader) = AsyncThrowingStream.makeStream(of: ByteBuffer.self)
-        requests[requests.startIndex].reader = reader
-        requests[requests.startIndex].handOver()
+        request.reader = reader
+        request.handOver()
         return Turn(head: request.head, body: RequestBody(asyncSequence: body))
     }
 
@@ -95,11 +100,7 @@ struct HeldRequests {
         while !requests.isEmpty { end() }
     }
 
-    private var unfinished: CircularBuffer<Held>.Index? {
-        guard !requests.isEmpty else { return nil }
-        let index = requests.index(before: requests.endIndex)
-        return requests[index].end == nil ? index : nil
-    }
+    private var unfinished: Held? { requests.last.flatMap { $0.end == nil ? $0 : nil } }
 }
 
 extension HTTPRequest {

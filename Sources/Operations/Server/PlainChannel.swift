@@ -35,23 +35,20 @@ struct PlainChannel: ServerChildChannel {
     func handle(value connection: ServedConnection, logger: Logger) async {
         let (channel, isHTTP2) = (connection.channel, connection.isHTTP2)
         let unsent = common.unsent.share(of: channel.remoteAddress.flatMap { ClientNetwork($0) })
-        let client = Client(
-            isThere: { channel.isActive }, address: { channel.remoteAddress }, hasRoom: { !unsent.isUsedUp },
-            cut: { channel.close(promise: nil) })
         let placed = isHTTP2 ? channel.parent ?? channel : channel
-        await connection.serve { request in
-            var client = client
-            client.isGuest = common.places.isGuest(placed)
+        let client = Client(
+            isThere: { channel.isActive }, address: { channel.remoteAddress },
+            isGuest: { [places = common.places] in places.isGuest(placed) }, hasRoom: { !unsent.isUsedUp },
+            askForBody: { if !isHTTP2 { channel.triggerUserOutboundEvent(HTTP1Rules.BodyWanted(), promise: nil) } },
+            cut: { channel.close(promise: nil) })
+        await connection.serve { request, body in
             // The decoder of HTTP/1 refuses long headers itself. The decoder of HTTP/2 checks only the sum of all fields,
             // and its limit is 16 KiB until the client has confirmed the server's settings.
-            let refusal: Problem? = isHTTP2 && !limits.allow(request.headers) ? .headersTooLarge : nil
-            var response = try await responder.respond(to: request, from: client, refusal: refusal) {
-                guard !isHTTP2, request.headers.contains(.expect) else { return }
-                channel.triggerUserOutboundEvent(HTTP1Rules.BodyWanted(), promise: nil)
-            }
-            response.headers.append(HTTPField(name: .date, value: date.now))
+            let refusal: Problem? = isHTTP2 && !limits.allow(request.headerFields) ? .headersTooLarge : nil
+            var response = try await responder.respond(to: request, body: body, from: client, refusal: refusal)
+            response.headers.append(date.now)
             // `HTTP1Rules` has put this field into each request after which the connection ends.
-            if request.headers.value(of: .connection) == "close" { response.headers[.connection] = "close" }
+            if request.headerFields.value(of: .connection) == "close" { response.headers[.connection] = "close" }
             return response
         }
     }

@@ -5,35 +5,36 @@ internal import NIOCore
 
 /// A connection of HTTP/1, or a stream of HTTP/2, as its task sees it: requests come one at a time, and each gets an
 /// answer.
-struct ServedConnection: ServerChildChannelValue {
+final class ServedConnection: ServerChildChannelValue {
+    typealias Respond = @Sendable (HTTPRequest, RequestBody) async throws -> Response
+
     let channel: any Channel
     let isHTTP2: Bool
     private let handler: NIOLoopBound<ConnectionHandler>
-    private let turns: AsyncStream<HeldRequests.Turn>
 
     /// Adds the last handler to the pipeline. Call this on the channel's event loop.
     init(_ channel: any Channel, limits: HTTPLimits, common: CommonRoom, date: HTTPDate, isHTTP2: Bool) throws {
-        let (turns, continuation) = AsyncStream.makeStream(of: HeldRequests.Turn.self)
-        let handler = ConnectionHandler(
-            channel, turns: continuation, limits: limits, common: common, date: date, isHTTP2: isHTTP2)
+        let handler = ConnectionHandler(channel, limits: limits, common: common, date: date, isHTTP2: isHTTP2)
         try channel.pipeline.syncOperations.addHandler(handler)
-        (self.channel, self.isHTTP2, self.turns) = (channel, isHTTP2, turns)
+        (self.channel, self.isHTTP2) = (channel, isHTTP2)
         self.handler = NIOLoopBound(handler, eventLoop: channel.eventLoop)
     }
 
     /// Answers requests until the connection has ended. A cancellation closes the connection.
-    func serve(_ respond: @Sendable (Request) async throws -> Response) async {
+    func serve(_ respond: Respond) async {
         await withTaskCancellationHandler {
             await withTaskExecutorPreference(LoopExecutor(channel.eventLoop)) { await answerAll(respond) }
         } onCancel: {
+            // The close may wait for the client to take the last answer.
+            onLoop { $0.dismissTask() }
             channel.close(promise: nil)
         }
     }
 
-    @concurrent private func answerAll(_ respond: @Sendable (Request) async throws -> Response) async {
-        for await turn in turns {
+    @concurrent private func answerAll(_ respond: Respond) async {
+        while !Task.isCancelled, let turn = await withUnsafeContinuation({ task in onLoop { $0.waitForTurn(task) } }) {
             do {
-                let response = try await respond(Request(head: turn.head, body: turn.body))
+                let response = try await respond(turn.head, turn.body)
                 let writer = Writer(connection: self, head: response.head, restBytes: response.body.contentLength)
                 if turn.head.method == .head { writer.end() } else { try await response.body.write(writer) }
             } catch {
@@ -42,8 +43,9 @@ struct ServedConnection: ServerChildChannelValue {
         }
     }
 
+    @inline(__always)
     private func onLoop(_ body: @escaping @Sendable (ConnectionHandler) -> Void) {
-        let loop = channel.eventLoop
+        let loop = handler.eventLoop
         if loop.inEventLoop { body(handler.value) } else { loop.execute { [handler] in body(handler.value) } }
     }
 

@@ -101,7 +101,7 @@ extension FuzzTarget {
     private static func checkPath(_ input: [UInt8]) throws {
         let path = URI(String(decoding: input, as: UTF8.self)).path
         for text in [path, String(decoding: input, as: UTF8.self)] {
-            guard case .endpoint(let endpoint, let raw) = routes.match(.get, text) else { continue }
+            guard case .endpoint(let endpoint, let raw) = routes.match(.get, text[...].utf8) else { continue }
             for (parameter, raw) in zip(endpoint.operation.parameters, raw) {
                 guard let decoded = PercentEncoding.decode(raw) else { continue }
                 let encoded = decoded.utf8.map { "%\(String($0 >> 4, radix: 16))\(String($0 & 15, radix: 16))" }
@@ -121,7 +121,7 @@ extension FuzzTarget {
         let head = HTTPRequest(
             method: .get, scheme: "http", authority: "x", path: "/todos?" + String(decoding: input, as: UTF8.self))
         var reader = ParameterReader(
-            request: Request(head: head, body: RequestBody(buffer: ByteBuffer())), pathSegments: [])
+            request: head, pathSegments: [])
         var (arguments, faults) = (Arguments(), RequestFaults())
         for parameter in Operation.listTodos.parameters {
             arguments.parameters.append((parameter.name, reader.read(parameter, &faults)))
@@ -158,15 +158,14 @@ extension FuzzTarget {
         head.headerFields[.origin] = origin
         // The type for requests removes control characters.
         let host = head.authority ?? ""
-        let request = Request(head: head, body: RequestBody(buffer: ByteBuffer()))
-        if (try? rules.checkOrigin(of: request)) != nil {
+        if (try? rules.checkOrigin(of: head)) != nil {
             // A value that does not fit into a header was not set, or was changed.
             let sent = head.headerFields[.origin]?.lowercased()
             let own = ["http://", "https://"].map { $0 + host.lowercased() }
             try require(
                 sent == nil || sent == "https://app.example" || own.contains(sent ?? ""), "\(origin) writes to \(host)")
         }
-        guard HostField.isSound(host), !host.hasPrefix("["), (try? rules.checkHost(of: request)) != nil else { return }
+        guard HostField.isSound(host), !host.hasPrefix("["), (try? rules.checkHost(of: head)) != nil else { return }
         var name = host.lowercased().prefix { $0 != ":" }
         if name.hasSuffix(".") { name.removeLast() }
         let isAddress = name.split(separator: ".").count == 4 && name.allSatisfy { $0 == "." || $0.isNumber }

@@ -51,9 +51,9 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
         switch try await service.create(externID: externID, text: text) {
         case .exists(let todo): throw Problem.duplicate(of: todo, at: todo.map(path))
         case .created(let todo):
-            var response = Response.json(.created, todo)
-            response.headers[.location] = path(of: todo)
-            return response
+            var headers = HTTPFields.json(EntityTag(todo.version))
+            headers.append(HTTPField(name: .location, value: path(of: todo)))
+            return .json(.created, .json(todo), headers)
         }
     }
 
@@ -81,7 +81,7 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
                 try arguments.address, text: arguments.body.string("todo"),
                 isCompleted: arguments.body.boolean("completed"), if: condition)
             guard let todo else { throw Problem.noSuchTodo }
-            return .json(.ok, todo)
+            return .json(.ok, .json(todo), .json(EntityTag(todo.version)))
         } catch StoreError.unlike(let todo) {
             throw Problem.invalid(fixed.faults(against: todo, in: arguments.body))
         }
@@ -105,12 +105,5 @@ extension Arguments {
             case .boolean, nil: throw Problem.unexpected
             }
         }
-    }
-}
-
-extension Response {
-    /// An answer with a todo and its tag.
-    fileprivate static func json(_ status: HTTPResponse.Status, _ todo: Todo) -> Response {
-        .json(status, .json(todo), .json(EntityTag(todo.version)))
     }
 }

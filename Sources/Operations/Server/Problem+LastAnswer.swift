@@ -1,0 +1,13 @@
+internal import HTTPTypes
+internal import Hummingbird
+
+extension Problem {
+    /// The head of an answer with this problem, after which the connection ends.
+    func lastAnswer(date: HTTPField) -> HTTPResponse {
+        var head = response().head
+        head.headerFields.append(date)
+        head.headerFields[.xContentTypeOptions] = "nosniff"
+        head.headerFields[.connection] = "close"
+        return head
+    }
+}
