@@ -30,7 +30,7 @@ docs: install-for-tests
 
 # With Swift's libraries inside, the executable needs no Swift on its machine, and takes less memory and time.
 build: install
-	swift build -c release --product auto-cluster-sync --static-swift-stdlib
+	swift build -c release --product auto-cluster-sync --static-swift-stdlib --toolset toolset.json
 
 dist: build install-for-packages
 	scripts/make-dist

@@ -15,10 +15,14 @@ let inlined: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .whe
 /// For the engines, the store and the simulator. Without optimisation, simulated clusters take seven times as long.
 let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
-/// No library looks up symbols of the program. With packed relocations a start reads 3 MB less.
+/// No library looks up symbols of the program. With packed relocations a start reads 3 MB less. The functions that
+/// a node uses lie side by side, if the build has `--toolset toolset.json`: see docs/scale.md.
 let compact: LinkerSetting = .unsafeFlags(
-    ["-use-ld=lld"] + ["--no-export-dynamic", "--icf=safe", "-zpack-relative-relocs"].flatMap { ["-Xlinker", $0] },
-    .when(configuration: .release))
+    ["-use-ld=lld"]
+        + [
+            "--no-export-dynamic", "--icf=safe", "-zpack-relative-relocs", "--no-warn-symbol-ordering",
+            "--symbol-ordering-file=\(Context.packageDirectory)/Sources/Executable/symbol-order.txt",
+        ].flatMap { ["-Xlinker", $0] }, .when(configuration: .release))
 
 let livePage: [Resource] = [
     "live.html", "live.css", "live-view.js", "live-node.js", "live-cluster.js", "live-rates.js", "live-range.js",
@@ -182,7 +186,7 @@ let package = Package(
             ], path: "Sources/App", exclude: ["DESIGN.md"], resources: livePage, swiftSettings: strict),
         .executableTarget(
             name: "Executable", dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
-            swiftSettings: strict, linkerSettings: [compact]),
+            exclude: ["symbol-order.txt"], swiftSettings: strict, linkerSettings: [compact]),
         // The conformance suite of transports, for plugins outside of this package too.
         .target(
             name: "TransportConformance", dependencies: ["Transport", "TransportKit"], exclude: ["DESIGN.md"],

@@ -8,12 +8,13 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
-COPY Package.swift Package.resolve[d] ./
+COPY Package.swift Package.resolve[d] toolset.json ./
 COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
 COPY scripts/make-dist scripts/
-RUN swift build -c release --product auto-cluster-sync --static-swift-stdlib && scripts/make-dist /dist
+RUN swift build -c release --product auto-cluster-sync --static-swift-stdlib --toolset toolset.json \
+    && scripts/make-dist /dist
 
 FROM debian:bookworm-slim
 RUN apt-get update \
