@@ -52,6 +52,10 @@ extension RootCommand {
         if let only = arguments.first, arguments.count == 1, ["-help", "--help", "help"].contains(only) {
             return Exit(status: 0, text: help.endingInNewline)
         }
+        if let flags = ServeCommand.usualFlags(arguments) {
+            do { try await ServeCommand.run(flags: flags) } catch { return exit(for: error) }
+            return Exit(status: 0)
+        }
         let names = ["help"] + configuration.subcommands.map(name(of:))
         if let first = arguments.first, !first.hasPrefix("-"), !names.contains(first) {
             return Exit(

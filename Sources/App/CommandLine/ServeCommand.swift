@@ -31,9 +31,22 @@ struct ServeCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard !options.keygen else { return KeyAnnouncement(key: try .random()).write() }
+        try await Self.run(flags: options.values)
+    }
+
+    /// Runs a node. `flags`: by name without dashes.
+    static func run(flags: [String: String]) async throws {
         let signals = StopSignals.ofNode()
         OpenFiles.setLimit()
-        try await serve(try options.resolve(), signals)
+        try await serve(try Settings.resolve(flags, transports: .current), signals)
+    }
+
+    /// The flags of the usual command line of a node, `-config FILE`; `nil` for any other one. The argument parser
+    /// would take a sixth of the processor time of a start.
+    static func usualFlags(_ arguments: [String]) -> [String: String]? {
+        guard arguments.count == 2, ["-config", "--config"].contains(arguments[0]), !arguments[1].hasPrefix("-")
+        else { return nil }
+        return ["config": arguments[1]]
     }
 }
 
@@ -48,9 +61,6 @@ struct ServeOptions: ParsableArguments {
 
     @Flag(name: CommandLineNames.both("keygen"), help: "Print a new cluster key and exit.")
     var keygen = false
-
-    /// Reads the configuration file, if the flags name one. Writes nothing, and creates nothing.
-    func resolve() throws(ConfigurationError) -> Settings { try Settings.resolve(values, transports: .current) }
 
     /// The given flags, by name without dashes.
     var values: [String: String] {
