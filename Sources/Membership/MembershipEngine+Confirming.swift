@@ -32,9 +32,13 @@ extension MembershipEngine {
     }
 
     private mutating func startConfirming(_ slot: Int) {
+        var timeout = configuration.probeTimeout
+        if table[slot].list == .vouched {
+            timeout = rush.firstPingTimeout(timeout, waitingCount: table[.checking].count, at: clock.time)
+        }
         table.move(slot, to: .checking, using: &generator)
         let record = table[slot]
-        let deadline = clock.time + configuration.probeTimeout
+        let deadline = clock.time + timeout
         let sequence = prober.begin(Probe(of: record, stage: .confirming, at: clock.time, deadline: deadline))
         clock.add(.probeStage(sequence), at: deadline)
         stats.confirmingPings += 1
@@ -66,6 +70,7 @@ extension MembershipEngine {
             record.cameAt = now
         }
         table.move(slot, to: .live, using: &generator)
+        rush.noteJoin(knownCount: table.count, liveCount: table.liveCount, at: now)
         noteCluster(of: slot)
         if table[slot].tags.usesSerf { serf.isInUse = true }
         joiner.memberSettled(table[slot].name, nodeID: table[slot].nodeID, address: table[slot].address)

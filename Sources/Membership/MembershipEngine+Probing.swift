@@ -23,7 +23,7 @@ extension MembershipEngine {
     mutating func probeTick() {
         guard !isLeaving else { return }
         clock.add(.probe, in: stretched(probePace))
-        guard let slot = table.nextToProbe(using: &generator) else { return }
+        guard rush.takeProbe(at: clock.time), let slot = table.nextToProbe(using: &generator) else { return }
         let record = table[slot]
         let deadline = clock.time + stretched(configuration.probeTimeout)
         let sequence = prober.begin(Probe(of: record, stage: .direct, at: clock.time, deadline: deadline))

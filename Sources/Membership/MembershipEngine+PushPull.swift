@@ -121,9 +121,14 @@ extension MembershipEngine {
     mutating func pushPullTick(settling: Duration) {
         guard !isLeaving else { return }
         let regular = SWIMFormulas.pushPullInterval(configuration.pushPullInterval, memberCount: clusterSize)
+        let first = configuration.firstPushPullInterval
+        // The series begins anew after a rush, which may have left this node without some members.
+        let settling = rush.takeNote() ? first : settling
         if own.reachability.isInDoubt {
             // The peers' lists show whether other nodes reach this one, so the next one should come soon.
-            clock.add(.pushPull(settling: settling), in: configuration.firstPushPullInterval)
+            clock.add(.pushPull(settling: settling), in: first)
+        } else if rush.isOn(at: clock.time) {
+            return clock.add(.pushPull(settling: first), in: generator.duration(in: (first / 4)...(first / 2)))
         } else if settling < regular {
             clock.add(.pushPull(settling: settling * 2), in: generator.duration(in: (settling / 2)...settling))
         } else {

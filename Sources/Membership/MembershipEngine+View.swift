@@ -96,7 +96,7 @@ extension MembershipEngine {
         let deadline = configuration.probeTimeout * configuration.localHealthLimit
         let pace = configuration.probeInterval / 2
         let windows = configuration.probeTimeout.wholeNanoseconds / configuration.confirmationInterval.wholeNanoseconds
-        return Int(deadline.wholeNanoseconds / max(1, pace.wholeNanoseconds)) + 2
+        return Int(deadline.wholeNanoseconds / max(1, pace.wholeNanoseconds)) + 2 + JoinRush.maxPatientPings
             + ConfirmationLane.maxPings(configuration, clusterSize: memberCount) * (Int(windows) + 2)
     }
 }

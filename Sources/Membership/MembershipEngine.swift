@@ -88,6 +88,7 @@ package struct MembershipEngine: Sendable {
     var own: SelfState
     var table: MemberTable
     var lane: ConfirmationLane
+    var rush: JoinRush
     var prober: Prober
     var suspicions = Suspicions()
     var joiner: SeedJoiner
@@ -112,6 +113,7 @@ package struct MembershipEngine: Sendable {
         own = SelfState(local, at: now)
         table = MemberTable(fixedOrderLimit: Self.smallClusterLimit(configuration))
         lane = ConfirmationLane(configuration)
+        rush = JoinRush(at: now)
         prober = Prober(sequences: sequences, healthLimit: configuration.localHealthLimit)
         joiner = SeedJoiner(configuration: configuration.joining, local: local)
         serf = SerfLayer(isInUse: local.tags.usesSerf)

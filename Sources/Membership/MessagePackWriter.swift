@@ -18,7 +18,12 @@ package struct MessagePackWriter: Sendable {
     package private(set) var bytes: [UInt8]
 
     /// Starts after `prefix`, such as a type byte.
-    package init(prefix: [UInt8] = []) { bytes = prefix }
+    package init(prefix: [UInt8] = []) {
+        bytes = []
+        // A ping fits. More room would stay unused while the message waits in a queue.
+        bytes.reserveCapacity(64)
+        bytes += prefix
+    }
 
     /// Writes nil, `c0`.
     package mutating func writeNil() { bytes.append(0xc0) }
@@ -43,7 +48,10 @@ package struct MessagePackWriter: Sendable {
     }
 
     /// Writes text as UTF-8 in the raw family.
-    package mutating func write(_ text: String) { writeRaw(Array(text.utf8)) }
+    package mutating func write(_ text: String) {
+        var text = text
+        text.withUTF8 { writeRaw($0) }
+    }
 
     /// Writes bytes in the raw family; `nil` as `c0`.
     package mutating func write(_ value: [UInt8]?) {
@@ -72,7 +80,7 @@ package struct MessagePackWriter: Sendable {
         }
     }
 
-    private mutating func writeRaw(_ value: [UInt8]) {
+    private mutating func writeRaw(_ value: some Collection<UInt8>) {
         precondition(value.count <= Int(UInt32.max), "\(value.count) bytes do not fit a raw32")
         if value.count < 32 {
             bytes.append(0xa0 | UInt8(value.count))
