@@ -17,7 +17,8 @@ struct ClusterFounding: Sendable {
 
     /// A large cluster agrees only after it has not grown for this long. Each step makes every node gossip about every
     /// other one, which would take processor time from the joins.
-    private static let rest: Duration = .seconds(2)
+    /// The time is 50 ms for each peer, from 2 s to 10 s, since the nodes of a larger cluster finish further apart.
+    static func rest(peerCount: Int) -> Duration { .milliseconds(50 * min(max(peerCount, 40), 200)) }
     /// The node waits for a rest only this long after its start, since a cluster may never stop growing.
     private static let restingTime: Duration = .seconds(30)
 
@@ -52,10 +53,10 @@ struct ClusterFounding: Sendable {
     /// Notes a change of the members.
     mutating func noteChange(peerCount: Int, at now: EngineInstant) {
         if peerCount > max(self.peerCount, PeerChanges.maxPromptPeers) {
-            restsUntil = min(now + Self.rest, .zero + Self.restingTime)
+            restsUntil = min(now + Self.rest(peerCount: peerCount), .zero + Self.restingTime)
         }
         self.peerCount = peerCount
-        hasten(at: now)
+        if now >= restsUntil { hasten(at: now) }
     }
 
     /// Whether to check now.

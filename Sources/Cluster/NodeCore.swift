@@ -361,7 +361,7 @@ package struct NodeCore: Sendable {
                 out.append(.emit(.replication(told(event))))
                 if case .becameReady = event {
                     out.append(.openAPI)
-                    // The cluster is founded before clients can write data that another cluster would get.
+                    // A small cluster is founded before clients can write data that another cluster would get.
                     founding.hasten(at: moment.time)
                     foundCluster(moment, &out)
                 }

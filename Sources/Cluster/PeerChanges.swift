@@ -8,8 +8,9 @@ internal import Transport
 struct PeerChanges: Sendable {
     /// Up to this number of living members each change is told at once.
     static let maxPromptPeers = 16
-    /// How long changes are gathered in a larger cluster.
-    static let delay: Duration = .milliseconds(50)
+
+    /// How long changes are gathered in a larger cluster: 2 ms for each peer, from 50 ms to 200 ms.
+    static func delay(peerCount: Int) -> Duration { .milliseconds(2 * min(max(peerCount, 25), 100)) }
 
     /// When the gathered changes are told; `nil` when there are none.
     private(set) var deadline: EngineInstant?
@@ -20,7 +21,7 @@ struct PeerChanges: Sendable {
             deadline = nil
             return true
         }
-        if deadline == nil { deadline = now + Self.delay }
+        if deadline == nil { deadline = now + Self.delay(peerCount: peerCount) }
         return false
     }
 

@@ -30,6 +30,8 @@ package struct TimerQueue<Timer: Sendable>: Sendable {
 
     @usableFromInline var heap = Heap<Entry>()
     @usableFromInline var addedCount: UInt64 = 0
+    /// Engines ask for this after each input. A look at the heap would copy a timer.
+    @usableFromInline var firstInstant: EngineInstant?
 
     /// An empty queue.
     @inlinable package init() {}
@@ -37,7 +39,7 @@ package struct TimerQueue<Timer: Sendable>: Sendable {
     /// Number of waiting timers, including obsolete ones.
     @inlinable package var count: Int { heap.count }
     /// When the first timer is due.
-    @inlinable package var earliest: EngineInstant? { heap.min?.instant }
+    @inlinable package var earliest: EngineInstant? { firstInstant }
     /// The timer that is due first.
     @inlinable package var first: Timer? { heap.min?.timer }
 
@@ -45,16 +47,19 @@ package struct TimerQueue<Timer: Sendable>: Sendable {
     @inlinable package mutating func add(_ timer: Timer, at instant: EngineInstant) {
         addedCount += 1
         heap.insert(Entry(instant: instant, number: addedCount, timer: timer))
+        firstInstant = min(firstInstant ?? instant, instant)
     }
 
     /// Removes and returns the first timer that is due at `now`.
     @inlinable package mutating func takeDue(at now: EngineInstant) -> Timer? {
-        guard let first = heap.min, first.instant <= now else { return nil }
+        guard let instant = firstInstant, instant <= now else { return nil }
+        defer { firstInstant = heap.min?.instant }
         return heap.removeMin().timer
     }
 
     /// Keeps only the timers that `isNeeded` holds for.
     @inlinable package mutating func compact(_ isNeeded: (Timer) -> Bool) {
         heap.removeAll { !isNeeded($0.timer) }
+        firstInstant = heap.min?.instant
     }
 }

@@ -58,7 +58,7 @@ struct NodeRulesTests {
         check(node.pass(.milliseconds(100)).saves == 1)
     }
 
-    @Test("Up to 16 members each change is told at once; beyond that the changes of 50 ms are told together")
+    @Test("Up to 16 members each change is told at once; beyond that the changes of 50 to 200 ms are told together")
     func peerChanges() {
         var changes = PeerChanges()
         check(changes.note(peerCount: 16, at: .zero) && changes.deadline == nil)
@@ -67,6 +67,15 @@ struct NodeRulesTests {
         check(!changes.takeDue(at: .zero + .milliseconds(49)))
         check(changes.takeDue(at: .zero + .milliseconds(50)))
         check(!changes.takeDue(at: .zero + .milliseconds(100)) && changes.deadline == nil)
+        for (count, delay) in [(50, 100), (100, 200), (1_000, 200)] {
+            var changes = PeerChanges()
+            check(!changes.note(peerCount: count, at: .zero) && changes.deadline == .zero + .milliseconds(delay))
+        }
+    }
+
+    @Test("The founding of a growing cluster waits 50 ms for each peer, from 2 s to 10 s")
+    func foundingRest() {
+        check([17, 100, 1_000].map(ClusterFounding.rest) == [.seconds(2), .seconds(5), .seconds(10)])
     }
 
     @Test("An invalid message is counted and reported")

@@ -34,10 +34,11 @@ extension VersionChoice {
 
     /// The versions in a tag; `nil`: the tag is malformed.
     package static func versions(ofTag tag: String) -> ClosedRange<UInt8>? {
-        let bounds = tag.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false).map {
-            UInt8(Substring($0))
-        }
-        guard bounds.count == 2, let lowest = bounds[0], let highest = bounds[1], lowest <= highest else { return nil }
+        guard let dash = tag.utf8.firstIndex(of: UInt8(ascii: "-")) else { return nil }
+        let end = tag.utf8[dash...].dropFirst()
+        guard end.first != UInt8(ascii: "-"), let lowest = UInt8(Substring(tag.utf8[..<dash])),
+            let highest = UInt8(Substring(end)), lowest <= highest
+        else { return nil }
         return lowest...highest
     }
 }
