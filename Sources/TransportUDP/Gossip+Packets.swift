@@ -6,10 +6,7 @@ import TransportKit
 extension Gossip {
     /// Returns packets that may be sent at `now`, at most `limit`. Call it until it returns none.
     package mutating func nextPackets(at now: EngineInstant, limit: Int) -> [Packet] {
-        if now >= promptNewsEnd {
-            promptNewsEnd = now + configuration.gossipInterval
-            promptNewsLeft = configuration.maxPromptNews
-        }
+        news.enter(now)
         if let round = nextRound, round <= now { runRound(at: now) }
         var packets: [Packet] = []
         while packets.count < limit, let packet = ready.popFirst() { packets.append(packet) }

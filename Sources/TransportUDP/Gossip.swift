@@ -34,6 +34,8 @@ package struct Gossip: Sendable {
 
     /// The most remembered addresses that are not peers. Messages to further ones are dropped.
     static let maxStrangers = 4_096
+    /// With up to this many peers, all alive messages go out at once.
+    private static let maxCalmPeers = 16
 
     let configuration: GossipConfiguration
     private var generator: SeededGenerator
@@ -49,9 +51,7 @@ package struct Gossip: Sendable {
     var ready = Deque<Packet>()
     var nextRound: EngineInstant?
     var heldBackUntil: EngineInstant?
-    /// The number of alive messages that may still be sent at once until `promptNewsEnd`.
-    var promptNewsLeft: Int
-    var promptNewsEnd = EngineInstant.zero
+    var news: NewsRate
     /// The messages put into packets, by channel.
     private(set) var sent = PerChannel(repeating: TransportStats.Traffic())
     private var drops: [DropCause: Int] = [:]
@@ -61,7 +61,7 @@ package struct Gossip: Sendable {
     package init(configuration: GossipConfiguration = GossipConfiguration(), seed: UInt64) {
         self.configuration = configuration
         generator = SeededGenerator(seed: seed)
-        promptNewsLeft = configuration.maxPromptNews
+        news = NewsRate(configuration)
         waitingParts = PerChannel { WaitingParts(maxBytes: configuration.maxBytes(for: $0)) }
         queues = PerChannel { BroadcastQueue(maxBytes: configuration.maxBytes(for: $0)) }
     }
@@ -207,11 +207,9 @@ extension Gossip {
     /// instead of getting separate packets.
     private mutating func isStorm(_ message: [UInt8], on channel: Channel) -> Bool {
         guard channel == .membership, message.first == PacketCodec.aliveType,
-            peerCount(on: channel) > configuration.directPeers
+            peerCount(on: channel) > Self.maxCalmPeers
         else { return false }
-        guard promptNewsLeft > 0 else { return true }
-        promptNewsLeft -= 1
-        return false
+        return !news.takePrompt()
     }
 
     func transmitLimit(peerCount: Int) -> Int { transmitLimit(nodeCount: peerCount + 1) }

@@ -10,7 +10,7 @@ package struct GossipConfiguration: Hashable, Sendable {
     package var directPeers = 30
     /// With more than `directPeers` peers a broadcast goes to at least this many at once. Default 4.
     package var minFanOut = 4
-    /// The most alive messages that go out at once in each `gossipInterval`, in clusters with more than `directPeers`
+    /// The most alive messages that go out at once in each `gossipInterval`, in clusters with more than 16
     /// peers; further ones share the packets of the next gossip round. Default 4. Without this limit, a thousand nodes
     /// that start together would each send a packet for every member that they meet, to nine peers.
     package var maxPromptNews = 4

@@ -27,12 +27,24 @@ struct GossipLimitTests {
             return (first, parts)
         }
         #expect(counts(peers: 31, on: .membership, type: 4).packets == 4 * 6)
-        #expect(counts(peers: 30, on: .membership, type: 4).packets == 50 * 30)
+        // No repetition waits here, so the fifth message begins a round with three peers.
+        #expect(counts(peers: 17, on: .membership, type: 4).packets == 4 * 17 + 3)
+        #expect(counts(peers: 16, on: .membership, type: 4).packets == 50 * 16)
         #expect(counts(peers: 31, on: .replication, type: 9).packets == 50 * 6)
         // Messages of other types, such as dead (5), are not held back.
         #expect(counts(peers: 31, on: .membership, type: 5).packets == 50 * 6)
         // Each alive message is still sent as often as the transmit limit says.
         #expect(counts(peers: 31, on: .membership, type: 4).parts == 50 * 8)
+    }
+
+    @Test("After 200 ms with more than four alive messages none goes out at once, until 200 ms have had fewer")
+    func lastingStorm() {
+        var news = NewsRate(GossipConfiguration())
+        let prompt = [(0, 5), (200, 5), (400, 4), (600, 5), (1_000, 1)].map { milliseconds, count in
+            news.enter(.zero + .milliseconds(milliseconds))
+            return (0..<count).count { _ in news.takePrompt() }
+        }
+        #expect(prompt == [4, 0, 0, 4, 1])
     }
 
     @Test("Addresses of a flood are forgotten again, also while packets are sent", arguments: [false, true])
