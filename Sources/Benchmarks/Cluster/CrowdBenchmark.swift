@@ -60,8 +60,8 @@ struct CrowdBenchmark: Sendable {
         progress("they start")
         try form(nodes, &found)
         progress("they idle")
-        // Joining causes traffic for some time.
-        usleep(5_000_000)
+        // The cluster is founded some seconds after the last join, which causes traffic.
+        usleep(12_000_000)
         func mean(_ figure: (ProcessFigures) -> Double) -> Double {
             nodes.reduce(0) { $0 + figure($1.figures) } / Double(count)
         }

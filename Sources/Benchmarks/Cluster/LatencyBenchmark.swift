@@ -3,7 +3,11 @@ internal import Reports
 /// Measures how soon a write on one node is visible on the others. The clusters of all transports run at the same time,
 /// and each round measures every cluster.
 struct LatencyBenchmark {
+    private typealias Delays = [(answered: Double, visible: Double)]
+
     private static let warmUpRounds = 50
+    /// After this many writes each node has had its first checkpoint.
+    private static let settlingRounds = 1_000
 
     let fleet: Fleet
     let options: ClusterBenchmark.Options
@@ -18,33 +22,47 @@ struct LatencyBenchmark {
                     3, named: "latency-\(transport)", in: fleet, transport: transport, key: options.key
                 ).cluster)
         }
-        var sincePost = [[Double]](repeating: [], count: clusters.count)
-        var sinceAnswer = sincePost
-        for round in 0..<(Self.warmUpRounds + options.latencyRounds) {
-            if round % 100 == 0 { progress("latency: \(round) writes of \(options.latencyRounds)") }
-            for turn in clusters.indices {
-                let index = (round + turn) % clusters.count
-                let delays = try clusters[index].replicate(round: round)
-                guard round >= Self.warmUpRounds else { continue }
-                sincePost[index].append(delays.visible)
-                sinceAnswer[index].append(delays.visible - delays.answered)
-            }
-        }
-        return report(sincePost, sinceAnswer)
+        let count = options.latencyRounds
+        let first = try measure(clusters, rounds: 0..<(Self.warmUpRounds + count), progress)
+        let start = Self.warmUpRounds + count
+        let later = try measure(clusters, rounds: start..<(max(start, Self.settlingRounds) + count), progress)
+        return report(first, later)
     }
 
-    private func report(_ sincePost: [[Double]], _ sinceAnswer: [[Double]]) -> (BenchmarkReport.Table, Chart) {
+    /// The delays of the last `latencyRounds` rounds, for each cluster.
+    private func measure(
+        _ clusters: [TestedCluster], rounds: Range<Int>, _ progress: (String) -> Void
+    ) throws(BenchmarkError) -> [Delays] {
+        var delays = [Delays](repeating: [], count: clusters.count)
+        for round in rounds {
+            if round % 100 == 0 { progress("latency: \(round) writes") }
+            for turn in clusters.indices {
+                let index = (round + turn) % clusters.count
+                delays[index].append(try clusters[index].replicate(round: round))
+            }
+        }
+        return delays.map { $0.suffix(options.latencyRounds) }
+    }
+
+    private func report(_ first: [Delays], _ later: [Delays]) -> (BenchmarkReport.Table, Chart) {
         var table = BenchmarkReport.Table(
             "Replication, seen from outside (ms)", subject: "from", columns: ["p50", "p99", "p99.9", "most"],
             goals: [.less, .less],
             note: """
                 The time runs from a POST on one of three nodes until a GET has found the todo on both others. The \
                 client creates \(options.latencyRounds) todos, one at a time. The nodes take turns, and the transports \
-                alternate. The client polls the two other nodes, one after the other, without a pause.
+                alternate. The client polls the two other nodes, one after the other, without a pause. The first 800 \
+                commits after a start make SQLite's log longer, which takes more time than to overwrite it. So the \
+                measurement is repeated after \(Self.settlingRounds) writes.
                 """)
         var bars: [BarChart.Bar] = []
         for (index, transport) in options.transports.enumerated() {
-            for (name, samples) in [("POST sent", sincePost[index]), ("POST answered", sinceAnswer[index])] {
+            let rows = [
+                ("POST sent", first[index].map(\.visible)),
+                ("POST answered", first[index].map { $0.visible - $0.answered }),
+                ("POST sent, later", later[index].map(\.visible)),
+            ]
+            for (name, samples) in rows {
                 let percentiles = Percentiles(samples)
                 table.add(
                     "\(transport): \(name)", [percentiles.p50, percentiles.p99, percentiles.p999, percentiles.max])
