@@ -45,6 +45,7 @@ struct HTTP1RulesTests {
         arguments: [
             ("http://x/todos?limit=1", 200), ("http://x/todos?limit=0", 422), ("/todos?limit=0", 422),
             ("//x/todos", 404),
+            ("http://evil.example/todos", 421), ("http://a@x/todos", 400),
         ])
     func target(target: String, status: Int) async throws {
         try await withServer { port, _ in

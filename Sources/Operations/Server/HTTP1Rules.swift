@@ -69,7 +69,14 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     /// The library parses each target as a URL, in case it names a host. A target that begins with a slash names none.
     private static func convert(_ head: HTTPRequestHead, host: String?) throws -> HTTPRequest {
         guard head.uri.utf8.first == UInt8(ascii: "/") else {
-            return try HTTPRequest(head, secure: false, splitCookie: false)
+            var request = try HTTPRequest(head, secure: false, splitCookie: false)
+            // The host of the target counts instead of the field `Host` (RFC 9112 §3.2.2).
+            if let start = head.uri.firstRange(of: "://")?.upperBound {
+                let authority = String(head.uri[start...].prefix { !"/?#".contains($0) })
+                guard HostField.isSound(authority) else { throw Problem.unreadable }
+                request.authority = authority
+            }
+            return request
         }
         return HTTPRequest(
             method: try HTTPRequest.Method(head.method), scheme: "http", authority: host, path: head.uri,
