@@ -48,7 +48,7 @@ package struct MembershipConfiguration: Hashable, Sendable {
 
     /// Time to the first push/pull after the start. Each push/pull doubles it, up to `pushPullInterval`. Default 1 s.
     /// Nodes that start together may have missed news of each other, and need not wait for the regular push/pulls to
-    /// get it.
+    /// get it. The series begins anew after a rush of joins: see `JoinRush`.
     package var firstPushPullInterval: Duration = .seconds(1)
 
     /// An input that comes later than this after `nextDeadline` shows that the process was paused. Default 0.25 s.

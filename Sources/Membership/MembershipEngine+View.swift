@@ -91,7 +91,7 @@ extension MembershipEngine {
     }
 
     /// Most probes that can be under way at once: ordinary ones with the longest deadline at the quickest pace, and
-    /// confirming pings.
+    /// confirming pings, including those that wait longer during a rush of joins.
     private static func maxProbes(_ configuration: MembershipConfiguration, memberCount: Int) -> Int {
         let deadline = configuration.probeTimeout * configuration.localHealthLimit
         let pace = configuration.probeInterval / 2

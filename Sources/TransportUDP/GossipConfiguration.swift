@@ -10,9 +10,10 @@ package struct GossipConfiguration: Hashable, Sendable {
     package var directPeers = 30
     /// With more than `directPeers` peers a broadcast goes to at least this many at once. Default 4.
     package var minFanOut = 4
-    /// The most alive messages that go out at once in each `gossipInterval`, in clusters with more than 16
-    /// peers; further ones share the packets of the next gossip round. Default 4. Without this limit, a thousand nodes
-    /// that start together would each send a packet for every member that they meet, to nine peers.
+    /// The most alive messages that go out at once in each `gossipInterval`, in clusters with more than 16 peers.
+    /// Further ones share the packets of the next gossip round, and so do all of the next interval: see `NewsRate`.
+    /// Default 4. Without this limit, a thousand nodes that start together would each send a packet for every member
+    /// that they meet, to nine peers.
     package var maxPromptNews = 4
     /// Transmissions of one broadcast per power of ten of nodes: memberlist's RetransmitMult. Default 4.
     package var transmitFactor = 4
