@@ -1,21 +1,23 @@
 /// One value for each bucket of a `HashTree`. The 256 values below one top sum take memory only once one of them is set,
 /// so an empty tree costs nothing to make.
-package struct BucketArray<Element> {
-    private let initial: Element
-    private var tops = [[Element]](repeating: [], count: HashTree.fanOut)
+///
+/// The accessors are inlinable, since the store uses them for every row.
+@usableFromInline package struct BucketArray<Element> {
+    @usableFromInline let initial: Element
+    @usableFromInline var tops = [[Element]](repeating: [], count: HashTree.fanOut)
 
     /// Every bucket begins with `initial`.
     package init(repeating initial: Element) { self.initial = initial }
 
     /// The value of a bucket. Changes are made in place.
-    package subscript(bucket: UInt16) -> Element {
+    @inlinable package subscript(bucket: UInt16) -> Element {
         get {
             let top = Int(bucket >> 8)
             return tops[top].isEmpty ? initial : tops[top][Int(bucket & 0xff)]
         }
         _modify {
             let top = Int(bucket >> 8)
-            if tops[top].isEmpty { tops[top] = Array(repeating: initial, count: HashTree.fanOut) }
+            if tops[top].isEmpty { tops[top] = Array(repeating: initial, count: tops.count) }
             yield &tops[top][Int(bucket & 0xff)]
         }
     }
