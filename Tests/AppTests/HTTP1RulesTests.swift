@@ -139,6 +139,22 @@ struct HTTP1RulesTests {
         }
     }
 
+    @Test(
+        "A refusal names its reason",
+        arguments: [
+            ("GET / HTTP/1.1\r\n", "one valid host"), ("GET http://a%/ HTTP/1.1\r\nHost: x\r\n", "one valid host"),
+            ("POST /todos HTTP/1.0\r\nTransfer-Encoding: chunked\r\n", "no known end"), ("nonsense\r\n", "not HTTP"),
+        ])
+    func reason(head: String, reason: String) async throws {
+        try await withServer { port, _ in
+            try await RawConnection.with(port: port) { connection in
+                try await connection.send(head + "\r\n")
+                let answer = try await connection.receiveAll()
+                #expect(answer.contains(reason), "\(answer)")
+            }
+        }
+    }
+
     @Test("Nobody without a token is told to send a body, and the connection ends, since it may not come")
     func strangerNotTold() async throws {
         let tokens = try AccessTokens([try #require(AccessToken("first-of-the-tokens"))])

@@ -52,12 +52,14 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     private func read(_ head: HTTPRequestHead, _ context: ChannelHandlerContext) {
         let fields = Fields(head.headers)
         let (isOld, isHead) = (head.version != .http1_1, head.method == .HEAD)
-        guard isOld ? fields.areSoundInHTTP10 : fields.areSound,
-            var request = try? Self.convert(head, host: fields.host)
-        else {
+        var request: HTTPRequest
+        do {
+            try fields.check(isOld: isOld)
+            request = try Self.convert(head, host: fields.host)
+        } catch {
             isRefused = true
-            let problem: Problem = !isOld && fields.haveUnknownCoding ? .unknownCoding : .unreadable
-            return context.fireErrorCaught(ConnectionHandler.Refusal(problem: problem, isHead: isHead))
+            let refusal = ConnectionHandler.Refusal(problem: error as? Problem ?? .unreadable, isHead: isHead)
+            return context.fireErrorCaught(refusal)
         }
         if !head.isKeepAlive || isOld || fields.offersUpgrade || head.method == .CONNECT {
             request.headerFields[.connection] = "close"
@@ -73,7 +75,7 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
             // The host of the target counts instead of the field `Host` (RFC 9112 §3.2.2).
             if let start = head.uri.firstRange(of: "://")?.upperBound {
                 let authority = String(head.uri[start...].prefix { !"/?#".contains($0) })
-                guard HostField.isSound(authority) else { throw Problem.unreadable }
+                guard HostField.isSound(authority) else { throw Problem.unclearHost }
                 request.authority = authority
             }
             return request
@@ -139,11 +141,16 @@ private struct Fields {
 
     /// Whether another coding stands before the final `chunked`. Without a final `chunked`, the end of the body would
     /// be unknown.
-    var haveUnknownCoding: Bool {
+    private var haveUnknownCoding: Bool {
         let names = codings.joined(separator: ",").split(separator: ",").map { $0.filter { $0 != " " && $0 != "\t" } }
         return names.last == "chunked" && names.count > 1 && !names.dropLast().contains("chunked")
     }
 
-    var areSound: Bool { hostCount == 1 && areHostsSound && (codings.isEmpty || codings == ["chunked"]) }
-    var areSoundInHTTP10: Bool { hostCount <= 1 && areHostsSound && codings.isEmpty }
+    /// Throws the reason for which the request is refused. `isOld`: the version is not HTTP/1.1.
+    func check(isOld: Bool) throws(Problem) {
+        guard codings.isEmpty || (codings == ["chunked"] && !isOld) else {
+            throw !isOld && haveUnknownCoding ? .unknownCoding : .unclearBody
+        }
+        guard areHostsSound, hostCount == 1 || (hostCount == 0 && isOld) else { throw .unclearHost }
+    }
 }
