@@ -18,6 +18,9 @@ package final class LockedBox<Value: Sendable>: @unchecked Sendable {
         }
     }
 
+    /// Changes the value in place, in one step.
+    package func update<Result>(_ change: (inout Value) -> Result) -> Result { lock.withLock { change(&current) } }
+
     /// The current value.
     package var value: Value {
         get { lock.withLock { current } }

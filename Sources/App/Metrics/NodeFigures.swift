@@ -15,6 +15,7 @@ struct NodeFigures: Sendable {
         var outsideChanges = OutsideChanges()
         var tombstones = 0
         var rescued = 0
+        var isFounded = false
     }
 
     let http: HTTPMetrics
@@ -47,7 +48,7 @@ extension NodeFigures {
             figures.store = OfStore(
                 todos: store.todoCount, summary: store.summary, waitingWrites: store.waitingWriteCount,
                 outsideChanges: store.outsideChanges, tombstones: store.collection.tombstoneCount,
-                rescued: store.rescuedCount)
+                rescued: store.rescuedCount, isFounded: store.cluster.isFounded)
         }
         figures.replication.holdups = store?.holdupsAlone ?? []
         figures.isReady = parts.isServing

@@ -74,6 +74,10 @@ enum NodeMetrics {
             "acs_store_fingerprint",
             "The first 12 hexadecimal digits of the fingerprint, as a number. Nodes of one cluster with equal data have equal values."
         ) { Int(($0.store.summary?.root ?? 0) >> 80) },
+        .gauge(
+            "acs_store_cluster_founded",
+            "1 once the cluster of this database is founded. Until then the node may become part of another cluster with the same name."
+        ) { $0.store.isFounded ? 1 : 0 },
         .gauge("acs_store_tombstones", "Tombstones of deleted todos that are not collected yet.") {
             $0.store.tombstones
         },

@@ -7,6 +7,8 @@ struct CrowdBenchmark: Sendable {
     private static let seedCount = 3
     private static let writeCount = 11
     private static let patienceSeconds = 120.0
+    /// News are repeated for about this long, which no node shows.
+    private static let gossipMicroseconds: UInt32 = 3_000_000
 
     private struct Found {
         var formedSeconds = 0.0
@@ -61,7 +63,12 @@ struct CrowdBenchmark: Sendable {
         try form(nodes, &found)
         progress("they idle")
         // The cluster is founded some seconds after the last join, which causes traffic.
-        usleep(12_000_000)
+        for node in nodes {
+            try waitUntil(60, "\(node.name) is founded", pause: 500_000) { () throws(BenchmarkError) in
+                try node.isFounded()
+            }
+        }
+        usleep(Self.gossipMicroseconds)
         func mean(_ figure: (ProcessFigures) -> Double) -> Double {
             nodes.reduce(0) { $0 + figure($1.figures) } / Double(count)
         }

@@ -81,11 +81,11 @@ package final class Fleet: @unchecked Sendable {
     }
 
     /// Ports that were free a moment ago, each given out once. They lie below the ports that Linux gives to
-    /// connections, of which a large cluster opens thousands while its last nodes start. For one thread at a time.
+    /// connections, of which a large cluster opens thousands while its last nodes start.
     static func freePorts(_ count: Int) throws(BenchmarkError) -> [UInt16] {
         var ports: [UInt16] = []
         while ports.count < count {
-            guard let port = untriedPorts.value.popLast() else { throw .failed("no free port") }
+            guard let port = untriedPorts.update({ $0.popLast() }) else { throw .failed("no free port") }
             if isFree(port) { ports.append(port) }
         }
         return ports

@@ -122,6 +122,10 @@ final class MeasuredNode {
         }
     }
 
+    func isFounded() throws(BenchmarkError) -> Bool {
+        try ask(HTTPRequestText.get("/metrics")).body.contains(Array("\nacs_store_cluster_founded 1\n".utf8))
+    }
+
     func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") throws(BenchmarkError) {
         let answer = try ask(HTTPRequestText.create(externID, text))
         guard answer.status == 201 else { throw .node("\(name) answered \(answer.status) to a POST", log: logEnd) }
