@@ -25,9 +25,10 @@ extension MembershipEngine {
         clock.add(.probe, in: stretched(probePace))
         guard rush.takeProbe(at: clock.time), let slot = table.nextToProbe(using: &generator) else { return }
         let record = table[slot]
-        let deadline = clock.time + stretched(configuration.probeTimeout)
+        let timeout = configuration.probeTimeout
+        let deadline = clock.time + max(stretched(timeout), rush.timeout(timeout, at: clock.time))
         let sequence = prober.begin(Probe(of: record, stage: .direct, at: clock.time, deadline: deadline))
-        clock.add(.probeStage(sequence), in: configuration.directProbeTimeout)
+        clock.add(.probeStage(sequence), in: rush.timeout(configuration.directProbeTimeout, at: clock.time))
         stats.probes += 1
         perform(.send(.ping(ping(record.name, sequence)), to: record.address))
         if record.status == .suspect {

@@ -123,7 +123,7 @@ extension MembershipEngine {
         let regular = SWIMFormulas.pushPullInterval(configuration.pushPullInterval, memberCount: clusterSize)
         let first = configuration.firstPushPullInterval
         // The series begins anew after a rush, which may have left this node without some members.
-        let settling = rush.takeNote() ? first : settling
+        let settling = rush.takeCatchUp() ? first : settling
         if own.reachability.isInDoubt {
             // The peers' lists show whether other nodes reach this one, so the next one should come soon.
             clock.add(.pushPull(settling: settling), in: first)

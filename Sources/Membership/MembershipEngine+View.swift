@@ -69,6 +69,9 @@ extension MembershipEngine {
     /// Whether every member known by hearsay, every seed and every member of an earlier run has been asked.
     package var arePeersComplete: Bool { table.unconfirmedCount == 0 && !joiner.isAsking }
 
+    /// Whether this node is meeting the members of a large cluster: see `JoinRush`.
+    package var isInRush: Bool { rush.isOn(at: clock.time) }
+
     /// Number of living confirmed members plus this node: the N of all formulas.
     package var clusterSize: Int { table.liveCount + 1 }
 
@@ -85,18 +88,18 @@ extension MembershipEngine {
             Occupancy("intents", serf.intents.count, limit: Intents.maxCount),
             Occupancy("suspicions", suspicions.count, limit: known),
             Occupancy("reported conflicts", own.reportedConflictCount, limit: Self.maxReportedConflicts),
-            Occupancy("probes", prober.probeCount, limit: Self.maxProbes(configuration, memberCount: known)),
+            Occupancy("probes", prober.probeCount, limit: maxProbes(memberCount: known)),
             Occupancy("timers", clock.timerCount, limit: maxTimers + known),
         ]
     }
 
     /// Most probes that can be under way at once: ordinary ones with the longest deadline at the quickest pace, and
     /// confirming pings, including those that wait longer during a rush of joins.
-    private static func maxProbes(_ configuration: MembershipConfiguration, memberCount: Int) -> Int {
+    private func maxProbes(memberCount: Int) -> Int {
         let deadline = configuration.probeTimeout * configuration.localHealthLimit
         let pace = configuration.probeInterval / 2
         let windows = configuration.probeTimeout.wholeNanoseconds / configuration.confirmationInterval.wholeNanoseconds
-        return Int(deadline.wholeNanoseconds / max(1, pace.wholeNanoseconds)) + 2 + JoinRush.maxPatientPings
+        return Int(deadline.wholeNanoseconds / max(1, pace.wholeNanoseconds)) + 2 + rush.patientPingLimit
             + ConfirmationLane.maxPings(configuration, clusterSize: memberCount) * (Int(windows) + 2)
     }
 }

@@ -46,6 +46,22 @@ struct JoinRushTests {
         #expect(engine.stats.probes == 6)
     }
 
+    @Test("While members join, a probe asks helpers after 0.8 s, and fails after 2 s")
+    func patientProbe() throws {
+        var engine = engine(memberCount: 40)
+        let silent = Set((0..<200).map { member($0).node })
+        var times: (probed: UInt64?, asked: UInt64?, failed: UInt64?)
+        for time in stride(from: UInt64(0), to: 7_000, by: 10) {
+            engine.rush.noteJoin(knownCount: 40, liveCount: 40, at: milliseconds(time))
+            let effects = engine.run(to: milliseconds(time), respond: answering(except: silent)).map(\.effect)
+            if engine.stats.probes > 0 { times.probed = times.probed ?? time }
+            for case .streamPing in effects { times.asked = times.asked ?? time }
+            if engine.stats.failedProbes > 0 { times.failed = times.failed ?? time }
+        }
+        let start = try #require(times.probed)
+        #expect(times.asked == start + 800 && times.failed == start + 2_000)
+    }
+
     @Test("A small cluster probes while it grows, and so does a large one after its first minute")
     func bounds() {
         var (small, large) = (engine(memberCount: 10), engine(memberCount: 40))
@@ -79,7 +95,10 @@ struct JoinRushTests {
     @Test("At most 256 pings wait longer")
     func patientPings() {
         var rush = JoinRush(at: .zero)
+        rush.noteJoin(knownCount: 32, liveCount: 9, at: .zero)
+        #expect(rush.patientPingLimit == 0)
         rush.noteJoin(knownCount: 33, liveCount: 9, at: .zero)
+        #expect(rush.patientPingLimit == 256)
         #expect(rush.firstPingTimeout(.seconds(1), waitingCount: 255, at: .zero) == .seconds(4))
         #expect(rush.firstPingTimeout(.seconds(1), waitingCount: 256, at: .zero) == .seconds(1))
     }

@@ -34,6 +34,22 @@ struct CrowdTests {
         #expect(world.reach(within: .seconds(6)) { $0.nodes.allSatisfy(\.replica.cluster.isFounded) })
     }
 
+    @Test("A node that crashes while the others still join is failed on all within 12 s", arguments: 1...3)
+    func crashInRush(seed: Int) {
+        var options = WorldOptions()
+        options.nodeCount = Self.count
+        let world = World(options, seed: UInt64(seed))
+        // One node starts in every 200 ms, so the rush lasts until the tenth second.
+        for index in 0..<Self.count { world.perform(in: .milliseconds(200 * index)) { $0.start(index) } }
+        world.run(until: world.now + .seconds(7))
+        #expect(world.nodes[0].process?.core.membership.isInRush == true)
+        world.kill(20)
+        let isNoticed = world.reach(within: .seconds(12), every: .milliseconds(100)) { world in
+            world.nodes.prefix(20).allSatisfy { $0.process?.core.membership.confirmedCount(of: .failed) == 1 }
+        }
+        #expect(isNoticed)
+    }
+
     @Test("With the overlay, ZeroMQ sets up fewer connections than a full mesh, and a write reaches all")
     func overlay() {
         let (shared, full) = (synced(.zmq, within: .seconds(8)), synced(.zmq, hasOverlay: false, within: .seconds(30)))
