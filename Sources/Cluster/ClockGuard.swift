@@ -3,9 +3,8 @@ internal import Transport
 
 /// Compares this node's wall clock with those of the cluster, and reports relevant changes.
 struct ClockGuard: Sendable {
-    /// Up to this number of peers the clocks are compared after every heartbeat. In larger clusters heartbeats come all
-    /// the time and seldom change the result, so `interval` lies between comparisons.
-    private static let promptPeers = 16
+    /// With few peers the clocks are compared after every heartbeat. In larger clusters heartbeats come all the time and
+    /// seldom change the result, so this time lies between comparisons.
     private static let interval: Duration = .milliseconds(250)
 
     private var hold = ClockHold.none
@@ -14,7 +13,9 @@ struct ClockGuard: Sendable {
 
     /// Call after heartbeats. Returns effects if the store or an operator has to learn of a change.
     mutating func judge(_ engine: ReplicationEngine, _ moment: Moment) -> [NodeCore.Effect] {
-        guard engine.peers.count <= Self.promptPeers || moment.time - judgedAt >= Self.interval else { return [] }
+        guard engine.peers.count <= ClusterSize.maxPromptPeers || moment.time - judgedAt >= Self.interval else {
+            return []
+        }
         judgedAt = moment.time
         let (newHold, newState) = engine.judgeClock(wallMilliseconds: moment.wallMilliseconds, at: moment.time)
         var out: [NodeCore.Effect] = []

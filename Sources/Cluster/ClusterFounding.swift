@@ -52,7 +52,7 @@ struct ClusterFounding: Sendable {
 
     /// Notes a change of the members.
     mutating func noteChange(peerCount: Int, at now: EngineInstant) {
-        if peerCount > max(self.peerCount, PeerChanges.maxPromptPeers) {
+        if peerCount > max(self.peerCount, ClusterSize.maxPromptPeers) {
             restsUntil = min(now + Self.rest(peerCount: peerCount), .zero + Self.restingTime)
         }
         self.peerCount = peerCount

@@ -6,9 +6,6 @@ internal import Transport
 /// members too. In a large cluster all changes within a moment are told together, since each update costs as much as
 /// there are peers.
 struct PeerChanges: Sendable {
-    /// Up to this number of living members each change is told at once.
-    static let maxPromptPeers = 16
-
     /// How long changes are gathered in a larger cluster: 2 ms for each peer, from 50 ms to 200 ms.
     static func delay(peerCount: Int) -> Duration { .milliseconds(2 * min(max(peerCount, 25), 100)) }
 
@@ -17,7 +14,7 @@ struct PeerChanges: Sendable {
 
     /// Notes a change. Returns `true` if it must be told now.
     mutating func note(peerCount: Int, at now: EngineInstant) -> Bool {
-        guard peerCount > Self.maxPromptPeers else {
+        guard peerCount > ClusterSize.maxPromptPeers else {
             deadline = nil
             return true
         }

@@ -2,7 +2,6 @@
 ///
 /// A window begins with the first use after the last window has ended. Any one period therefore allows at most twice
 /// the limit.
-/// period.
 public struct RateWindow: Sendable {
     private let period: Duration
     private var end = EngineInstant.zero

@@ -34,8 +34,6 @@ package struct Gossip: Sendable {
 
     /// The most remembered addresses that are not peers. Messages to further ones are dropped.
     static let maxStrangers = 4_096
-    /// With up to this many peers, all alive messages go out at once.
-    private static let maxCalmPeers = 16
 
     let configuration: GossipConfiguration
     private var generator: SeededGenerator
@@ -61,7 +59,7 @@ package struct Gossip: Sendable {
     package init(configuration: GossipConfiguration = GossipConfiguration(), seed: UInt64) {
         self.configuration = configuration
         generator = SeededGenerator(seed: seed)
-        news = NewsRate(configuration)
+        news = NewsRate(maxPromptCount: configuration.maxPromptNews, in: configuration.gossipInterval)
         waitingParts = PerChannel { WaitingParts(maxBytes: configuration.maxBytes(for: $0)) }
         queues = PerChannel { BroadcastQueue(maxBytes: configuration.maxBytes(for: $0)) }
     }
@@ -207,9 +205,10 @@ extension Gossip {
     /// instead of getting separate packets.
     private mutating func isStorm(_ message: [UInt8], on channel: Channel) -> Bool {
         guard channel == .membership, message.first == PacketCodec.aliveType,
-            peerCount(on: channel) > Self.maxCalmPeers
+            peerCount(on: channel) > ClusterSize.maxPromptPeers
         else { return false }
-        return !news.takePrompt()
+        news.count()
+        return news.isHigh
     }
 
     func transmitLimit(peerCount: Int) -> Int { transmitLimit(nodeCount: peerCount + 1) }

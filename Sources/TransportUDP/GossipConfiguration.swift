@@ -7,7 +7,7 @@ package struct GossipConfiguration: Hashable, Sendable {
     package var packetContentBytes = PacketCodec.maxPacketBytes
     /// Up to this many peers a broadcast goes to all of them at once. Default 30: one packet for each peer costs less
     /// than the rounds of an epidemic.
-    package var directPeers = 30
+    package var directPeers = ClusterSize.maxDirectPeers
     /// With more than `directPeers` peers a broadcast goes to at least this many at once. Default 4.
     package var minFanOut = 4
     /// The most alive messages that go out at once in each `gossipInterval`, in clusters with more than 16 peers.

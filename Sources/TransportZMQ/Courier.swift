@@ -36,7 +36,7 @@ final class Courier {
                 } else if isLarge {
                     relay(message, on: channel, options)
                 } else if mayBeUnheard(on: channel) {
-                    for address in mesh.overlay(of: channel).ring where !options.skipping.contains(address) {
+                    for address in mesh.overlay(of: channel).peers where !options.skipping.contains(address) {
                         enqueue(message, on: channel, to: address, isRelay: true)
                     }
                 }
@@ -61,8 +61,8 @@ final class Courier {
     /// Peers that take the cluster for large do not subscribe. So a node with more than half as many peers as a large
     /// cluster has also sends its broadcasts over its links, as long as subscriptions are missing.
     private func mayBeUnheard(on channel: Channel) -> Bool {
-        shared.peers.count > Overlay.maxDirectPeers / 2 + 1
-            && mesh.publisher.subscriberCount < mesh.overlay(of: channel).ring.count
+        shared.peers.count > ClusterSize.maxPromptPeers
+            && mesh.publisher.subscriberCount < mesh.overlay(of: channel).peers.count
     }
 
     private func relay(_ message: [UInt8], on channel: Channel, _ options: BroadcastOptions) {

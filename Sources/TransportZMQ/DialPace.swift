@@ -1,8 +1,10 @@
+import Transport
+
 /// Limits how fast a node dials the peers that no message waits for. A node whose links have all ended at once, as after
 /// a change of the key, would otherwise dial a whole cluster in one moment, and so would every other node.
 struct DialPace {
     /// Dials that need not wait: all peers of a small cluster.
-    private static let burst = Overlay.maxDirectPeers
+    private static let burst = ClusterSize.maxDirectPeers
     /// Time between further dials.
     private static let interval: Duration = .milliseconds(20)
 

@@ -53,7 +53,7 @@ final class Mesh {
     /// Connects new peers, and disconnects the peers that have left the list.
     func setPeers(_ list: [Peer]) {
         let wasTooLarge = shared.peers.count >= Self.maxNodes
-        let wasMany = shared.peers.count > Overlay.maxDirectPeers
+        let wasMany = shared.peers.count > ClusterSize.maxDirectPeers
         let (gone, newcomers) = shared.peers.replace(with: list)
         if !wasTooLarge, shared.peers.count >= Self.maxNodes {
             shared.events.queue.append([.tooManyNodes(limit: Self.maxNodes)])
@@ -88,7 +88,7 @@ final class Mesh {
     /// a subscription to it always stays.
     private func review(subscribingTo addresses: [PeerAddress]) {
         let (wasLarge, isLarge) = (
-            shared.peers.isLarge, shared.peers.count > Overlay.maxDirectPeers || largeUntil != nil
+            shared.peers.isLarge, shared.peers.count > ClusterSize.maxDirectPeers || largeUntil != nil
         )
         shared.peers.isLarge = isLarge
         noteLinksChanged()

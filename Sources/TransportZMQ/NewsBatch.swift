@@ -1,4 +1,5 @@
 import Transport
+import TransportKit
 
 /// Broadcasts of membership that wait to be relayed together.
 ///
@@ -6,9 +7,6 @@ import Transport
 /// all connections together. So while more than four broadcasts come in 200 ms, those of each 200 ms go out together.
 /// Fewer go out at once: a suspicion and its refutation must not wait at every step of their way.
 struct NewsBatch {
-    /// As memberlist's interval of gossip.
-    private static let interval: Duration = .milliseconds(200)
-    private static let maxPromptCount = 4
     /// With this many bytes the batch is due at once.
     private static let maxBytes = 256 * 1024
 
@@ -16,13 +14,12 @@ struct NewsBatch {
     /// The places in `waiting`, by the key of `BroadcastOptions.replacing`.
     private var places: [String: Int] = [:]
     private var bytes = 0
-    private var intervalEnd = ContinuousClock.now
-    /// Broadcasts in this interval, and whether the last one had too many.
-    private var count = 0
-    private var wasBusy = false
+    /// The interval is memberlist's interval of gossip.
+    private var rate = NewsRate(maxPromptCount: 4, in: .milliseconds(200))
+    private let start = ContinuousClock.now
 
     mutating func append(_ message: [UInt8], _ options: BroadcastOptions) {
-        count += 1
+        rate.count()
         bytes += message.count + UnicastQueue.messageCost
         if let place = options.replacing.flatMap({ places[$0] }) { return waiting[place] = (message, options) }
         if let key = options.replacing { places[key] = waiting.count }
@@ -30,17 +27,12 @@ struct NewsBatch {
     }
 
     /// When `take` has something to give.
-    var nextDeadline: ContinuousClock.Instant? { waiting.isEmpty ? nil : intervalEnd }
+    var nextDeadline: ContinuousClock.Instant? { waiting.isEmpty ? nil : start + (rate.intervalEnd - .zero) }
 
     /// The broadcasts that are due, in order.
     mutating func take(at now: ContinuousClock.Instant) -> [(message: [UInt8], options: BroadcastOptions)] {
         guard !waiting.isEmpty else { return [] }
-        if intervalEnd <= now {
-            wasBusy = count > Self.maxPromptCount && now < intervalEnd + Self.interval
-            (intervalEnd, count) = (now + Self.interval, 0)
-        } else if wasBusy || count > Self.maxPromptCount, bytes < Self.maxBytes {
-            return []
-        }
+        if !rate.enter(.zero + (now - start)), rate.isHigh, bytes < Self.maxBytes { return [] }
         defer { (waiting, places, bytes) = ([], [:], 0) }
         return waiting
     }

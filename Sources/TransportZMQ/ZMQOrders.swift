@@ -71,7 +71,7 @@ final class ZMQOrders: ExchangePipeOwner, @unchecked Sendable {
     func setPeers(_ list: [Peer]) { add { $0.peers = list } }
 
     func introduce(_ member: PeerAddress) {
-        let limit = Overlay.maxDirectPeers
+        let limit = ClusterSize.maxDirectPeers
         let isCrowded = lock.withLock {
             introduced.count <= limit && introduced.insert(member).inserted && introduced.count > limit
         }

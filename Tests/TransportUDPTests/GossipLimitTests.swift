@@ -37,16 +37,6 @@ struct GossipLimitTests {
         #expect(counts(peers: 31, on: .membership, type: 4).parts == 50 * 8)
     }
 
-    @Test("After 200 ms with more than four alive messages none goes out at once, until 200 ms have had fewer")
-    func lastingStorm() {
-        var news = NewsRate(GossipConfiguration())
-        let prompt = [(0, 5), (200, 5), (400, 4), (600, 5), (1_000, 1)].map { milliseconds, count in
-            news.enter(.zero + .milliseconds(milliseconds))
-            return (0..<count).count { _ in news.takePrompt() }
-        }
-        #expect(prompt == [4, 0, 0, 4, 1])
-    }
-
     @Test("Addresses of a flood are forgotten again, also while packets are sent", arguments: [false, true])
     func strangers(isDrained: Bool) {
         var gossip = gossip(peers: 40)

@@ -9,20 +9,42 @@ import Transport
 struct OverlayTests {
     private func address(_ number: Int) -> PeerAddress { PeerAddress(host: .v4(0x7f00_0001), port: UInt16(1 + number)) }
 
-    @Test("A broadcast reaches all in few steps, also past two nodes that are down", arguments: [32, 81, 100, 128])
-    func reach(count: Int) {
-        var generator = SeededGenerator(seed: UInt64(count))
+    /// Passes one change on as replication does. Nodes in `down` are silent, and nobody has noticed that yet.
+    private func spread(among count: Int, seed: UInt64, downCount: Int) -> (reached: Int, steps: Int, messages: Int) {
+        var generator = SeededGenerator(seed: seed)
         let nodes = (0..<count).map { (address: address($0), stream: generator.next()) }
-        var targets: [PeerAddress: [PeerAddress]] = [:]
-        for node in nodes {
-            let overlay = Overlay(own: node.stream, peers: nodes.filter { $0.address != node.address })
-            targets[node.address] = overlay.targets(for: BroadcastOptions(), using: &generator)
+        func targets(of node: PeerAddress, skipping: [PeerAddress]) -> [PeerAddress] {
+            let overlay = Overlay(own: nodes[Int(node.port) - 1].stream, peers: nodes.filter { $0.address != node })
+            return overlay.targets(for: BroadcastOptions(skipping: skipping), using: &generator)
         }
-        #expect(targets.values.allSatisfy { $0.count <= 5 })
-        for address in (targets[address(0)] ?? []).prefix(2) { targets[address] = [] }
-        var reached: Set = [address(0)]
-        for _ in 0..<10 { reached.formUnion(reached.flatMap { targets[$0] ?? [] }) }
-        #expect(reached.count == count)
+        let origin = address(0)
+        let down = targets(of: origin, skipping: []).prefix(downCount)
+        var (reached, front, steps, messages) = (Set([origin]), [(node: origin, sender: origin)], -1, 0)
+        while !front.isEmpty {
+            let sent = front.filter { !down.contains($0.node) }.flatMap { node, sender in
+                targets(of: node, skipping: [sender, origin]).map { (node: $0, sender: node) }
+            }
+            (front, steps, messages) = (
+                sent.filter { reached.insert($0.node).inserted }, steps + 1, messages + sent.count
+            )
+        }
+        return (reached.count, steps, messages)
+    }
+
+    @Test("A change reaches all in few steps, with three messages for each node", arguments: [32, 81, 100, 128])
+    func reach(count: Int) {
+        for seed in UInt64(1)...20 {
+            let found = spread(among: count, seed: seed, downCount: 0)
+            #expect(found.reached == count && found.steps <= 7 && found.messages <= 4 + 3 * (count - 1))
+        }
+    }
+
+    @Test("A change finds its way past two neighbours of its writer that are down", arguments: [32, 100])
+    func detour(count: Int) {
+        for seed in UInt64(1)...20 {
+            let found = spread(among: count, seed: seed, downCount: 2)
+            #expect(found.reached == count && found.steps <= 10)
+        }
     }
 
     @Test("A few news go out at once; more wait, and replace older news of their key")

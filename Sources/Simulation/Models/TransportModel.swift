@@ -123,11 +123,11 @@ struct StreamModel: TransportModel {
 
     mutating func setPeers(_ peers: [Peer]) {
         self.peers = peers
-        guard let place, peers.count > Overlay.maxDirectPeers else { return overlay = nil }
+        guard let place, peers.count > ClusterSize.maxDirectPeers else { return overlay = nil }
         overlay = Overlay(own: place, peers: peers.map { ($0.address, Self.place(of: $0.address)) })
     }
 
-    /// The model has no hellos. So a node's place in the ring follows from its address, not from its stream id.
+    /// The model has no hellos. So a node's place in the rings follows from its address, not from its stream id.
     private static func place(of address: PeerAddress) -> UInt64 {
         var generator = SeededGenerator(
             seed: address.hostBytes.reduce(UInt64(address.port)) { $0 &* 257 &+ UInt64($1) })

@@ -144,11 +144,11 @@ extension World {
 
     /// As in the plugin, the members that a node has only heard of count too.
     private func isLarge(_ index: Int) -> Bool {
-        guard options.hasOverlay, nodes.count > Overlay.maxDirectPeers, let process = nodes[index].process else {
+        guard options.hasOverlay, nodes.count > ClusterSize.maxDirectPeers, let process = nodes[index].process else {
             return false
         }
         return process.core.membership.clusterSize - 1 + process.core.membership.unconfirmedCount
-            > Overlay.maxDirectPeers
+            > ClusterSize.maxDirectPeers
     }
 
     /// The next step of a connection: it opens, sends what it has held back, or breaks.
