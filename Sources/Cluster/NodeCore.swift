@@ -300,6 +300,7 @@ package struct NodeCore: Sendable {
         let living = membership.livingMembers
         let effects = replication.setPeers(
             living.current.compactMap(\.replicationPeer), areComplete: membership.arePeersComplete,
+            isInRush: membership.isInRush,
             summary: moment.summary, at: moment.time)
         // A member that does not replicate with this node gets none of its changes.
         let replicating = Set(replication.peers.map(\.address))

@@ -179,7 +179,7 @@ struct ReplicationExchanges: Sendable {
                 let message = try Self.decode(bytes)
                 if case .accepted(let wallMilliseconds, let heads) = message {
                     if isFresh { engine.noteClock(of: donor.nodeID, wallMilliseconds, at: moment.time) }
-                    engine.walkAccepted(by: donor.nodeID, heads, at: moment.time)
+                    engine.walkAccepted(by: donor.nodeID, heads, summary: moment.summary, at: moment.time)
                 }
                 switch try walking.received(message) {
                 case .step(let step): follow(step, id, .leading(donor, walking), at: moment.time, &out)

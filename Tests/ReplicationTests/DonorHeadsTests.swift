@@ -11,7 +11,7 @@ struct DonorHeadsTests {
         arguments: [60, 100, 140])
     func pullsFromThere(donorHead: UInt64) {
         var engine = syncing(peers: [2, 3], heads: [3: 100])
-        engine.engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, donorHead)], at: milliseconds(10))
+        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, donorHead)], at: milliseconds(10))
         _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
         let wanted: [ClosedRange<UInt64>] = donorHead < 100 ? [61...100] : []
         #expect(pulls(run(&engine, to: milliseconds(110)), of: 3) == wanted)
@@ -23,7 +23,7 @@ struct DonorHeadsTests {
     @Test("a stream whose first heartbeat comes later is followed from where the answer ends")
     func heardLater() {
         var engine = syncing(peers: [2], heads: [:])
-        engine.engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, 60)], at: milliseconds(10))
+        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, 60)], at: milliseconds(10))
         _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
         _ = engine.setPeers([peer(2), peer(3)], at: milliseconds(30))
         _ = engine.receive([heartbeat(from: 3, head: 70)], at: milliseconds(40))
@@ -33,7 +33,7 @@ struct DonorHeadsTests {
     @Test("the heads of a donor that died no longer count, and a stream without a head is a hole from its beginning")
     func diesOrDoesNotKnow() {
         var engine = syncing(peers: [2, 3, 4], heads: [3: 100, 4: 5])
-        engine.engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, 200)], at: milliseconds(10))
+        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(3, 200)], at: milliseconds(10))
         #expect(pulls(run(&engine, to: milliseconds(100)), of: 4) == [1...5])
         _ = engine.walkFailed(with: NodeID(2), .exchange(.closed), at: milliseconds(110))
         _ = engine.receive([heartbeat(from: 3, head: 150)], at: milliseconds(120))
@@ -44,7 +44,7 @@ struct DonorHeadsTests {
     func bounded() {
         var engine = syncing(peers: [2, 3], heads: [3: 100])
         let huge = own(3, .max)
-        engine.engine.walkAccepted(by: NodeID(2), [own(2, 7), huge, huge], at: milliseconds(10))
+        engine.walkAccepted(by: NodeID(2), [own(2, 7), huge, huge], at: milliseconds(10))
         _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))
         #expect(engine.streams[NodeID(3)]?.window.end == 100 && engine.streams[NodeID(3)]?.window.head == 100)
         let arrival = Arrival(
@@ -90,7 +90,7 @@ struct DonorHeadsTests {
     @Test("a donor's heads are not told to other nodes before its whole answer is here")
     func notPassedOn() {
         var engine = syncing(peers: [2, 3], heads: [:])
-        engine.engine.walkAccepted(by: NodeID(2), [own(2, 7), own(4, 50)], at: milliseconds(10))
+        engine.walkAccepted(by: NodeID(2), [own(2, 7), own(4, 50)], at: milliseconds(10))
         _ = engine.setPeers([2, 3, 4].map(peer), at: milliseconds(12))
         #expect(!engine.engine.storedHeads(for: NodeID(3), at: milliseconds(15)).contains(own(4, 50)))
         _ = engine.walkFinished(with: NodeID(2), Self.whole, at: milliseconds(20))

@@ -58,6 +58,10 @@ struct TestedEngine {
         engine.mergeFailed(token, at: now)
     }
 
+    mutating func walkAccepted(by node: NodeID, _ heads: [ReplicationMessage.StreamHead], at now: EngineInstant) {
+        engine.walkAccepted(by: node, heads, summary: summary, at: now)
+    }
+
     mutating func walkFinished(with node: NodeID, _ outcome: WalkOutcome, at now: EngineInstant) -> [Effect] {
         engine.walkFinished(with: node, outcome, summary: summary, at: now)
     }

@@ -17,6 +17,8 @@ struct PeerTable: Sendable {
     var versions = PeerVersions()
     /// Membership awaits no answer from a node that may become a peer.
     private(set) var areComplete = true
+    /// At the last change of the peers, membership expected many more.
+    var isInRush = false
     /// Since when there has been at least one peer.
     private(set) var since: EngineInstant?
     private var entries: [NodeID: Entry] = [:]

@@ -2,9 +2,6 @@ package import Transport
 
 /// Changes: those of this node go out, those of other nodes are merged and relayed.
 extension ReplicationEngine {
-    /// Up to this many peers, a push goes to all of them. Beyond, it goes to some, and they relay it.
-    private static let maxDirectPushes = 30
-
     /// Clients have committed these rows here: sends them to all peers.
     package mutating func committed(_ rows: [EncodedRow], at now: EngineInstant) -> [Effect] {
         guard !rows.isEmpty else { return [] }
@@ -27,6 +24,7 @@ extension ReplicationEngine {
                 switch try ReplicationMessage.decode(arrival.message[...]) {
                 case .heartbeat(let heartbeat): effects += receive(heartbeat, isFresh: areFresh, summary, at: now)
                 case .pull(let pull): effects += receive(pull, from: arrival.sender, at: now)
+                case .changes(let changes) where awaitsDonor(summary): passOver(changes, at: now)
                 case .changes(let changes):
                     let needsRelay = arrival.delivery == .broadcast(reachedEveryone: false)
                     collect(
@@ -114,6 +112,16 @@ extension ReplicationEngine {
         merges.begin(batch).map { [.merge($0, batch.rows)] } ?? []
     }
 
+    /// Treats a change like one that was lost on the way, and that a heartbeat has told of.
+    private mutating func passOver(_ changes: ReplicationMessage.Changes, at now: EngineInstant) {
+        let origin = changes.stream.origin
+        guard table.has(origin), !changes.cluster.isForeign(to: own.cluster) else { return }
+        openStream(changes.stream, head: changes.sequence - 1)
+        guard !streams.isOfEarlierStart(changes.stream) else { return }
+        streams.update(origin) { $0.noteEnd(changes.sequence) }
+        noteGap(origin, at: now)
+    }
+
     /// Adds the rows of a message to `batch`. `relayed`: the message as it came, if its sender did not reach everyone.
     private mutating func collect(
         _ changes: ReplicationMessage.Changes, relayed: [UInt8]?, from sender: PeerAddress?, at now: EngineInstant,
@@ -164,7 +172,8 @@ extension ReplicationEngine {
             return [.broadcast(message, BroadcastOptions(skipping: skipping))]
         }
         var targets = peers.map(\.address).filter { !skipping.contains($0) }
-        let reachesEveryone = targets.count <= Self.maxDirectPushes
+        // In a large cluster a push goes to some peers, and they relay it.
+        let reachesEveryone = targets.count <= ClusterSize.maxDirectPeers
         if !reachesEveryone {
             targets.shuffle(using: &generator)
             targets = Array(targets.prefix(Self.fanOut(targets.count)))

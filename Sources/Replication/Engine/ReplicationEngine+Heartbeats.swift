@@ -67,7 +67,7 @@ extension ReplicationEngine {
         // With equal roots, all data of the peer is here, even if changes were lost on the way.
         if heartbeat.summary != summary { noteHearsay(heartbeat.others, from: node, at: now) }
         // The peer may not have known this node when the last heartbeat went out, and waits for one.
-        if !table.state(node).report.isHeard, !isLarge {
+        if !table.state(node).report.isHeard, greetsPeers {
             own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
         }
         let isUpToDate = streams[node]?.window.head == heartbeat.head && merges.isEmpty

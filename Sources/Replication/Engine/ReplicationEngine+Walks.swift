@@ -15,10 +15,12 @@ extension ReplicationEngine {
 
     /// The peer has accepted the walk that `.walk` asked for. `heads`: how far its answer goes in each stream.
     package mutating func walkAccepted(
-        by node: NodeID, _ heads: [ReplicationMessage.StreamHead], at now: EngineInstant
+        by node: NodeID, _ heads: [ReplicationMessage.StreamHead], summary: TreeSummary, at now: EngineInstant
     ) {
         table.walkAccepted(by: node, heads)
         guard readiness.sync?.isAsking(node) == true else { return }
+        // The answer brings most changes that were passed over. Only the others are holes.
+        if awaitsDonor(summary) { streams.skipToEnds() }
         for origin in streams.expect(heads) { noteGap(origin, at: now) }
     }
 

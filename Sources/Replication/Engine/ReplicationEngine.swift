@@ -122,12 +122,14 @@ package struct ReplicationEngine: Sendable {
     }
 
     /// Sets the replicating members that membership knows now, without this node. `areComplete`: membership awaits no
-    /// answer from a node that may become one.
+    /// answer from a node that may become one. `isInRush`: many more peers are about to come.
     package mutating func setPeers(
-        _ newPeers: [ReplicationPeer], areComplete: Bool = true, summary: TreeSummary, at now: EngineInstant
+        _ newPeers: [ReplicationPeer], areComplete: Bool = true, isInRush: Bool = false, summary: TreeSummary,
+        at now: EngineInstant
     ) -> [Effect] {
         if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
         let change = table.replace(with: newPeers, own: own.id.origin, areComplete: areComplete, at: now)
+        table.isInRush = isInRush
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
@@ -145,7 +147,7 @@ package struct ReplicationEngine: Sendable {
             }
         }
         // A new peer learns this node's head and root at once, not with the next regular heartbeat.
-        if !change.newcomers.isEmpty, !isLarge { effects.append(heartbeat(summary, at: now)) }
+        if !change.newcomers.isEmpty, greetsPeers { effects.append(heartbeat(summary, at: now)) }
         return effects + advanceSync(summary, at: now)
     }
 
@@ -207,12 +209,12 @@ package struct ReplicationEngine: Sendable {
     /// something is missing.
     static let usualDifference: Duration = .seconds(10)
 
-    /// Up to this many peers, each heartbeat goes to all of them. In a larger cluster it goes to a few. Silence of one
-    /// peer then says nothing.
-    static let maxHeardPeers = 30
+    /// Whether a heartbeat goes to only some of the peers. Silence of one peer then says nothing.
+    var isLarge: Bool { table.count > ClusterSize.maxDirectPeers }
 
-    /// Whether a heartbeat goes to only some of the peers.
-    var isLarge: Bool { table.count > Self.maxHeardPeers }
+    /// Whether each new peer causes an extra heartbeat. That heartbeat goes to all peers, so a node on its way into a large
+    /// cluster would send hundreds.
+    var greetsPeers: Bool { !isLarge && !table.isInRush }
 
     /// Whether this peer has been silent for so long that its data may differ without notice.
     func isSilent(_ node: NodeID, at now: EngineInstant) -> Bool {

@@ -71,6 +71,16 @@ struct Streams: Sendable {
 
     // MARK: The first sync
 
+    /// Whether a donor has accepted, and its answer has neither ended nor failed.
+    var isAnswerUnderWay: Bool { answer != nil && !hasAnswer }
+
+    /// Follows each stream anew from its end, as if its changes reached this node only from now on.
+    mutating func skipToEnds() {
+        followed = followed.mapValues {
+            FollowedStream(start: $0.start, window: StreamWindow(head: $0.window.end), isExpectant: true)
+        }
+    }
+
     private func answered(_ id: StreamID) -> UInt64 {
         guard let told = answer?[id.origin], told.stream.start == id.start else { return 0 }
         return told.head
