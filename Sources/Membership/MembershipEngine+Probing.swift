@@ -204,7 +204,7 @@ extension MembershipEngine {
         }
         let sequence = prober.begin(
             Relay(asker: request.source ?? peer, sequence: request.sequence, wantsNack: request.wantsNack))
-        clock.add(.relay(sequence), in: configuration.directProbeTimeout)
+        clock.add(.relay(sequence), in: rush.timeout(configuration.directProbeTimeout, at: clock.time))
         stats.relays += 1
         // An unknown target may be an agent, which would log an error for this program's sealing.
         guard !serf.isInUse || table.slot(named: request.node) != nil else { return }

@@ -58,8 +58,8 @@ final class Courier {
     /// Relays all news, since the connections are about to close.
     func flush() { if let due = news.nextDeadline { advance(to: due) } }
 
-    /// Peers that take the cluster for large do not subscribe. So a node with more than half as many peers as a large
-    /// cluster has also sends its broadcasts over its links, as long as subscriptions are missing.
+    /// Peers that take the cluster for large do not subscribe. So a node with more than a few peers also sends its
+    /// broadcasts over its links, as long as subscriptions are missing.
     private func mayBeUnheard(on channel: Channel) -> Bool {
         shared.peers.count > ClusterSize.maxPromptPeers
             && mesh.publisher.subscriberCount < mesh.overlay(of: channel).peers.count

@@ -4,7 +4,7 @@ package import Transport
 ///
 /// All nodes stand in two rings: one in the order of their stream ids, and one in the order of the hashes of these ids.
 /// A node sends to its two neighbours in each ring. Either ring alone reaches every node. Both together are a random
-/// graph (Law and Siu, INFOCOM 2003), in which a hundred nodes are about six steps apart at most. A receiver of changes
+/// graph (Law and Siu, INFOCOM 2003), in which a hundred nodes are at most about seven steps apart. A receiver of changes
 /// leaves out the sender, so a change costs three messages for each node.
 package struct Overlay: Sendable {
     /// Number of random peers that get a message which is not passed on, such as a heartbeat.

@@ -62,6 +62,19 @@ struct JoinRushTests {
         #expect(times.asked == start + 800 && times.failed == start + 2_000)
     }
 
+    @Test("While members join, a helper passes on an answer that comes after 0.7 s")
+    func patientHelper() throws {
+        var engine = engine(memberCount: 40)
+        _ = grow(&engine, until: 0)
+        let (asker, target) = (member(1), member(2))
+        let request = IndirectPingBody(sequence: 77, target: target.address, node: target.node, source: asker.address)
+        let ping = try #require(engine.receive(.indirectPing(request), from: asker.address, at: .zero).pings.first)
+        _ = engine.run(to: milliseconds(700), respond: answering())
+        let ack = MembershipMessage.ack(AckBody(sequence: ping.body.sequence))
+        let effects = engine.receive(ack, from: target.address, at: milliseconds(700))
+        #expect(effects == [.send(.ack(AckBody(sequence: 77)), to: asker.address)])
+    }
+
     @Test("A small cluster probes while it grows, and so does a large one after its first minute")
     func bounds() {
         var (small, large) = (engine(memberCount: 10), engine(memberCount: 40))

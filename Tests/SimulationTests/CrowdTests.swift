@@ -34,7 +34,7 @@ struct CrowdTests {
         #expect(world.reach(within: .seconds(6)) { $0.nodes.allSatisfy(\.replica.cluster.isFounded) })
     }
 
-    @Test("A node that crashes while the others still join is failed on all within 12 s", arguments: 1...3)
+    @Test("A node that crashes while the others still join is failed on the older nodes within 12 s", arguments: 1...3)
     func crashInRush(seed: Int) {
         var options = WorldOptions()
         options.nodeCount = Self.count

@@ -47,6 +47,13 @@ struct OverlayTests {
         }
     }
 
+    @Test("The peer with the next stream id is a receiver, as in older builds", arguments: [UInt64(0), 505, .max])
+    func successor(own: UInt64) {
+        var generator = SeededGenerator(seed: 1)
+        let overlay = Overlay(own: own, peers: (1...99).map { (address($0), UInt64(10 * $0)) })
+        #expect(overlay.targets(for: BroadcastOptions(), using: &generator).contains(address(own == 505 ? 51 : 1)))
+    }
+
     @Test("A few news go out at once; more wait, and replace older news of their key")
     func news() {
         var batch = NewsBatch()
