@@ -295,7 +295,8 @@ final class Dialler {
         case .connectFailed:
             // An attempt that used the whole connect timeout was not refused.
             let isLate = .now - dial.startedAt >= .milliseconds(SocketKind.connectTimeoutMilliseconds)
-            if isLate { lose(dial, .noAnswer) } else { findReason(dial) }
+            // If the diagnosis meets ZMTP, a node has begun to listen since the refusal.
+            if isLate { lose(dial, .noAnswer) } else { findReason(dial, ofZMTP: .closed) }
         case .handshakeFailed(.mechanism), .handshakeFailed(.key), .handshakeFailed(.denied): lose(dial, .otherKey)
         case .handshakeFailed(.malformed), .handshakeFailed(.ended): findReason(dial)
         case .disconnected:

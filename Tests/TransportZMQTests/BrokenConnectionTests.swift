@@ -1,4 +1,5 @@
 import Foundation
+import Keys
 import TestSupport
 import Testing
 import Transport
@@ -94,6 +95,35 @@ extension FaultTests {
             #expect(node.dropped(.lost) == 0)
             try await expectWorking(node, again)
             try await expectWorking(again, node)
+        }
+
+        @Test(
+            "A node that starts during a dial is taken for no other transport and no other key",
+            arguments: [false, true])
+        func startsDuringDial(hasKey: Bool) async throws {
+            let key = hasKey ? try ClusterKey(RunningNode.keyBytes) : nil
+            @Sendable func start(at address: PeerAddress) throws -> RunningNode {
+                try RunningNode { ($0.key, $0.bindAddress) = (key, address) }
+            }
+            let dialler = try RunningNode { $0.key = key }
+            var errors: Set<ExchangeError> = []
+            // About one start in four falls between a refused connection and its diagnosis.
+            for _ in 0..<30 {
+                let first = try start(at: PeerAddress(host: .v4(0x7f00_004d), port: 0))
+                let address = first.address
+                try await first.stop()
+                async let second = start(at: address)
+                let deadline = ContinuousClock.now + .seconds(10)
+                var exchange: (any Exchange)?
+                while exchange == nil, .now < deadline {
+                    do throws(ExchangeError) {
+                        exchange = try await dialler.transport.exchange(on: .replication, with: address)
+                    } catch { errors.insert(error) }
+                }
+                #expect(exchange != nil)
+                try await second.stop()
+            }
+            #expect(errors.isSubset(of: [.refused, .closed, .noAnswer]))
         }
 
         @Test("Connections that swallow everything end within 10 s, and are replaced within 5 s of the end")
