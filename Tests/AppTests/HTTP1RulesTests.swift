@@ -142,7 +142,7 @@ struct HTTP1RulesTests {
     @Test(
         "A refusal names its reason",
         arguments: [
-            ("GET / HTTP/1.1\r\n", "one valid host"), ("GET http://a%/ HTTP/1.1\r\nHost: x\r\n", "one valid host"),
+            ("GET / HTTP/1.1\r\n", "valid host"), ("GET http://a%/ HTTP/1.1\r\nHost: x\r\n", "valid host"),
             ("POST /todos HTTP/1.0\r\nTransfer-Encoding: chunked\r\n", "no known end"), ("nonsense\r\n", "not HTTP"),
         ])
     func reason(head: String, reason: String) async throws {

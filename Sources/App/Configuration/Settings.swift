@@ -84,7 +84,7 @@ struct Settings: Sendable, Equatable {
         var rpc: RPC?
         /// May be empty, and may name the node itself.
         var seeds: [HostAndPort] = []
-        /// If no other node answers, this one founds the cluster instead of waiting for the others.
+        /// If no other node answers, this one begins the cluster instead of waiting for the others.
         var isBootstrap = false
         /// How long a start waits for nodes that do not answer. A node without data also waits for nodes that refuse
         /// connections.

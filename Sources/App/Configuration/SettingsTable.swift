@@ -114,7 +114,7 @@ struct SettingsTable: Sendable {
                 + "attempt, tries again for ever, and skips its own address.", \.seeds),
         Setting(
             "cluster.bootstrap", .flag, default: "false",
-            "true: if no other node answers within two seconds, this node founds the cluster. Use it for the first start of a new "
+            "true: if no other node answers within two seconds, this node begins the cluster. Use it for the first start of a new "
                 + "cluster, and remove it afterwards. false: a new, empty database waits for its seeds up to join_timeout, since they may "
                 + "hold data. A node with data serves as soon as all seeds refuse, and says that it is not synced until join_timeout is over."
         ) { $0.cluster.isBootstrap = $1 },

@@ -76,7 +76,7 @@ enum NodeMetrics {
         ) { Int(($0.store.summary?.root ?? 0) >> 80) },
         .gauge(
             "acs_store_cluster_founded",
-            "1 once the cluster of this database is founded. Until then the node may become part of another cluster with the same name."
+            "1 once two or more nodes have formed this cluster and none was missing. Until then the node may become part of another cluster with the same name. 0 is normal for a single node."
         ) { $0.store.isFounded ? 1 : 0 },
         .gauge("acs_store_tombstones", "Tombstones of deleted todos that are not collected yet.") {
             $0.store.tombstones

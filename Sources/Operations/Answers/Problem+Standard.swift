@@ -30,7 +30,7 @@ extension Problem {
         headers: [.connection: "close"])
     static let unreadable = Problem(
         status: .badRequest, detail: "the request is not HTTP, or its header is too long")
-    static let unclearHost = Problem(status: .badRequest, detail: "the request must name exactly one valid host")
+    static let unclearHost = Problem(status: .badRequest, detail: "the request needs one Host header, and a valid host")
     static let unclearBody = Problem(status: .badRequest, detail: "with this transfer coding the body has no known end")
     static let unknownCoding = Problem(status: .notImplemented, detail: "the transfer coding is not known")
 

@@ -10,7 +10,7 @@ struct BenchOutput: ParsableArguments {
     @Option(help: "A file for the plots.") var svg: String?
     @Option(help: "A file for a page with all of it.") var html: String?
     @Option(help: "The JSON of an earlier run. The exit status is 1 if a figure has become worse.") var against: String?
-    @Option(help: "The share by which a figure may be worse than in that run.") var tolerance = 0.25
+    @Option(help: "The share by which a figure's ratio to that run may be below 1.") var tolerance = 0.25
 
     /// Runs `body`, shows its progress, and writes its report. SIGINT, SIGTERM and SIGHUP cancel `body`, so it can
     /// remove its files and end its processes.
