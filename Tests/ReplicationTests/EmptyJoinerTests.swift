@@ -39,24 +39,33 @@ struct EmptyJoinerTests {
         #expect(isMerged(198, by: &engine) && isMerged(201, by: &engine))
     }
 
-    @Test("The node waits again after a donor that has failed or had nothing", arguments: [false, true])
-    func nextDonor(hasFailed: Bool) {
+    @Test("The node waits again after a donor has failed")
+    func failedDonor() {
         var engine = joiner()
         engine.walkAccepted(by: NodeID(2), [], at: .zero)
-        _ =
-            hasFailed
-            ? engine.walkFailed(with: NodeID(2), .exchange(.closed), at: .zero)
-            : engine.walkFinished(with: NodeID(2), WalkOutcome(), at: .zero)
+        _ = engine.walkFailed(with: NodeID(2), .exchange(.closed), at: .zero)
         #expect(!isMerged(1, by: &engine))
         #expect(missing(engine) == [1...1])
     }
 
-    @Test("They are a hole when the node opens without a donor")
+    @Test("They are merged after a donor had nothing, since no further walk may follow")
+    func emptyDonor() {
+        var engine = joiner()
+        engine.walkAccepted(by: NodeID(2), [], at: .zero)
+        _ = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: .zero)
+        #expect(isMerged(1, by: &engine))
+    }
+
+    @Test("They are pulled when the node opens without a donor, and not earlier")
     func opened() {
         var engine = joiner()
         #expect(!isMerged(1, by: &engine) && !isMerged(2, by: &engine))
+        _ = engine.advance(to: milliseconds(1_000))
+        #expect(engine.stats.sentPulls == 0)
         _ = engine.advance(to: milliseconds(30_000))
         #expect(engine.isReady && missing(engine) == [1...2])
+        _ = engine.advance(to: milliseconds(30_200))
+        #expect(engine.stats.sentPulls == 1)
     }
 
     @Test("A node that has a row merges them")

@@ -112,10 +112,21 @@ extension ReplicationEngine {
         merges.begin(batch).map { [.merge($0, batch.rows)] } ?? []
     }
 
+    /// Counts a message; `false`: it is of another cluster.
+    private mutating func admit(_ changes: ReplicationMessage.Changes) -> Bool {
+        stats.receivedMessages += 1
+        // An address may now belong to another cluster, without the sender knowing it yet.
+        let isForeign =
+            changes.cluster.isForeign(to: own.cluster)
+            || own.isStrange(changes.cluster, isMember: table.has(changes.stream.origin))
+        if isForeign { stats.foreignMessages += 1 }
+        return !isForeign
+    }
+
     /// Treats a change like one that was lost on the way, and that a heartbeat has told of.
     private mutating func passOver(_ changes: ReplicationMessage.Changes, at now: EngineInstant) {
         let origin = changes.stream.origin
-        guard table.has(origin), !changes.cluster.isForeign(to: own.cluster) else { return }
+        guard admit(changes), table.has(origin) else { return }
         openStream(changes.stream, head: changes.sequence - 1)
         guard !streams.isOfEarlierStart(changes.stream) else { return }
         streams.update(origin) { $0.noteEnd(changes.sequence) }
@@ -127,13 +138,7 @@ extension ReplicationEngine {
         _ changes: ReplicationMessage.Changes, relayed: [UInt8]?, from sender: PeerAddress?, at now: EngineInstant,
         into batch: inout MergeLedger.Batch
     ) {
-        stats.receivedMessages += 1
-        // An address may now belong to another cluster, without the sender knowing it yet.
-        guard !changes.cluster.isForeign(to: own.cluster),
-            !own.isStrange(changes.cluster, isMember: table.has(changes.stream.origin))
-        else {
-            return stats.foreignMessages += 1
-        }
+        guard admit(changes) else { return }
         guard changes.stream.origin != own.id.origin,
             follow(changes.stream, sequence: changes.sequence, isEpidemic: relayed != nil, at: now)
         else { return stats.duplicateMessages += 1 }

@@ -30,10 +30,10 @@ extension ReplicationEngine {
         readiness.update { $0.noteProgress(with: node, at: now) }
     }
 
-    /// Whether this node must stay empty, since no donor is answering it yet. One row would make the first sync compare
+    /// Whether this node must stay empty, since no donor has answered it yet. One row would make the first sync compare
     /// buckets, which takes twice as long as filling an empty node.
     func awaitsDonor(_ summary: TreeSummary) -> Bool {
-        readiness.isBlank && summary.count == 0 && !streams.isAnswerUnderWay
+        readiness.isBlank && summary.count == 0 && !streams.isAnswered
     }
 
     mutating func advanceSync(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {

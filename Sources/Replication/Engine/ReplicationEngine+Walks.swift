@@ -112,7 +112,10 @@ extension ReplicationEngine {
     mutating func advancePeers(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
         for node in table.takeTimers(at: now) {
-            if let since = streams[node]?.gapSince, let pull = advanceGap(node, since: since, at: now) {
+            // A node that awaits its donor would pass over the answer to a pull.
+            if !awaitsDonor(summary), let since = streams[node]?.gapSince,
+                let pull = advanceGap(node, since: since, at: now)
+            {
                 effects.append(pull)
             }
             guard let instant = table.state(node).plan.due else { continue }

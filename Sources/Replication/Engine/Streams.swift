@@ -71,13 +71,16 @@ struct Streams: Sendable {
 
     // MARK: The first sync
 
-    /// Whether a donor has accepted, and its answer has neither ended nor failed.
-    var isAnswerUnderWay: Bool { answer != nil && !hasAnswer }
+    /// Whether a donor has accepted, and its answer has not failed.
+    var isAnswered: Bool { answer != nil }
 
     /// Follows each stream anew from its end, as if its changes reached this node only from now on.
     mutating func skipToEnds() {
-        followed = followed.mapValues {
-            FollowedStream(start: $0.start, window: StreamWindow(head: $0.window.end), isExpectant: true)
+        followed = followed.mapValues { stream in
+            // A walk under way has noted the count of losses, so that count stays.
+            var window = stream.window
+            window.repaired(upTo: window.end, lossCount: window.lossCount)
+            return FollowedStream(start: stream.start, window: window, isExpectant: true)
         }
     }
 
