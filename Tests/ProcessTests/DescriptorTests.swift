@@ -35,7 +35,11 @@ struct DescriptorTests {
         try cluster.start(2)
         try await cluster.allReady(within: .seconds(30))
         try await cluster[2].create("after", "it is back")
-        try await cluster.converged(count: 2, within: .seconds(20))
+        // The last step of this comparison lists the todos, and may get 503 like any other client.
+        try await cluster.eventually("the nodes have the same todos", within: .seconds(20)) {
+            try await cluster.converged(count: 2, within: .seconds(20))
+            return true
+        }
         #expect(try await cluster.process(0).processorShare(during: .seconds(3)) < 0.5)
         strangers.forEach { close($0) }
         strangers = []
