@@ -29,7 +29,7 @@ struct EmptyJoinerTests {
         engine.streams[NodeID(3)]?.window.missing(limit: 64)
     }
 
-    @Test("They are passed over, and only those beyond the donor's answer stay missing")
+    @Test("They are discarded, and only those beyond the donor's answer stay missing")
     func accepted() {
         var engine = joiner()
         #expect((1...200).allSatisfy { !isMerged($0, by: &engine) })

@@ -7,7 +7,7 @@ struct CrowdBenchmark: Sendable {
     private static let seedCount = 3
     private static let writeCount = 11
     private static let patienceSeconds = 120.0
-    /// News are repeated for about this long, which no node shows.
+    /// Nodes repeat the news of the founding for about this long. No node shows when that has ended.
     private static let gossipMicroseconds: UInt32 = 3_000_000
 
     private struct Found {

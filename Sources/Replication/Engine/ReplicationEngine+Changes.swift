@@ -24,7 +24,7 @@ extension ReplicationEngine {
                 switch try ReplicationMessage.decode(arrival.message[...]) {
                 case .heartbeat(let heartbeat): effects += receive(heartbeat, isFresh: areFresh, summary, at: now)
                 case .pull(let pull): effects += receive(pull, from: arrival.sender, at: now)
-                case .changes(let changes) where awaitsDonor(summary): passOver(changes, at: now)
+                case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
                 case .changes(let changes):
                     let needsRelay = arrival.delivery == .broadcast(reachedEveryone: false)
                     collect(
@@ -124,7 +124,7 @@ extension ReplicationEngine {
     }
 
     /// Treats a change like one that was lost on the way, and that a heartbeat has told of.
-    private mutating func passOver(_ changes: ReplicationMessage.Changes, at now: EngineInstant) {
+    private mutating func discard(_ changes: ReplicationMessage.Changes, at now: EngineInstant) {
         let origin = changes.stream.origin
         guard admit(changes), table.has(origin) else { return }
         openStream(changes.stream, head: changes.sequence - 1)

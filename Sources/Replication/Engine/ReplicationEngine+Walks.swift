@@ -19,7 +19,7 @@ extension ReplicationEngine {
     ) {
         table.walkAccepted(by: node, heads)
         guard readiness.sync?.isAsking(node) == true else { return }
-        // The answer brings most changes that were passed over. Only the others are holes.
+        // The answer brings most discarded changes. Only the others are holes.
         if awaitsDonor(summary) { streams.skipToEnds() }
         for origin in streams.expect(heads) { noteGap(origin, at: now) }
     }
@@ -112,7 +112,7 @@ extension ReplicationEngine {
     mutating func advancePeers(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
         for node in table.takeTimers(at: now) {
-            // A node that awaits its donor would pass over the answer to a pull.
+            // A node that awaits its donor would discard the answer to a pull.
             if !awaitsDonor(summary), let since = streams[node]?.gapSince,
                 let pull = advanceGap(node, since: since, at: now)
             {
