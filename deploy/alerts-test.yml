@@ -90,6 +90,10 @@ tests:
       - { series: 'http_requests_total{instance="bad", status="507"}', values: 0x7 1x2 }
       - { series: 'http_requests_total{instance="mended", status="507"}', values: 0 5x9 }
       - { series: 'http_requests_total{instance="busy", status="201"}', values: 0+9x9 }
+      - { series: 'http_requests_total{instance="bad", job="other", status="507"}', values: 0+9x9 }
+      - { series: 'acs_build_info{instance="bad"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="mended"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="busy"}', values: 1x9 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="DiskFull", alertstate="firing"})
         eval_time: 9m
@@ -111,6 +115,10 @@ tests:
       - { series: 'http_requests_total{instance="bad", operation="create-todo", status="503"}', values: 0+9x9 }
       - { series: 'http_requests_total{instance="started", operation="create-todo", status="503"}', values: 0x6 9x3 }
       - { series: 'http_requests_total{instance="probed", operation="health-ready", status="503"}', values: 0+9x9 }
+      - { series: 'http_requests_total{instance="other", operation="create-user", status="503"}', values: 0+9x9 }
+      - { series: 'acs_build_info{instance="bad"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="started"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="probed"}', values: 1x9 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="WritesRefused", alertstate="firing"})
         eval_time: 8m
@@ -172,6 +180,10 @@ tests:
       - { series: 'http_certificate_end_time_seconds{instance="bad"}', values: 600000x9 }
       - { series: 'http_certificate_end_time_seconds{instance="fresh"}', values: 700000x9 }
       - { series: 'http_certificate_end_time_seconds{instance="plain"}', values: 0x9 }
+      - { series: 'http_certificate_end_time_seconds{instance="other"}', values: 600000x9 }
+      - { series: 'acs_build_info{instance="bad"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="fresh"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="plain"}', values: 1x9 }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="CertificateExpiring", alertstate="firing"})
         eval_time: 5m

@@ -56,8 +56,11 @@ groups:
           summary: "{{ $labels.instance }} lacks changes that are {{ $value | humanizeDuration }} old."
           description: Check the network, and the disk of the node.
 
+      # Other programs have metrics named http_* too. Only nodes have acs_build_info.
       - alert: DiskFull
-        expr: sum by (job, instance) (increase(http_requests_total{status="507"}[5m])) > 0
+        expr: |
+          sum by (job, instance) (increase(http_requests_total{status="507"}[5m])) > 0
+          and on (job, instance) acs_build_info
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} refuses writes, since its disk is full."
@@ -75,6 +78,7 @@ groups:
       - alert: WritesRefused
         expr: |
           sum by (job, instance) (increase(http_requests_total{status="503",operation=~"(create|update|delete)-.*"}[2m])) > 0
+          and on (job, instance) acs_build_info
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -115,7 +119,9 @@ groups:
 
       # The gauge is 0 on a node without TLS.
       - alert: CertificateExpiring
-        expr: (http_certificate_end_time_seconds > 0) - time() < 7 * 86400
+        expr: |
+          (http_certificate_end_time_seconds > 0) - time() < 7 * 86400
+          and on (job, instance) acs_build_info
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} ends within a week, or has ended."

@@ -34,6 +34,11 @@ struct MetricsDocumentsTests {
         let expressions = Self.strings("expr", in: root) + Self.strings("query", in: root)
         #expect(expressions.count > 30)
         #expect(Self.checkDeclared(expressions).count > 40)
+        // Other programs have metrics of these names too, and a value for "All" would select their instances.
+        #expect(variables.allSatisfy { $0["allValue"] == nil })
+        for expression in expressions where expression.contains(/\b(?:http|process)_/) {
+            #expect(expression.contains("and on (job, instance) acs_build_info"), "\(expression)")
+        }
         for panel in panels where panel["type"] as? String != "row" {
             #expect((panel["datasource"] as? [String: Any])?["uid"] as? String == "${datasource}")
             #expect((panel["targets"] as? [Any])?.isEmpty == false)
