@@ -26,7 +26,10 @@ extension Member {
 
 extension MemberTags {
     /// The tags of every node of this program: it replicates, and in which versions.
-    package static let node = MemberTags([
-        Key.channels: "mr", Key.replication: VersionChoice.tag(of: ReplicationMessage.versions),
-    ])
+    package static let node = node(speaking: ReplicationMessage.versions)
+
+    /// The tags of a node with these `ReplicationConfiguration.versions`.
+    package static func node(speaking versions: ClosedRange<UInt8>) -> MemberTags {
+        MemberTags([Key.channels: "mr", Key.replication: VersionChoice.tag(of: versions)])
+    }
 }

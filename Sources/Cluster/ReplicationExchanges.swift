@@ -176,7 +176,7 @@ struct ReplicationExchanges: Sendable {
         do throws(WalkError) {
             switch talk {
             case .leading(let donor, .some(var walking)):
-                let message = try Self.decode(bytes)
+                let message = try Self.decode(bytes, engine.versions)
                 if case .accepted(let wallMilliseconds, let heads) = message {
                     if isFresh { engine.noteClock(of: donor.nodeID, wallMilliseconds, at: moment.time) }
                     engine.walkAccepted(by: donor.nodeID, heads, summary: moment.summary, at: moment.time)
@@ -193,7 +193,7 @@ struct ReplicationExchanges: Sendable {
                 talks.put(.pushing, id)
                 sendNextPush(id, at: moment.time, &out)
             case .serving:
-                let message = try Self.decode(bytes)
+                let message = try Self.decode(bytes, engine.versions)
                 switch message {
                 case .push(let push): return take(push, talk, id, &engine, moment, &out)
                 case .open, .foreignOpen:
@@ -207,10 +207,10 @@ struct ReplicationExchanges: Sendable {
                     throw .malformed
                 }
             case .served:
-                guard case .push(let push) = try Self.decode(bytes) else { throw .malformed }
+                guard case .push(let push) = try Self.decode(bytes, engine.versions) else { throw .malformed }
                 return take(push, talk, id, &engine, moment, &out)
             case .following(var walking, let served):
-                let turn = try walking.received(Self.decode(bytes))
+                let turn = try walking.received(Self.decode(bytes, engine.versions))
                 follow(turn, id, walking, served, &engine, from: peer, at: moment.time, &out)
             case .leading(_, nil), .merging: break
             }
@@ -379,9 +379,9 @@ struct ReplicationExchanges: Sendable {
         talks.remove(id)
     }
 
-    private static func decode(_ bytes: [UInt8]) throws(WalkError) -> WalkMessage {
+    private static func decode(_ bytes: [UInt8], _ versions: ClosedRange<UInt8>) throws(WalkError) -> WalkMessage {
         do throws(WalkMessage.Failure) {
-            return try WalkMessage.decode(bytes)
+            return try WalkMessage.decode(bytes, speaking: versions)
         } catch {
             throw WalkError(error)
         }

@@ -13,7 +13,7 @@ struct RosterKeeper: Sendable {
     /// This node; `nil` until the members are known.
     private(set) var local: Roster.Replica?
     /// Living and failed members, and those of earlier runs.
-    private var members: [Roster.Replica] = []
+    private(set) var members: [Roster.Replica] = []
     private var missedSince: [NodeID: EngineInstant] = [:]
     private var nextRenaming = EngineInstant.zero
     private var notBefore = EngineInstant.zero

@@ -2,6 +2,9 @@
 package struct ReplicationConfiguration: Hashable, Sendable {
     /// Largest message that the transport takes for `send` and `broadcast`. Larger changes go by exchange.
     package var maxMessageBytes = 1_200
+    /// The versions of the replication channel that this node speaks. With fewer than the program has, the node acts
+    /// like one of another release. Its member tags must tell the same versions.
+    package var versions = ReplicationMessage.versions
     /// Time between heartbeats. Half of it shows a silent loss twice as soon, and doubles idle traffic.
     package var heartbeatInterval: Duration = .seconds(1)
     /// Delay of an extra heartbeat after the last change. It tells the head of the stream, so that the loss of the last

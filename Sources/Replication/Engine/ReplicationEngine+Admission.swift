@@ -46,15 +46,15 @@ extension ReplicationEngine {
         }
     }
 
-    /// What the walk that `.walk` asked for is to do; `nil`: the peer speaks only version 1.
+    /// What the walk that `.walk` asked for is to do; `nil`: one of the two nodes speaks only version 1.
     package func errand(with peer: ReplicationPeer) -> WalkErrand? {
-        guard peer.versions.contains(2) else { return nil }
+        guard versions.hasCollection, peer.versions.hasCollection else { return nil }
         let purpose = table.purpose(with: peer.nodeID)
         return WalkErrand(purpose: purpose, seniority: copies.seniority, donor: purpose == .repair ? nil : peer.nodeID)
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {
-        guard isReady, !isLeaving, let address = copies.takeDue(at: now) else { return [] }
+        guard isReady, !isLeaving, versions.hasCollection, let address = copies.takeDue(at: now) else { return [] }
         return [.walk(ReplicationPeer(nodeID: own.id.origin, address: address))]
     }
 

@@ -21,7 +21,7 @@ extension ReplicationEngine {
         var batch = MergeLedger.Batch()
         for arrival in arrivals where !isDuplicate(arrival.message) {
             do throws(ReplicationMessage.Failure) {
-                switch try ReplicationMessage.decode(arrival.message[...]) {
+                switch try ReplicationMessage.decode(arrival.message[...], speaking: versions) {
                 case .heartbeat(let heartbeat): effects += receive(heartbeat, isFresh: areFresh, summary, at: now)
                 case .pull(let pull): effects += receive(pull, from: arrival.sender, at: now)
                 case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
@@ -44,7 +44,8 @@ extension ReplicationEngine {
         var batch = MergeLedger.Batch()
         let sender = table[push.sender]?.address
         do throws(ReplicationMessage.Failure) {
-            guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...]) else {
+            guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...], speaking: versions)
+            else {
                 throw .malformed
             }
             collect(

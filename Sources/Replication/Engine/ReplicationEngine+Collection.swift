@@ -62,14 +62,14 @@ extension ReplicationEngine {
 
     /// Runs with each regular heartbeat.
     mutating func advanceCollection(at now: EngineInstant) -> [Effect] {
-        guard !isLeaving else { return [] }
+        guard !isLeaving, versions.hasCollection else { return [] }
         let amendment = collection.keeper.amendment(
             of: collection.state, table, isSynced: mayLead, wallMilliseconds: collection.wallMilliseconds, at: now)
         return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {
-        guard collection.tombstoneCount > 0, mayLead, !collection.state.isFull,
+        guard collection.tombstoneCount > 0, versions.hasCollection, mayLead, !collection.state.isFull,
             case let replicas = otherReplicas.map(\.nodeID), replicas.allSatisfy(table.has)
         else {
             collection.collector.rest(at: now)
@@ -89,8 +89,13 @@ extension ReplicationEngine {
         readiness.isSynced && !isLeaving && closure == nil && collection.admission.outSince == nil
     }
 
+    /// A peer of version 1 counts even if it was evicted. It cannot return to the roster, and takes writes all the same.
     private var otherReplicas: [Roster.Replica] {
-        collection.keeper.complete(collection.state.roster).replicas.filter { $0.nodeID != own.id.origin }
+        var roster = collection.keeper.complete(collection.state.roster)
+        for member in collection.keeper.members where table[member.nodeID]?.versions.hasCollection == false {
+            roster.admit(member)
+        }
+        return roster.replicas.filter { $0.nodeID != own.id.origin }
     }
 
     /// Reports a replica once, when tombstones wait for it and it has missed three rounds.

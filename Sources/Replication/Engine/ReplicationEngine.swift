@@ -61,6 +61,7 @@ package struct ReplicationEngine: Sendable {
             keeper: RosterKeeper(retention: configuration.memberRetention),
             collector: Collector(node: nodeID, interval: configuration.collectionInterval))
         copies = CopyWatch(start: start, seed: seed)
+        table.versions = PeerVersions(own: configuration.versions)
     }
 
     /// Sorted by node id.

@@ -1,10 +1,10 @@
 internal import Transport
 
 extension WalkMessage {
-    /// Decodes one message of an exchange.
-    package static func decode(_ bytes: [UInt8]) throws(Failure) -> Self {
+    /// Decodes one message of an exchange, for a node that speaks `own`.
+    package static func decode(_ bytes: [UInt8], speaking own: ClosedRange<UInt8> = versions) throws(Failure) -> Self {
         do {
-            return try read(ByteReader(bytes))
+            return try read(ByteReader(bytes), own)
         } catch RowCodec.Failure.unknownKind {
             throw .unknownRecord
         } catch let failure as Failure {
@@ -14,13 +14,14 @@ extension WalkMessage {
         }
     }
 
-    private static func read(_ initial: ByteReader) throws -> Self {
+    private static func read(_ initial: ByteReader, _ own: ClosedRange<UInt8>) throws -> Self {
         var reader = initial
         let version = try reader.integer(UInt8.self)
         let kind = try reader.integer(UInt8.self)
         // The layout of `open` (1) and `refusal` (8) is the same in every version.
-        guard versions.contains(version) || kind == 1 || kind == 8 else { throw Failure.unknownVersion(version) }
-        if kind == 1 { return try readOpen(version: version, &reader) }
+        let isKnown = versions.contains(version) && version <= own.upperBound
+        guard isKnown || kind == 1 || kind == 8 else { throw Failure.unknownVersion(version) }
+        if kind == 1 { return try readOpen(version: version, own, &reader) }
         if kind == 9 {
             let flags = try reader.integer(UInt8.self)
             let sender = NodeID(try reader.integer())
@@ -90,12 +91,12 @@ extension WalkMessage {
         return message
     }
 
-    private static func readOpen(version: UInt8, _ reader: inout ByteReader) throws -> Self {
+    private static func readOpen(version: UInt8, _ own: ClosedRange<UInt8>, _ reader: inout ByteReader) throws -> Self {
         let lowest = try reader.integer(UInt8.self)
         let highest = try reader.integer(UInt8.self)
         guard lowest <= highest, version == lowest else { throw Failure.malformed }
         // Other versions may lay out the rest in another way.
-        guard versions.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
+        guard own.overlaps(lowest...highest) else { return .foreignOpen(lowest...highest) }
         let node = NodeID(try reader.integer())
         let wallMilliseconds = try reader.integer(UInt64.self)
         let cluster = try ClusterIdentity(from: &reader)

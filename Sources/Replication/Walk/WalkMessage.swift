@@ -171,7 +171,7 @@ package enum WalkMessage: Hashable, Sendable {
         case unknownRecord
     }
 
-    /// The versions that this node speaks: those of the replication channel.
+    /// The versions that this program has: those of the replication channel.
     package static let versions = ReplicationMessage.versions
     /// Heads in one `accepted`, at most: those of all followed streams, and the donor's own.
     package static let maxHeads = 4_097

@@ -96,7 +96,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         case unknownRecord
     }
 
-    /// The versions of the replication channel that this node speaks.
+    /// The versions of the replication channel that this program has. `ReplicationConfiguration.versions` may limit a
+    /// node to some of them.
     package static let versions: ClosedRange<UInt8> = 1...2
 
     /// The beginning of a changes message. The encoded rows follow it.
@@ -140,8 +141,12 @@ package enum ReplicationMessage: Hashable, Sendable {
         return (stream, sequence)
     }
 
-    /// Decodes a message of any kind.
-    package static func decode(_ bytes: ArraySlice<UInt8>) throws(Failure) -> Self {
+    /// Decodes a message of any kind, for a node that speaks `own`. Later versions keep layouts of earlier ones, so only
+    /// the highest version counts.
+    package static func decode(
+        _ bytes: ArraySlice<UInt8>, speaking own: ClosedRange<UInt8> = versions
+    ) throws(Failure) -> Self {
+        if let version = bytes.first, version > own.upperBound { throw .unknownVersion(version) }
         do {
             return try read(ByteReader(bytes))
         } catch let failure as Failure {

@@ -42,3 +42,8 @@ extension VersionChoice {
         return lowest...highest
     }
 }
+
+extension ClosedRange<UInt8> {
+    /// Whether a node with these versions has what version 2 added: roster, floor, rounds, and the watch for copies.
+    package var hasCollection: Bool { upperBound >= 2 }
+}

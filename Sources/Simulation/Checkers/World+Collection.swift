@@ -34,6 +34,7 @@ extension World {
 
     private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
         stats.rounds += 1
+        checkVersions(inRoundOf: leader)
         say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
         let roster = Set(leader.replica.collection.state.roster.replicas.map(\.nodeID))
         let replicas = nodes.filter { node in
@@ -115,6 +116,7 @@ extension World {
     /// ahead wait for their time.
     func checkTombstones() {
         guard hasQuickCollection else { return }
+        upgradeAll()
         let limit = present.map { min(reading($0).milliseconds, $0.clock.milliseconds(at: now)) }.min() ?? 0
         func isCollected() -> Bool {
             areEqual && areSynced && isQuiet

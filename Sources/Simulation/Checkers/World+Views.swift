@@ -71,7 +71,7 @@ extension World {
 
 extension World {
     private func isPeer(_ other: SimulatedNode, of process: SimulatedProcess) -> Bool {
-        let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address)
+        let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address, versions: other.versions)
         return process.withCore { $0.replication.peers.contains(peer) }
     }
 

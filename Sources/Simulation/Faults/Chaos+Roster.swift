@@ -23,6 +23,7 @@ extension Chaos {
     func retire(_ world: World) {
         let index = world.pick(0..<world.nodes.count)
         guard world.isServing(index), world.isQuiet(world.nodes[index]), world.hasSeed(besides: [index]) else { return }
+        guard world.nodes[index].versions.hasCollection else { return }
         world.retire(index)
         world.perform(in: world.generator.duration(in: faults.downTime) + .seconds(8)) { $0.start(index) }
     }
@@ -31,7 +32,9 @@ extension Chaos {
 extension World {
     /// What `evict --force` does on a running node.
     func evict(_ node: NodeID, on index: Int) {
-        guard nodes[index].process != nil, nodes[index].nodeID != node else { return }
+        guard nodes[index].process != nil, nodes[index].versions.hasCollection, nodes[index].nodeID != node else {
+            return
+        }
         say("\(nodes[index].name) evicts \(node)")
         graveyard.expectsGuests = true
         var roster = nodes[index].replica.collection.state.roster

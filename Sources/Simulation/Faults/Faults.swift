@@ -112,6 +112,13 @@ package struct Faults: Hashable, Sendable {
     /// Share of changes that arrive once more, up to 20 s late.
     package var lateChanges = 0.0
 
+    /// Probability for each run that most nodes begin with an older version of the replication channel.
+    package var oldVersions = 0.0
+    /// A node of an older version is restarted with the present one.
+    package var upgrades = 0.0
+    /// A node of an older version returns: it has missed the upgrade, is rolled back, or is set up from an old image.
+    package var oldNodes = 0.0
+
     /// A client writes `burstWrites` todos to one node at once.
     package var bursts = 0.0
     /// Writes of one burst.
@@ -152,6 +159,7 @@ package struct Faults: Hashable, Sendable {
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests, "chaos": chaos,
+        "versions": versions,
     ]
 
     /// Faults whose rate can be set by name.
@@ -172,12 +180,13 @@ package struct Faults: Hashable, Sendable {
         "lonely-starts": \.lonelyStarts, "short-memory": \.shortMemory, "early-splits": \.earlySplits,
         "host-names": \.hostNames, "quick-collection": \.quickCollection, "short-retention": \.shortRetention,
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
+        "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
-        "gone-seeds",
+        "gone-seeds", "old-versions",
         "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
     ]
 
@@ -291,7 +300,22 @@ package struct Faults: Hashable, Sendable {
         $0.slowDisks = 1
     }
 
+    /// A cluster is upgraded node by node, and old nodes return.
+    private static let versions = Faults {
+        $0.oldVersions = 0.9
+        $0.upgrades = 8
+        $0.oldNodes = 2
+        $0.quickCollection = 0.7
+        $0.crashes = 1
+        $0.splits = 0.5
+        $0.bridgeCuts = 0.5
+        $0.loss = 0.02
+    }
+
     private static let chaos = Faults {
+        $0.oldVersions = 0.15
+        $0.upgrades = 4
+        $0.oldNodes = 0.15
         $0.quickCollection = 0.7
         $0.shortRetention = 0.2
         $0.evictions = 0.5

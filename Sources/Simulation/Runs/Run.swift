@@ -77,6 +77,7 @@ package struct Run {
             world.run(until: min(end, world.now + .seconds(1)))
             world.checkBounds()
             world.checkStarts()
+            world.checkVersions()
             world.checkViews()
         }
         let healedAfter = heal()
@@ -102,6 +103,7 @@ package struct Run {
         world.mend()
         let start = world.now
         while world.now < start + plan.healTime {
+            world.upgradeIfCollected()
             world.run(until: world.now + .milliseconds(50))
             let areProved = world.present.allSatisfy { $0.process?.isProving == false }
             if areProved, world.areSynced, world.areEqual, world.isWhole, world.isQuiet { return world.now - start }

@@ -10,6 +10,8 @@ final class SimulatedNode {
     private var names: NodeNames
     /// The cluster that the node's configuration names.
     var clusterName = ClusterTag.defaultName
+    /// The versions of replication that the executable on this machine speaks.
+    var versions = ReplicationMessage.versions
     private(set) var address: PeerAddress
     /// Number of address changes so far.
     private var moveCount = 0

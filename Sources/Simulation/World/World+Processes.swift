@@ -80,13 +80,15 @@ extension World {
         let cluster = node.replica.cluster
         let tag = ClusterTag(name: node.clusterName, id: cluster.id, stage: cluster.stage)
         return try? LocalMember(
-            name: node.name, nodeID: node.nodeID, address: node.address, tags: .node,
+            name: node.name, nodeID: node.nodeID, address: node.address, tags: .node(speaking: node.versions),
             cluster: options.tellsClusters ? tag : nil)
     }
 
     private func makeProcess(_ node: SimulatedNode, _ start: UInt64) -> SimulatedProcess? {
+        upgradeIfFileIsNewer(node)
         guard let local = localMember(node) else { return nil }
         var replication = options.replication
+        replication.versions = node.versions
         if options.without.contains(.startWait) { replication.emptyWait = .zero }
         if hasShortMemory { (replication.emptyWait, replication.syncTimeout) = (.seconds(5), .seconds(5)) }
         let model: any TransportModel

@@ -1,0 +1,33 @@
+internal import Cluster
+internal import Replication
+internal import Transport
+
+/// Promises of a cluster whose nodes have different releases.
+extension World {
+    /// A node of version 1 keeps neither roster nor floor.
+    func checkVersions() {
+        for node in nodes where node.process != nil && !node.versions.hasCollection && node.hasCollectionState {
+            violate(.version, "\(node.name) speaks version 1, and takes part in collection")
+        }
+    }
+
+    /// A node of version 1 holds collection up, if the leader has had it as a peer since before the round.
+    func checkVersions(inRoundOf leader: SimulatedNode) {
+        guard let process = leader.process else { return }
+        for node in nodes where !node.versions.hasCollection && node.hasRun(since: leader.roundBeganAt) {
+            let peer = ReplicationPeer(nodeID: node.nodeID, address: node.address, versions: node.versions)
+            guard process.withCore({ $0.replication.peers.contains(peer) }),
+                process.joinTimes[node.name].map({ $0 + .seconds(1) < leader.roundBeganAt }) == true
+            else { continue }
+            violate(.version, "\(leader.name) collects beside \(node.name), which speaks version 1")
+        }
+    }
+}
+
+extension SimulatedNode {
+    /// Whether a node of version 2 or later has run on the database.
+    var hasCollectionState: Bool {
+        let state = replica.collection.state
+        return state.roster != Roster() || !state.floor.isEmpty
+    }
+}
