@@ -26,13 +26,29 @@ struct ClusterFounding: Sendable {
     private static let longestMiss: Duration = .seconds(600)
 
     private let name: String?
+    /// A running node with the data may be no seed of the new nodes. They agree only when it has had time to call.
+    private let agreesFrom: EngineInstant
     private var cluster: ClusterIdentity?
     private var notBefore = EngineInstant.zero
     private var peerCount = 0
     private var restsUntil = EngineInstant.zero
+    /// Whether nodes of this cluster may be behind the seeds alone. That ends when the node has data and a founded
+    /// cluster, whose roster names all replicas. Founding by nodes that began empty does not end it: it rests on time.
+    private(set) var dependsOnSeeds = true
+    private var beganEmpty = false
 
     /// `name` is `nil` for a node whose tags name no cluster.
-    init(name: String?) { self.name = name }
+    init(name: String?, _ joining: JoinConfiguration, at now: EngineInstant) {
+        self.name = name
+        agreesFrom = now + (joining.isBootstrap ? .zero : joining.maxSeedBackOff * 3)
+    }
+
+    mutating func begin(isEmpty: Bool) { beganEmpty = isEmpty }
+
+    /// Whether `cluster` is founded, and another one than this node had so far.
+    func isJoining(_ cluster: ClusterIdentity) -> Bool {
+        cluster.isFounded && self.cluster?.isSameCluster(as: cluster) == false
+    }
 
     /// The tag that the other members get.
     var tag: ClusterTag? {
@@ -43,6 +59,7 @@ struct ClusterFounding: Sendable {
     /// Notes the store's cluster. Returns `false` if it is unchanged.
     mutating func noteChange(to cluster: ClusterIdentity) -> Bool {
         guard self.cluster != cluster else { return false }
+        if cluster.isFounded, !beganEmpty || isJoining(cluster) { dependsOnSeeds = false }
         self.cluster = cluster
         return true
     }
@@ -66,8 +83,9 @@ struct ClusterFounding: Sendable {
         return true
     }
 
-    /// The next stage of the cluster, if the conditions for it hold.
-    func nextStage(by membership: MembershipEngine, at now: EngineInstant) -> ClusterStage? {
+    /// The next stage of the cluster, if the conditions for it hold. The nodes may agree before they serve clients, and
+    /// found the cluster only once they do (`isReady`).
+    func nextStage(by membership: MembershipEngine, isReady: Bool, at now: EngineInstant) -> ClusterStage? {
         guard let tag else { return nil }
         // Most members have the same text in their tag, so each text is read once.
         let texts = membership.livingMembers.filter { $0.replicationPeer != nil }.map {
@@ -75,13 +93,16 @@ struct ClusterFounding: Sendable {
         }
         let others = Set(texts).map { $0.flatMap(ClusterTag.init) }
         if others.contains(where: { $0?.id == tag.id && $0?.isFounded == true }) { return .founded }
-        guard now >= restsUntil, !others.isEmpty, others.allSatisfy({ $0?.id == tag.id }) else { return nil }
+        guard now >= max(restsUntil, agreesFrom), !others.isEmpty, others.allSatisfy({ $0?.id == tag.id }) else {
+            return nil
+        }
         // A failed member may come back as a member of another cluster.
         let isMissed = membership.failedMembers.contains { member in
             member.replicationPeer != nil && now - member.statusChangedAt < Self.longestMiss
         }
         guard !isMissed else { return nil }
         if tag.stage == .begun { return membership.isWhole(at: now + Self.notice) ? .agreed : nil }
+        guard isReady else { return nil }
         return membership.isWhole(at: now) && others.allSatisfy { ($0?.stage ?? .begun) >= .agreed } ? .founded : nil
     }
 }

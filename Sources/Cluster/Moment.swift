@@ -15,13 +15,16 @@ package struct Moment: Hashable, Sendable {
     package var collection: CollectionState
     /// Number of tombstones in the store.
     package var tombstoneCount: Int
+    /// Number of todos that the store has set aside.
+    package var rescuedCount: Int
     /// Grows whenever the store has found damage that may have cost rows. Zero at the start.
     package var damageCount: Int
 
     /// Creates a moment from its parts.
     package init(
         time: EngineInstant, wallMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
-        collection: CollectionState = CollectionState(), tombstoneCount: Int = 0, damageCount: Int = 0
+        collection: CollectionState = CollectionState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
+        damageCount: Int = 0
     ) {
         self.time = time
         self.wallMilliseconds = wallMilliseconds
@@ -29,6 +32,7 @@ package struct Moment: Hashable, Sendable {
         self.cluster = cluster
         self.collection = collection
         self.tombstoneCount = tombstoneCount
+        self.rescuedCount = rescuedCount
         self.damageCount = damageCount
     }
 }

@@ -19,8 +19,12 @@ extension NodeCore {
         case mergeFailed(ReplicationEngine.MergeToken)
         /// The store has carried out the request of `.collect`; `nil`: it has failed.
         case collected(CollectionRequest, CollectionAnswer?)
-        /// Stop serving, leave the roster, and hand over, until `replication.isRetired`. `false` takes that back.
-        case retire(Bool)
+        /// The operator's `leave`: stop serving, leave the roster, and hand over. Ends with the event `retirementEnded`.
+        case retire
+        /// Takes `retire` back.
+        case stay
+        /// The operator's `evict`. Ends with the effect `.eviction`.
+        case evict(String, isForced: Bool)
         /// A peer opened an exchange.
         case accepted(ExchangeID, from: PeerAddress)
         /// A report about an exchange.
@@ -58,6 +62,9 @@ extension NodeCore {
         case merge(ReplicationEngine.MergeToken, [EncodedRow])
         /// Let the store carry out the request, and report `.collected`.
         case collect(CollectionRequest)
+        /// The answer to `.evict`: let the store note this roster by `CollectionRequest.amend`, or tell the operator why
+        /// not. The core awaits no report.
+        case eviction(Result<Roster, EvictionRefusal>)
         /// Ask the name service, then report `.resolved`.
         case resolve(String)
         /// Let the store take over this cluster identity. A walk may ask for the same. `Moment.cluster` shows when it
@@ -65,7 +72,7 @@ extension NodeCore {
         case adopt(ClusterIdentity)
         /// Save these members for the next start. The core awaits no report.
         case saveMembers([KnownMember])
-        /// Begin to serve clients. Comes once. `ReplicationEvent.closed` suspends the service.
+        /// Begin to serve clients. Comes once. `NodeCore.closure(at:)` tells when the service is suspended.
         case openAPI
         case emit(NodeEvent)
     }

@@ -40,21 +40,35 @@ package struct NodeCore: Sendable {
         at now: EngineInstant = .zero
     ) {
         self.membership = MembershipEngine(configuration: membership, local: local, seed: seed.membership, at: now)
+        var replication = replication
+        replication.isBootstrap = membership.joining.isBootstrap
+        replication.emptyWait = membership.joining.isBootstrap ? .zero : membership.joining.joinTimeout
         self.replication = ReplicationEngine(
             configuration: replication, nodeID: local.nodeID, start: start, seed: seed.replication)
-        founding = ClusterFounding(name: local.cluster?.name)
+        founding = ClusterFounding(name: local.cluster?.name, membership.joining, at: now)
         replicationExchanges = ReplicationExchanges(
             node: local.nodeID, maxServedWalks: replication.maxServedWalks)
     }
 
     // MARK: - State
 
-    /// Whether clients may be served.
+    /// Whether the start is over.
     package var isReady: Bool { replication.isReady }
 
-    /// Whether this node has the cluster's data. Damage counts at once, even before the next input.
-    package func isSynced(at moment: Moment) -> Bool {
-        replication.isSynced && (moment.damageCount == damageCount || replication.peers.isEmpty)
+    /// Why clients may not be served; `nil`: they may.
+    package func closure(at moment: Moment) -> Closure? {
+        if isReady || replication.closure != nil { return replication.closure }
+        if membership.isHeldBack { return membership.isHeldBackByCopy ? .copy : .nameTaken }
+        return replication.startClosure(moment.summary)
+    }
+
+    /// `ReplicationEngine.isSynced` between two inputs: the store may have found damage since the last one.
+    package func isSynced(at moment: Moment) -> Bool { replication.isSynced && moment.damageCount == damageCount }
+
+    /// The seeds that keep this node from being synced.
+    package var awaitedSeeds: [MissingSeed] {
+        let count = replication.needsProof && founding.dependsOnSeeds && !membership.configuration.joining.isBootstrap
+        return count ? membership.missingSeeds : []
     }
 
     /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being
@@ -111,14 +125,15 @@ package struct NodeCore: Sendable {
         noteCollection(moment, &out)
         if moment.damageCount != damageCount {
             damageCount = moment.damageCount
-            replication.noteDamage(at: moment.time)
+            replication.voidProof(at: moment.time)
+            tellSurroundings(moment, &out)
         }
         switch input {
         case .begin(let seeds, let known):
-            replication.begin(moment.summary)
-            let effects = membership.join(
-                seeds: seeds, knownMembers: known,
-                hasData: moment.summary.count > 0 || !moment.collection.floor.isEmpty, at: moment.time)
+            let hasData = moment.summary.count > 0 || !moment.collection.floor.isEmpty
+            replication.begin(moment.summary, at: moment.time)
+            founding.begin(isEmpty: !hasData)
+            let effects = membership.join(seeds: seeds, knownMembers: known, hasData: hasData, at: moment.time)
             tellMembers()
             carryOut(effects, moment, &out)
         case .arrived(let arrivals, on: .membership):
@@ -137,7 +152,10 @@ package struct NodeCore: Sendable {
         case .mergeFailed(let token): merged(token, nil, moment, &out)
         case .collected(let request, let answer):
             carryOut(replication.collected(request, answer, at: moment.time), moment, &out)
-        case .retire(let isRetiring): carryOut(replication.setRetiring(isRetiring), moment, &out)
+        case .retire: carryOut(replication.retire(at: moment.time), moment, &out)
+        case .stay: carryOut(replication.stay(), moment, &out)
+        case .evict(let name, let isForced):
+            out.append(.eviction(replication.roster(evicting: name, isForced: isForced)))
         case .accepted(let id, let peer): accept(id, from: peer, at: moment.time, &out)
         case .exchange(let id, let input): take(input, of: id, moment, &out)
         case .resolved(let seed, let addresses):
@@ -150,7 +168,7 @@ package struct NodeCore: Sendable {
             carryOut(replication.beginHandOver(summary: moment.summary, at: moment.time), moment, &out)
         case .tick: tick(moment, &out)
         }
-        carryOut(replication.judgeClosure(at: moment.time), moment, &out)
+        carryOut(replication.judgeClosure(moment.summary, at: moment.time), moment, &out)
         return out
     }
 
@@ -204,7 +222,10 @@ package struct NodeCore: Sendable {
     private mutating func tick(_ moment: Moment, _ out: inout [Effect]) {
         carryOut(membership.advance(to: moment.time), moment, &out)
         carryOut(membershipExchanges.expire(&membership, at: moment.time, &out), moment, &out)
-        if peerChanges.takeDue(at: moment.time) { changePeers(moment, &out) }
+        if peerChanges.takeDue(at: moment.time) {
+            changePeers(moment, &out)
+            tellSurroundings(moment, &out)
+        }
         carryOut(replication.advance(to: moment.time, summary: moment.summary), moment, &out)
         carryOut(replicationExchanges.expire(&replication, moment, &out), moment, &out)
         out += clock.judge(replication, moment)
@@ -219,6 +240,8 @@ package struct NodeCore: Sendable {
 
     /// Notes when the store has taken over the identity of another cluster.
     private mutating func noteCluster(_ moment: Moment, _ out: inout [Effect]) {
+        // The proof was about the data of another cluster.
+        if founding.isJoining(moment.cluster), !replication.needsProof { replication.voidProof(at: moment.time) }
         guard founding.noteChange(to: moment.cluster) else { return }
         replication.enter(moment.cluster, at: moment.time)
         guard let tag = founding.tag else { return }
@@ -227,7 +250,8 @@ package struct NodeCore: Sendable {
 
     private mutating func noteCollection(_ moment: Moment, _ out: inout [Effect]) {
         let effects = replication.noteStore(
-            moment.collection, tombstoneCount: moment.tombstoneCount, wallMilliseconds: moment.wallMilliseconds,
+            moment.collection, tombstoneCount: moment.tombstoneCount, rescuedCount: moment.rescuedCount,
+            wallMilliseconds: moment.wallMilliseconds,
             at: moment.time)
         guard !effects.isEmpty else { return }
         // Replicas have left the roster. The next saving forgets them.
@@ -241,20 +265,25 @@ package struct NodeCore: Sendable {
             local: Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name))
     }
 
+    private mutating func tellSurroundings(_ moment: Moment, _ out: inout [Effect]) {
+        var surroundings = Surroundings()
+        surroundings.seeds = Surroundings.Seeds(awaitedSeeds)
+        surroundings.isAsking = replication.needsProof && (peerChanges.deadline != nil || membership.isAsking)
+        surroundings.hasLostName = membership.hasLostName
+        carryOut(replication.setSurroundings(surroundings, summary: moment.summary, at: moment.time), moment, &out)
+    }
+
     private mutating func foundCluster(_ moment: Moment, _ out: inout [Effect]) {
         guard founding.isDue(at: moment.time) else { return }
-        // The nodes may agree before this node serves clients. The cluster is founded only once it does.
-        guard let stage = founding.nextStage(by: membership, at: moment.time), isReady || stage < .founded else {
-            return
-        }
+        guard let stage = founding.nextStage(by: membership, isReady: isReady, at: moment.time) else { return }
         out.append(.adopt(moment.cluster.at(stage)))
     }
 
     // MARK: - Effects of membership
 
     private mutating func carryOut(_ effects: [MembershipEngine.Effect], _ moment: Moment, _ out: inout [Effect]) {
-        guard !effects.isEmpty else { return }
         notePeers(effects, moment, &out)
+        tellSurroundings(moment, &out)
         for effect in effects {
             switch effect {
             case .send(let message, let peer):
@@ -275,7 +304,6 @@ package struct NodeCore: Sendable {
                     replication.suspectCopy(at: conflict.claimant.address)
                 }
                 if case .leftCluster = event { out.append(.farewellSaid) }
-                if case .nobodyCame = event { carryOut(replication.settle(), moment, &out) }
             }
         }
     }
@@ -284,13 +312,9 @@ package struct NodeCore: Sendable {
     private mutating func notePeers(
         _ effects: [MembershipEngine.Effect], _ moment: Moment, _ out: inout [Effect]
     ) {
-        var (changesPeers, changesHearsay) = (false, false)
-        for case .emit(let event) in effects {
-            changesPeers = changesPeers || event.changesPeers
-            changesHearsay = changesHearsay || event.changesHearsay
+        guard effects.contains(where: { if case .emit(let event) = $0 { event.changesPeers } else { false } }) else {
+            return
         }
-        // Until the node is open, replication also needs to know whether other nodes may exist.
-        guard changesPeers || (changesHearsay && !isReady) else { return }
         if peerChanges.note(peerCount: membership.clusterSize - 1, at: moment.time) { changePeers(moment, &out) }
     }
 
@@ -299,7 +323,7 @@ package struct NodeCore: Sendable {
         tellMembers()
         let living = membership.livingMembers
         let effects = replication.setPeers(
-            living.current.compactMap(\.replicationPeer), areComplete: membership.arePeersComplete,
+            living.current.compactMap(\.replicationPeer),
             isInRush: membership.isInRush,
             summary: moment.summary, at: moment.time)
         // A member that does not replicate with this node gets none of its changes.
@@ -332,11 +356,9 @@ package struct NodeCore: Sendable {
 
     private mutating func start(_ decision: StartDecision, _ moment: Moment, _ out: inout [Effect]) {
         let effects =
-            switch decision {
-            case .first: replication.open(isSynced: true, summary: moment.summary, at: moment.time)
-            case .refused, .alone: replication.open(isSynced: false, summary: moment.summary, at: moment.time)
-            case .joined: replication.beginFirstSync(summary: moment.summary, at: moment.time)
-            }
+            decision == .joined
+            ? replication.beginFirstSync(summary: moment.summary, at: moment.time)
+            : replication.open(summary: moment.summary, at: moment.time)
         carryOut(effects, moment, &out)
     }
 
@@ -359,7 +381,7 @@ package struct NodeCore: Sendable {
             case .walk(let peer):
                 carryOut(replicationExchanges.walk(with: peer, &replication, moment, &out), moment, &out)
             case .emit(let event):
-                out.append(.emit(.replication(told(event))))
+                out.append(.emit(.replication(event)))
                 if case .becameReady = event {
                     out.append(.openAPI)
                     // A small cluster is founded before clients can write data that another cluster would get.
@@ -369,13 +391,6 @@ package struct NodeCore: Sendable {
                 if case .handedOver = event { carryOut(membership.leave(at: moment.time), moment, &out) }
             }
         }
-    }
-
-    /// Without any living member, other nodes may still be cut off and lack data of this one. The hand-over is then
-    /// unsure.
-    private func told(_ event: ReplicationEvent) -> ReplicationEvent {
-        let isAlone = (membership.livingMembers + membership.failedMembers).allSatisfy(\.isAgent) && missedNodes.isEmpty
-        return event == .handedOver(.alone) && !isAlone ? .handedOver(.unsure) : event
     }
 }
 

@@ -181,8 +181,11 @@ struct ReplicationExchanges: Sendable {
                     if isFresh { engine.noteClock(of: donor.nodeID, wallMilliseconds, at: moment.time) }
                     engine.walkAccepted(by: donor.nodeID, heads, summary: moment.summary, at: moment.time)
                 }
+                if case .collection(let state) = message { engine.noteState(state, of: donor.nodeID) }
                 switch try walking.received(message) {
-                case .step(let step): follow(step, id, .leading(donor, walking), at: moment.time, &out)
+                case .step(let step):
+                    let step = step.vetted(by: engine, with: donor.nodeID, at: moment.time)
+                    follow(step, id, .leading(donor, walking), at: moment.time, &out)
                 case .finished(let messages, let outcome):
                     close(id, sending: messages, at: moment.time, &out)
                     return engine.walkFinished(
@@ -278,7 +281,7 @@ struct ReplicationExchanges: Sendable {
             return close(id, sending: [WalkMessage.refusal(.busy).encoded()], at: moment.time, &out)
         }
         let (walking, turn) = try Walking.responder(
-            node: node, isSynced: engine.isSynced && engine.closure == nil,
+            node: node, isSynced: engine.isSynced,
             wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
             heads: engine.storedHeads(for: leader, at: moment.time), first: open)
         servedWalks.insert(id)
@@ -292,7 +295,9 @@ struct ReplicationExchanges: Sendable {
         from peer: PeerAddress, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
         switch turn {
-        case .step(let step): follow(step, id, .following(walking, of: served), at: now, &out)
+        case .step(let step):
+            follow(
+                step.vetted(by: engine, with: served.node, at: now), id, .following(walking, of: served), at: now, &out)
         case .finished(let messages, let outcome):
             close(id, sending: messages, at: now, &out)
             if let refusal = outcome.refusal { return out.append(.emit(.serveFailed(peer, .refused(refusal)))) }
@@ -385,5 +390,13 @@ struct ReplicationExchanges: Sendable {
         } catch {
             throw WalkError(error)
         }
+    }
+}
+
+extension ExchangeStep {
+    /// The step of a walk with `peer`, after the engine's say on its question to the store.
+    fileprivate func vetted(by engine: borrowing ReplicationEngine, with peer: NodeID, at now: EngineInstant) -> Self {
+        guard case .ask(let question) = next else { return self }
+        return Self(sending: messages, then: .ask(engine.vet(question, of: peer, at: now)))
     }
 }

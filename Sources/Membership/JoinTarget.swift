@@ -61,8 +61,11 @@ struct JoinTarget: Sendable {
     /// Whether the target has led to a cluster, or certainly leads to none.
     var hasLed: Bool { lastOutcome.map { [.joined, .ownAddress, .otherCluster].contains($0) } ?? false }
 
-    /// Whether some address refused its last try, even if another one has answered.
-    var hasRefusals: Bool { answers.values.contains(.refused) }
+    /// Whether the last try of some address failed, even if another one has answered.
+    var hasFailures: Bool { answers.values.contains { $0 != .joined } }
+
+    /// Whether some address has a node with another key or transport.
+    var hasMismatch: Bool { answers.values.contains(where: \.isMismatch) }
 
     /// Whether the target has one of these addresses, and all its other addresses refuse.
     func leadsOnly(to vacant: [PeerAddress]) -> Bool {
@@ -72,12 +75,6 @@ struct JoinTarget: Sendable {
 
     /// The addresses that refused their last try.
     var refusing: [PeerAddress] { addresses.filter { answers[$0] == .refused } }
-
-    /// Whether a node may still start at an address where no member lives, because the address refuses or was never
-    /// asked.
-    func mayStart(isLiving: (PeerAddress) -> Bool) -> Bool {
-        missing { isLiving($0) || answers[$0] == .joined }.contains { [nil, .refused].contains(answers[$0]) }
-    }
 
     /// The addresses without a node that may get one. If the name has answered over one version of IP, addresses of the
     /// other version count only if one of them has answered too: a host may have both, and its node listen on one.
@@ -106,6 +103,32 @@ struct JoinTarget: Sendable {
                 true
             }
         }
+    }
+
+    /// Whether the target is a host name that leads to this node alone.
+    var leadsOnlyHere: Bool { lastOutcome == .ownAddress && addresses.isEmpty }
+
+    /// The target as a missing seed; `nil`: each of its addresses leads to a living member, or to this node. Of several
+    /// addresses, the one counts that is the most likely to have a node.
+    func missingSeed(isLiving: (PeerAddress) -> Bool) -> MissingSeed? {
+        if addresses.isEmpty { return leadsOnlyHere ? nil : MissingSeed(seed: text, outcome: lastOutcome) }
+        let outcomes = missing { isLiving($0) || places[$0].map(isLiving) ?? false }.map { answers[$0] }
+        guard let first = outcomes.first else { return nil }
+        let outcome = outcomes.first { $0?.isMismatch == true } ?? outcomes.first { $0 != .refused } ?? first
+        return MissingSeed(seed: text, outcome: outcome)
+    }
+
+    /// The name, for people.
+    var text: String {
+        switch name {
+        case .seed(let text), .member(let text): text
+        case .caller(let address): "\(address)"
+        }
+    }
+
+    /// Whether the first try is under way, and no member lives at the target.
+    func isUnanswered(isLiving: (PeerAddress) -> Bool) -> Bool {
+        lastOutcome == nil && !addresses.contains(where: isLiving)
     }
 
     /// Time from the first to the last refusal of the current series.

@@ -122,6 +122,8 @@ extension MembershipEngine {
         guard source >= .vouched, table[slot].list != .checking,
             alive.incarnation <= Self.highestFirstIncarnation(source)
         else { return }
+        // The former holder may only be cut off. It has to learn that it has lost the name.
+        if table[slot].isConfirmed, table[slot].status == .failed { prober.noteEvicted([table[slot].address]) }
         forget(slot)
         if admit(alive, versions, isVouched: true) != nil { confirmWaiting() }
     }

@@ -121,8 +121,14 @@ extension MembershipEngine {
     /// Dials a peer that probes this node while this node knows no living member. The peer must belong to the cluster
     /// that this node looks for, even if no seed and no member of an earlier run answers. The rate is limited, since
     /// any host can send a ping.
+    ///
+    /// A small cluster that is not founded dials strangers too. Its nodes may have lost their disks, and the stranger
+    /// has not noticed their restart.
     private mutating func askWhoProbes(_ peer: PeerAddress) {
-        guard !isLeaving, table.liveCount == 0, LocalMember.isUsable(address: peer), !local.isOwn(peer),
+        let isCurious =
+            local.cluster?.isFounded == false && table.count <= ClusterSize.maxPromptPeers && !isAsking
+            && table.livingSlot(at: peer) == nil
+        guard !isLeaving, table.liveCount == 0 || isCurious, LocalMember.isUsable(address: peer), !local.isOwn(peer),
             prober.mayAskBack(at: clock.time)
         else { return }
         guard !mayBelongElsewhere(than: peer) else { return callLater(peer) }

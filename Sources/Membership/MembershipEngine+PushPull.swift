@@ -60,8 +60,12 @@ extension MembershipEngine {
         if let refusal {
             stats.refusedPushPulls += 1
             note(refusal, from: peer, weDialled: weDialled)
+            if case .nameConflict = refusal, let sender {
+                doubtName(told: sender.member, dialled: weDialled ? peer : nil)
+            }
         } else {
             stats.pushPulls += 1
+            if weDialled { own.name.accepted() }
             // Reported before the entries are applied. The accepted list shows that no other node has this node's name
             // any more.
             if weDialled, let sender, sender.state != .alive {
@@ -104,7 +108,7 @@ extension MembershipEngine {
 
     /// Whether this node has met every node that it knows of and that may belong to its cluster.
     package func isWhole(at now: EngineInstant) -> Bool {
-        table.unconfirmedCount == 0 && hasMetListedNodes
+        table.unconfirmedCount == 0 && unmetListedNodes.isEmpty
             && !joiner.mayMissSomebody(at: ownTime(at: now)) { table.livingSlot(at: $0) != nil }
     }
 
@@ -191,6 +195,21 @@ extension MembershipEngine {
                         incarnation: table[slot].incarnation, node: table[slot].name, from: local.name), from: nil)
             }
         }
+    }
+
+    /// The list of `sender` has another holder of this node's name. `dialled`: the address at which this node got the
+    /// list. Any host can send a list, so a caller is dialled back first.
+    private mutating func doubtName(told sender: AliveBody, dialled: PeerAddress?) {
+        guard !joiner.isStarting, sender.node != local.name else { return }
+        let next: PeerAddress?
+        if let dialled {
+            let nodes = table[.live].filter { table[$0].nodeID != nil }.map { table[$0].address }
+            next = own.name.refused(by: dialled, living: nodes)
+        } else {
+            next =
+                table.livingSlot(at: sender.address) != nil && prober.mayAskBack(at: clock.time) ? sender.address : nil
+        }
+        if let next { perform(.pushPull(with: next, isJoin: false)) }
     }
 
     private static func outcome(_ refusal: MergeRefusal) -> SeedJoiner.Outcome {
@@ -303,7 +322,6 @@ extension MembershipEngine {
         } else if joiner.takeWaitNotice() {
             emit(.startWaits)
         }
-        if joiner.hasJustSettled(at: clock.time, hasMembers: hasMembers, vacant: vacant) { emit(.nobodyCame) }
     }
 
     private mutating func reportAttempt(_ outcome: SeedJoiner.Outcome, _ peer: PeerAddress) {

@@ -66,8 +66,23 @@ extension MembershipEngine {
     /// Number of members that are known by hearsay only.
     package var unconfirmedCount: Int { table.unconfirmedCount }
 
-    /// Whether every member known by hearsay, every seed and every member of an earlier run has been asked.
-    package var arePeersComplete: Bool { table.unconfirmedCount == 0 && !joiner.isAsking }
+    /// Whether a further member may be confirmed at any moment: one that is known by hearsay, a seed, or a member of an
+    /// earlier run.
+    package var isAsking: Bool {
+        table.unconfirmedCount > 0 || joiner.isAsking(at: clock.time) { table.livingSlot(at: $0) != nil }
+    }
+
+    /// The seeds that lead to no living member. Nodes that only an agent has listed count as seeds.
+    package var missingSeeds: [MissingSeed] {
+        joiner.missingSeeds(hasMembers: table.liveCount > 0) { table.livingSlot(at: $0) != nil }
+            + unmetListedNodes.map { MissingSeed(seed: $0, outcome: nil) }
+    }
+
+    /// Whether this node delays its start for a running copy of its database.
+    package var isHeldBackByCopy: Bool { joiner.isHeldBackByCopy }
+
+    /// Whether the other members have another node under this node's name.
+    package var hasLostName: Bool { own.name.isLost }
 
     /// Whether this node is meeting the members of a large cluster: see `JoinRush`.
     package var isInRush: Bool { rush.isOn(at: clock.time) }

@@ -204,9 +204,6 @@ package struct MembershipEngine: Sendable {
 
     /// Every input ends with this call.
     mutating func takeEffects() -> [Effect] {
-        if joiner.hasJustAskedEveryone(at: clock.time, isLiving: { table.livingSlot(at: $0) != nil }) {
-            emit(.everyoneAsked)
-        }
         // An answered probe must not wake the node again: waking is most of the cost of an idle node.
         while case .probeStage(let sequence)? = clock.firstTimer, !prober.isAwaited(sequence) { clock.removeFirst() }
         return outbox.takeAll()

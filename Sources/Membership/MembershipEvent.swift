@@ -44,13 +44,8 @@ package enum MembershipEvent: Hashable, Sendable {
     case pauseNoticed(Duration)
     /// How this node starts. Comes once, after `MembershipEngine.join`.
     case startDecided(StartDecision)
-    /// All other nodes refuse connections. This node has no data, and waits for them.
+    /// No other node is there. This node has no data, and waits for them.
     case startWaits
-    /// All other nodes have refused connections for as long as a start may last. No node is known to have more data
-    /// than this one.
-    case nobodyCame
-    /// Every seed and every member of an earlier run has answered or was given up once.
-    case everyoneAsked
     /// This node has said farewell.
     case leftCluster
     /// A message of Serf has come.
@@ -62,16 +57,8 @@ package enum MembershipEvent: Hashable, Sendable {
         case .memberJoined, .memberUpdated, .memberFailed, .memberLeft, .memberForgotten: true
         case .memberHeard, .memberSuspected, .memberRefuted, .nameConflict, .copyFound, .otherCluster, .unreachable,
             .reachable, .lostAddress, .joinerUnreached, .selfRefuted, .localHealthChanged, .onlyStreamReached,
-            .pauseNoticed, .startDecided, .startWaits, .nobodyCame, .everyoneAsked, .leftCluster, .serf:
+            .pauseNoticed, .startDecided, .startWaits, .leftCluster, .serf:
             false
-        }
-    }
-
-    /// Whether `MembershipEngine.arePeersComplete` may have changed for another reason than `changesPeers`.
-    package var changesHearsay: Bool {
-        switch self {
-        case .memberHeard, .everyoneAsked: true
-        default: false
         }
     }
 }

@@ -48,8 +48,6 @@ package struct SeedJoiner: Sendable {
     /// When the next rate-limited try may begin.
     private var nextRetry = EngineInstant.zero
     private var clusterSize = 1
-    /// Whether some seed or member of an earlier run has neither answered nor been given up once since `begin`.
-    private(set) var isAsking = false
     /// When the next try begins, or one under way is given up.
     private var nextTry: EngineInstant?
 
@@ -92,7 +90,6 @@ package struct SeedJoiner: Sendable {
                     .member(member.name), [member.address], countsForStart: member.nodeID != nil, known: member,
                     backOff: configuration.firstBackOff, firstTry: now, at: now))
         }
-        isAsking = isAwaitingAnswers { _ in false }
         refreshDeadline()
     }
 
@@ -140,6 +137,7 @@ package struct SeedJoiner: Sendable {
         to now: EngineInstant, isLiving: (PeerAddress) -> Bool, using generator: inout SeededGenerator
     ) -> [Step] {
         guard let due = nextDeadline, due <= now else { return [] }
+        start.endWait(at: now)
         var steps: [Step] = []
         var underWay = targets.count { $0.isUnderWay }
         var late: [Int] = []
@@ -276,6 +274,9 @@ package struct SeedJoiner: Sendable {
     /// Whether this node delays its start because another node has its name or its identity.
     var isHeldBack: Bool { start.isUndecided && awaited.contains(where: \.isTaken) }
 
+    /// Whether a copy of this node's database is the reason for `isHeldBack`.
+    var isHeldBackByCopy: Bool { start.isUndecided && awaited.contains { $0.lastOutcome == .copy } }
+
     /// Whether the start is not decided yet.
     var isStarting: Bool { start.isUndecided }
 
@@ -286,28 +287,26 @@ package struct SeedJoiner: Sendable {
     /// node is silent, or it refuses connections and may be about to start.
     func mayMissSomebody(at now: EngineInstant, isLiving: (PeerAddress) -> Bool) -> Bool {
         let mayStart = !start.areRefusalsFinal(at: now)
-        return awaited.contains { $0.mayBeMissed(mayStart: mayStart, isLiving: isLiving) }
+        return start.awaitsAddresses || awaited.contains { $0.mayBeMissed(mayStart: mayStart, isLiving: isLiving) }
     }
 
-    /// Returns `true` once, when all other nodes refuse connections and this node, which has no data, waits for them.
+    /// Returns `true` once, when no other node is there and this node, which has no data, waits for them.
     mutating func takeWaitNotice() -> Bool { start.takeWaitNotice() }
 
-    /// Returns `true` once, for a node that opened because all others refused connections: after its wait for them, if
-    /// they still refuse.
-    mutating func hasJustSettled(at now: EngineInstant, hasMembers: Bool, vacant: [PeerAddress]) -> Bool {
-        start.hasJustSettled(awaited.filter { !$0.leadsOnly(to: vacant) }, hasMembers: hasMembers, at: now)
+    /// The seeds and callers at which no member lives. Host names that lead to this node alone are among them as long
+    /// as they may hide the other nodes.
+    func missingSeeds(hasMembers: Bool, isLiving: (PeerAddress) -> Bool) -> [MissingSeed] {
+        let seeds = awaited.filter { $0.known == nil }
+        let missing = seeds.compactMap { $0.missingSeed { isLiving($0) || isOwn($0) } }
+        guard missing.isEmpty, start.awaitsAddresses || (!hasMembers && seeds.allSatisfy(\.leadsOnlyHere)) else {
+            return missing
+        }
+        return seeds.map { MissingSeed(seed: $0.text, outcome: .ownAddress) }
     }
 
-    /// Returns `true` once, when every target of `begin` has answered, refused or been given up once.
-    mutating func hasJustAskedEveryone(at now: EngineInstant, isLiving: (PeerAddress) -> Bool) -> Bool {
-        start.endWait(at: now)
-        guard isAsking, !isAwaitingAnswers(isLiving: isLiving) else { return false }
-        isAsking = false
-        return true
-    }
-
-    private func isAwaitingAnswers(isLiving: (PeerAddress) -> Bool) -> Bool {
-        targets.contains { $0.countsForStart && start.isAwaiting($0, isLiving: isLiving) }
+    /// Whether the first answer of a seed, or of a member of an earlier run, may come at any moment.
+    func isAsking(at now: EngineInstant, isLiving: (PeerAddress) -> Bool) -> Bool {
+        start.isAsking(at: now) && targets.contains { $0.countsForStart && $0.isUnanswered(isLiving: isLiving) }
     }
 
     /// The targets that the start waits for.

@@ -20,6 +20,7 @@ struct SelfState: Sendable {
     /// The incarnation that the postponed refutation has to exceed.
     private var postponedRefutation: UInt32?
     var reachability = Reachability()
+    var name = NameWatch()
     /// The founded cluster of the first member that belongs to one.
     var joinedCluster: ClusterTag?
     private var reportedConflicts: [NameConflict] = []

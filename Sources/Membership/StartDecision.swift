@@ -1,7 +1,7 @@
 /// How a node starts.
 package enum StartDecision: String, Hashable, Sendable {
-    /// This node is the whole cluster. It has no other node to look for, the operator said so, or it has no data and
-    /// has waited for others as long as it may.
+    /// No other node is there. This node has none to look for, the operator said so, or it has no data and has waited
+    /// for others as long as it may.
     case first
     /// Another member is confirmed.
     case joined

@@ -12,10 +12,11 @@ struct StartWatch: Sendable {
     private var hereSince = EngineInstant.zero
     /// When the start is decided at the latest. `nil` before the start and after the decision.
     private var deadline: EngineInstant?
-    /// How long a node without data waits for nodes that refuse connections.
+    /// How long a node without data waits for nodes that may have some.
     private var waitsUntil: EngineInstant?
-    /// When a node that opened because all others refused may take itself for the whole cluster.
-    private var settlesAt: EngineInstant?
+    /// During that wait, the seeds were host names that led to this node alone. Such a name may get further addresses
+    /// at any time, so the wait goes on when one other node has come.
+    private(set) var awaitsAddresses = false
     private var notice = WaitNotice.none
 
     init(configuration: JoinConfiguration) { self.configuration = configuration }
@@ -26,13 +27,16 @@ struct StartWatch: Sendable {
     /// Whether the decision may still wait.
     func hasTime(at now: EngineInstant) -> Bool { deadline.map { now < $0 } ?? false }
 
-    var isSettling: Bool { isUndecided || settlesAt != nil || notice == .due }
+    var isSettling: Bool { isUndecided || notice == .due }
 
     /// Whether nodes that still refuse are no longer expected to start.
     func areRefusalsFinal(at now: EngineInstant) -> Bool { now >= startedAt + configuration.joinTimeout }
 
     /// Whether the targets may not have had time to answer yet.
     func hasJustBegun(at now: EngineInstant) -> Bool { now < earlyEnd }
+
+    /// Whether the first tries of the targets are still worth waiting for.
+    func isAsking(at now: EngineInstant) -> Bool { now < startedAt + configuration.hearsayPeriod }
 
     /// When the targets have had time to answer. This is before a start without answers is decided.
     var earlyEnd: EngineInstant { hereSince + min(configuration.hearsayPeriod, configuration.joinTimeout) / 2 }
@@ -41,7 +45,7 @@ struct StartWatch: Sendable {
     mutating func moved(at now: EngineInstant) { hereSince = now }
 
     /// When the result of one of the functions below may change at the latest.
-    var nextDeadline: EngineInstant? { [deadline, waitsUntil, settlesAt].compactMap { $0 }.min() }
+    var nextDeadline: EngineInstant? { [deadline, waitsUntil].compactMap { $0 }.min() }
 
     mutating func begin(hasData: Bool, at now: EngineInstant) {
         self.hasData = hasData
@@ -57,14 +61,14 @@ struct StartWatch: Sendable {
         _ targets: [JoinTarget], hasMembers: Bool, mayHaveMembers: Bool, vacant: [PeerAddress], at now: EngineInstant
     ) -> StartDecision? {
         guard let deadline else { return nil }
-        guard !targets.contains(where: \.isTaken) else {
-            // Another node has this node's name or identity. This is checked again, so that the start goes on as soon
-            // as that node has gone.
+        let isShutOut = !hasData && !hasMembers && !configuration.isBootstrap && targets.contains(where: \.hasMismatch)
+        guard !isShutOut, !targets.contains(where: \.isTaken) else {
+            // Another node has this node's name or identity, or has data that this node cannot get. This is checked
+            // again, so that the start goes on as soon as that is over.
             if now >= deadline { self.deadline = now + configuration.maxStartBackOff }
             return nil
         }
         guard let decision = judge(targets, deadline, hasMembers, mayHaveMembers, vacant, now) else { return nil }
-        if decision == .refused { settlesAt = deadline }
         self.deadline = nil
         return decision
     }
@@ -80,30 +84,23 @@ struct StartWatch: Sendable {
         let haveAllRefused = others.allSatisfy { target in
             target.leadsOnly(to: vacant) || target.hasRefusedFor.map { $0 >= period } ?? false
         }
-        let hasAsked = now >= startedAt + configuration.hearsayPeriod
         // The wait for members known by hearsay is bounded, since any host can invent members.
-        guard haveAllRefused && (!mayHaveMembers || hasAsked) else {
+        guard haveAllRefused && !(mayHaveMembers && isAsking(at: now)) else {
             guard now >= deadline else { return nil }
             return configuration.isBootstrap ? .first : .alone
         }
-        if others.isEmpty || configuration.isBootstrap { return .first }
-        if hasData { return .refused }
+        if targets.isEmpty || configuration.isBootstrap { return .first }
+        if hasData { return others.isEmpty ? .first : .refused }
+        if others.isEmpty, waitsUntil != nil { awaitsAddresses = true }
         if notice == .none { notice = .due }
         return now >= deadline ? .first : nil
     }
 
-    /// Returns `true` once, when all other nodes refuse connections and this node, which has no data, waits for them.
+    /// Returns `true` once, when no other node is there and this node, which has no data, waits for them.
     mutating func takeWaitNotice() -> Bool {
         guard notice == .due else { return false }
         notice = .given
         return true
-    }
-
-    /// Whether the answer of `target` is still awaited. For a node without data a refusal is no answer yet, and one
-    /// address of a name does not answer for the others.
-    func isAwaiting(_ target: JoinTarget, isLiving: (PeerAddress) -> Bool) -> Bool {
-        if waitsUntil != nil && target.mayStart(isLiving: isLiving) { return true }
-        return target.lastOutcome == nil && !target.addresses.contains(where: isLiving)
     }
 
     /// Addresses to ask even if the name service no longer gives them: it may leave out a host while nothing listens
@@ -114,19 +111,11 @@ struct StartWatch: Sendable {
 
     /// Whether `target` is tried on as if it had not answered, because only some of its addresses have.
     func isAwaitingMore(of target: JoinTarget) -> Bool {
-        waitsUntil != nil && target.countsForStart && target.hasRefusals
+        waitsUntil != nil && target.countsForStart && target.hasFailures
     }
 
-    /// Ends the wait of a node without data when its time is over. From then on a refusal is an answer.
+    /// Ends the wait of a node without data when its time is over.
     mutating func endWait(at now: EngineInstant) {
-        if let instant = waitsUntil, instant <= now { waitsUntil = nil }
-    }
-
-    /// Returns `true` once, for a node that opened because all others refused connections: after its wait for them, if
-    /// they still refuse.
-    mutating func hasJustSettled(_ targets: [JoinTarget], hasMembers: Bool, at now: EngineInstant) -> Bool {
-        guard let instant = settlesAt, instant <= now else { return false }
-        settlesAt = nil
-        return !hasMembers && targets.allSatisfy { [.refused, .ownAddress].contains($0.lastOutcome) }
+        if let instant = waitsUntil, instant <= now { (waitsUntil, awaitsAddresses) = (nil, false) }
     }
 }

@@ -9,11 +9,9 @@ import Transport
 @Suite("Rules that connect the engines")
 struct NodeRulesTests {
     @Test(
-        "A new node opens as synced if its seed refuses, and as unsynced if its seed is silent",
-        arguments: [
-            (ExchangeError.refused, true), (.noAnswer, false),
-        ])
-    func start(error: ExchangeError, isSynced: Bool) throws {
+        "A new node whose seed refuses or is silent opens, and is not synced",
+        arguments: [ExchangeError.refused, .noAnswer])
+    func start(error: ExchangeError) throws {
         var node = try TestedCore()
         var pending = [try node.dialSeed()]
         var effects: [NodeCore.Effect] = []
@@ -23,7 +21,7 @@ struct NodeRulesTests {
             pending = (effects + passed).dials.map(\.0)
             if !node.core.isReady { effects = passed }
         }
-        #expect(node.core.isReady && node.core.replication.isSynced == isSynced)
+        #expect(node.core.isReady && !node.core.replication.isSynced)
     }
 
     @Test("The core takes no further batch of changes while one is being merged")

@@ -62,21 +62,20 @@ struct SeedJoinerTests {
         #expect(found == isWhole)
     }
 
-    @Test("The list of peers is complete once each seed and known member has answered or was given up once")
+    @Test("A node asks until each seed and known member has answered or was given up once, and names the missing seeds")
     func everyoneAsked() {
         var engine = MembershipEngine.alone("a")
         let known = KnownMember(name: "d", nodeID: nodeID(of: "d"), address: address(of: "d"))
         _ = engine.join(seeds: ["10.0.0.2:7946", "10.0.0.3:7946"], knownMembers: [known], at: .zero)
-        #expect(!engine.arePeersComplete)
+        #expect(engine.isAsking)
         let list = PushPull(isJoin: true, nodes: [PushPullNode(member: alive("b"), state: .alive)])
         var effects = engine.merge(list, from: address(of: "b"), weDialled: true, at: milliseconds(5))
         effects += engine.pushPullFailed(with: address(of: "c"), .refused, at: milliseconds(6))
         #expect(effects.contains(.emit(.startDecided(.joined))))
-        #expect(!engine.arePeersComplete && !effects.contains(.emit(.everyoneAsked)))
-        effects = engine.pushPullFailed(with: address(of: "d"), .noAnswer, at: milliseconds(900))
-        #expect(engine.arePeersComplete && effects.contains(.emit(.everyoneAsked)))
-        #expect(!engine.advance(to: milliseconds(5_000)).contains(.emit(.everyoneAsked)))
-        #expect(engine.arePeersComplete)
+        #expect(engine.isAsking)
+        _ = engine.pushPullFailed(with: address(of: "d"), .noAnswer, at: milliseconds(900))
+        #expect(!engine.isAsking)
+        #expect(engine.missingSeeds.map(\.seed) == ["10.0.0.3:7946"] && engine.missingSeeds[0].outcome == .refused)
     }
 
     @Test("A node with data opens once all its seeds have refused for half a second, and goes on trying them")
@@ -206,7 +205,7 @@ struct SeedJoinerTests {
             ])
         #expect(engine.seedResolved("cluster:7946", addresses: [address(9)], at: .zero).isEmpty)
         #expect(engine.pushPullFailed(with: address(of: "c"), .refused, at: .zero).isEmpty)
-        #expect(engine.pushPullFailed(with: address(of: "b"), .refused, at: .zero) == [.emit(.everyoneAsked)])
+        #expect(engine.pushPullFailed(with: address(of: "b"), .refused, at: .zero).isEmpty)
         let trace = engine.run(to: milliseconds(126))
         #expect(trace.contains { $0.effect == .resolveSeed("cluster:7946") })
     }
@@ -230,17 +229,13 @@ struct SeedJoinerTests {
     @Test(
         "A node without data waits for each refusing address of a name, even if another address answers",
         arguments: [true, false])
-    func waitsForAllOfAName(comes: Bool) throws {
+    func waitsForAllOfAName(comes: Bool) {
         var engine = MembershipEngine.alone("a")
         let (b, c) = (address(of: "b"), address(of: "c"))
-        var asked: EngineInstant?
         var tries: [EngineInstant] = []
         var pending = engine.join(seeds: ["cluster:7946"], hasData: false, at: .zero)
         func respond(_ effect: Effect, _ engine: inout MembershipEngine, _ now: EngineInstant) -> [Effect] {
             switch effect {
-            case .emit(.everyoneAsked):
-                asked = now
-                return []
             case .resolveSeed(let seed): return engine.seedResolved(seed, addresses: [b, c], at: now)
             case .pushPull(let peer, isJoin: true):
                 if peer == c {
@@ -258,43 +253,37 @@ struct SeedJoinerTests {
         while !pending.isEmpty { pending += respond(pending.removeFirst(), &engine, .zero) }
         _ = engine.run(to: milliseconds(4_000), respond: respond)
         #expect(engine.status(of: "b") == .alive)
-        #expect(asked == nil && !engine.arePeersComplete)
+        #expect(engine.missingSeeds.map(\.outcome) == [.refused])
         // It is asked as often as a seed of its own would be.
         #expect(tries.count >= 3, "\(tries)")
         _ = engine.run(to: milliseconds(20_000), respond: respond)
-        let end = try #require(asked)
-        #expect(comes ? (milliseconds(5_000)...milliseconds(8_000)).contains(end) : end == milliseconds(10_000))
+        #expect(engine.missingSeeds.isEmpty == comes)
     }
 
     @Test("A refusing address is waited for even if the name service leaves it out meanwhile")
     func forgetfulNameService() {
         let (b, c) = (address(of: "b"), address(of: "c"))
-        let asked = timeUntilAsked(refusing: [c]) { $0 == .zero ? [b, c] : [b] }
-        #expect(asked == milliseconds(10_000))
+        #expect(missesSeed(refusing: [c]) { $0 == .zero ? [b, c] : [b] })
     }
 
     @Test("If a host has both versions of IP and listens on one, its other address is not waited for")
     func dualStack() throws {
         let b = address(of: "b")
         let sixth = try #require(PeerAddress("[fd00::2]:7946"))
-        #expect(timeUntilAsked(refusing: [sixth]) { _ in [b, sixth] } == .zero)
+        #expect(!missesSeed(refusing: [sixth]) { _ in [b, sixth] })
         // Another host of that version may still come.
         let c = address(of: "c")
-        #expect(timeUntilAsked(refusing: [sixth, c]) { _ in [b, c, sixth] } == milliseconds(10_000))
+        #expect(missesSeed(refusing: [sixth, c]) { _ in [b, c, sixth] })
     }
 
-    /// When a node without data reports `everyoneAsked`. Its only seed is a host name, and all addresses but `refusing`
+    /// Whether a node without data still misses its seed after 9 s. Its only seed is a host name, and all addresses but `refusing`
     /// answer.
-    private func timeUntilAsked(
+    private func missesSeed(
         refusing: Set<PeerAddress>, _ resolve: @escaping (EngineInstant) -> [PeerAddress]
-    ) -> EngineInstant? {
+    ) -> Bool {
         var engine = MembershipEngine.alone("a")
-        var asked: EngineInstant?
         func respond(_ effect: Effect, _ engine: inout MembershipEngine, _ now: EngineInstant) -> [Effect] {
             switch effect {
-            case .emit(.everyoneAsked):
-                asked = asked ?? now
-                return []
             case .resolveSeed(let seed): return engine.seedResolved(seed, addresses: resolve(now), at: now)
             case .pushPull(let peer, isJoin: true):
                 guard !refusing.contains(peer) else { return engine.pushPullFailed(with: peer, .refused, at: now) }
@@ -305,8 +294,8 @@ struct SeedJoinerTests {
         }
         var pending = engine.join(seeds: ["cluster:7946"], hasData: false, at: .zero)
         while !pending.isEmpty { pending += respond(pending.removeFirst(), &engine, .zero) }
-        _ = engine.run(to: milliseconds(20_000), respond: respond)
-        return asked
+        _ = engine.run(to: milliseconds(9_000), respond: respond)
+        return !engine.missingSeeds.isEmpty
     }
 
     @Test("If a name has more addresses than are tried at once, each of them has its turn")
@@ -338,22 +327,24 @@ struct SeedJoinerTests {
     }
 
     @Test(
-        "A node that opened because all refused takes itself for the cluster if they still refuse at the timeout",
-        arguments: [true, false])
-    func settles(staysAway: Bool) {
+        "A node without data does not start beside a seed with another key or transport, unless the operator says so",
+        arguments: [SeedJoiner.Outcome.otherKey, .otherTransport], [false, true])
+    func mismatch(outcome: SeedJoiner.Outcome, isBootstrap: Bool) {
+        var configuration = MembershipConfiguration()
+        configuration.joining.isBootstrap = isBootstrap
+        var engine = MembershipEngine(configuration: configuration, local: local("a"), seed: 1)
+        let first = engine.join(seeds: ["10.0.0.2:7946"], hasData: false, at: .zero)
+        let (_, start) = run(&engine, first: first, to: milliseconds(60_000)) { _, _ in outcome }
+        #expect((start != nil) == isBootstrap)
+    }
+
+    @Test("A node without data waits until the timeout if its seed's name leads only to itself")
+    func emptyAndAlone() {
         var engine = MembershipEngine.alone("a")
-        var pending = engine.join(seeds: ["10.0.0.2:7946"], at: .zero)
-        var events: [MembershipEvent] = []
-        func respond(_ effect: Effect, _ engine: inout MembershipEngine, _ now: EngineInstant) -> [Effect] {
-            if case .emit(let event) = effect { events.append(event) }
-            guard case .pushPull(let peer, isJoin: true) = effect else { return [] }
-            let answers = !staysAway && now > milliseconds(5_000)
-            return engine.pushPullFailed(with: peer, answers ? .noAnswer : .refused, at: now)
-        }
-        while !pending.isEmpty { pending += respond(pending.removeFirst(), &engine, .zero) }
-        _ = engine.run(to: milliseconds(30_000), respond: respond)
-        #expect(events.contains(.startDecided(.refused)))
-        #expect(events.contains(.nobodyCame) == staysAway)
+        let first = engine.join(seeds: ["me:7946"], hasData: false, at: .zero)
+        let (_, start) = run(&engine, first: first, to: milliseconds(20_000), names: [address(of: "a")]) { _, _ in nil }
+        #expect(start?.at == milliseconds(10_000))
+        #expect(engine.missingSeeds.map(\.outcome) == [.ownAddress])
     }
 
     @Test("A node is the first if its seed's name leads only to itself, but not if the name does not resolve")
@@ -362,10 +353,10 @@ struct SeedJoinerTests {
         _ = engine.join(seeds: ["me:7946"], at: .zero)
         #expect(
             engine.seedResolved("me:7946", addresses: [address(of: "a")], at: .zero)
-                == [.emit(.startDecided(.first)), .emit(.everyoneAsked)])
+                == [.emit(.startDecided(.first))])
         var unresolved = MembershipEngine.alone("a")
         _ = unresolved.join(seeds: ["me:7946"], at: .zero)
-        #expect(unresolved.seedResolved("me:7946", addresses: [], at: .zero) == [.emit(.everyoneAsked)])
+        #expect(unresolved.seedResolved("me:7946", addresses: [], at: .zero).isEmpty)
         let trace = unresolved.run(to: milliseconds(10_000)) { effect, engine, now in
             guard case .resolveSeed(let seed) = effect else { return [] }
             return engine.seedResolved(seed, addresses: [], at: now)

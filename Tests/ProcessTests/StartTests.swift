@@ -43,7 +43,7 @@ struct StartTests {
     }
 
     @Test(
-        "a node without data founds the cluster when its seeds have not come within join_timeout, or sooner with bootstrap"
+        "a node without data opens unsynced when its seeds have not come within join_timeout, and synced with bootstrap"
     )
     func nobodyComes() async throws {
         for (joinTimeout, isBootstrap) in [(2, false), (100, true)] as [(Double, Bool)] {
@@ -52,7 +52,7 @@ struct StartTests {
             try cluster.start(0)
             try await cluster.ready(0)
             #expect(isBootstrap || ContinuousClock.now - start >= .seconds(joinTimeout))
-            #expect(try await cluster[0].info().synced)
+            #expect(try await cluster[0].info().synced == isBootstrap)
         }
     }
 

@@ -158,7 +158,7 @@ struct FirstSyncTests {
         for (isAnswered, count) in cases {
             var engine = TestedEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)
             engine.summary = TreeSummary(root: 1, count: count)
-            _ = engine.setPeers([peer(2)], areComplete: false, at: .zero)
+            _ = engine.setPeers([peer(2)], isAsking: true, at: .zero)
             _ = engine.receive([heartbeat(from: 2, isReady: false)], at: .zero)
             _ = engine.beginFirstSync(at: .zero)
             var effects = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: milliseconds(5))
@@ -202,7 +202,7 @@ struct FirstSyncTests {
         for areComplete in [false, true] {
             var engine = TestedEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)
             engine.summary = TreeSummary(root: 1, count: 1)
-            _ = engine.setPeers([peer(2)], areComplete: areComplete, at: .zero)
+            _ = engine.setPeers([peer(2)], isAsking: !areComplete, at: .zero)
             _ = engine.receive([heartbeat(from: 2, isReady: false)], at: .zero)
             _ = engine.beginFirstSync(at: .zero)
             _ = engine.walkFinished(with: NodeID(2), WalkOutcome(), at: milliseconds(5))
@@ -225,14 +225,10 @@ struct FirstSyncTests {
         }
         #expect(walked.count == 3 && engine.isReady && !engine.isSynced)
         engine.summary = TreeSummary(root: 9, count: 1)
-        for isReady in [false, true] {
-            for node in others {
-                #expect(!engine.isSynced)
-                let arrival = heartbeat(from: node, isReady: isReady, isSynced: false)
-                _ = engine.receive([arrival], at: milliseconds(100))
-            }
+        for node in others where !walked.contains(NodeID(node)) {
+            #expect(!engine.isSynced)
+            _ = engine.receive([heartbeat(from: node, isSynced: false)], at: milliseconds(100))
         }
-        // Peers did not count while they were starting.
         #expect(engine.isSynced)
     }
 

@@ -17,7 +17,8 @@ struct TestedEngine {
     subscript<Value>(dynamicMember path: KeyPath<ReplicationEngine, Value>) -> Value { engine[keyPath: path] }
 
     mutating func open(isSynced: Bool, at now: EngineInstant) -> [Effect] {
-        engine.open(isSynced: isSynced, summary: summary, at: now)
+        if isSynced { engine.proof.give() } else { engine.surroundings.seeds = .refusing }
+        return engine.open(summary: summary, at: now)
     }
 
     mutating func beginFirstSync(at now: EngineInstant) -> [Effect] {
@@ -27,9 +28,12 @@ struct TestedEngine {
     mutating func advance(to now: EngineInstant) -> [Effect] { engine.advance(to: now, summary: summary) }
 
     mutating func setPeers(
-        _ peers: [ReplicationPeer], areComplete: Bool = true, at now: EngineInstant
+        _ peers: [ReplicationPeer], isAsking: Bool = false, at now: EngineInstant
     ) -> [Effect] {
-        engine.setPeers(peers, areComplete: areComplete, summary: summary, at: now)
+        var surroundings = engine.surroundings
+        surroundings.isAsking = isAsking
+        return engine.setPeers(peers, summary: summary, at: now)
+            + engine.setSurroundings(surroundings, summary: summary, at: now)
     }
 
     mutating func heartbeat(at now: EngineInstant) -> Effect { engine.heartbeat(summary, at: now) }

@@ -114,9 +114,9 @@ struct SettingsTable: Sendable {
                 + "attempt, tries again for ever, and skips its own address.", \.seeds),
         Setting(
             "cluster.bootstrap", .flag, default: "false",
-            "true: if no other node answers within two seconds, this node begins the cluster. Use it for the first start of a new "
-                + "cluster, and remove it afterwards. false: a new, empty database waits for its seeds up to join_timeout, since they may "
-                + "hold data. A node with data serves as soon as all seeds refuse, and says that it is not synced until join_timeout is over."
+            "true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced. Use it for "
+                + "the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its seeds up to "
+                + "join_timeout, since they may hold data, and is not synced before each of them or a synced member has answered."
         ) { $0.cluster.isBootstrap = $1 },
         Setting(
             "cluster.join_timeout", .seconds, default: "10",
@@ -128,8 +128,8 @@ struct SettingsTable: Sendable {
         ) { $0.cluster.syncTimeout = $1 },
         Setting(
             "cluster.member_retention", .longSeconds, default: "null",
-            "Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 604800 is a week. More than "
-                + "half of the members must run. null: only the command evict does that."
+            "Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 604800 is a week. The running "
+                + "members must outnumber the failed ones. null: only the command evict does that."
         ) { $0.cluster.memberRetention = $1 },
         Setting(
             "cluster.max_staleness", .seconds, default: "null",

@@ -56,7 +56,6 @@ struct MembershipLog {
             }
         case .memberLeft(let member): log(member.isConfirmed ? .info : .debug, "Member left", member)
         case .memberForgotten(let member): log(.debug, "Member forgotten", member)
-        case .everyoneAsked: logger.debug("Every seed and every member of the last run was asked")
         case .nameConflict(let conflict):
             if conflict.isOwnName { note(failureOf: conflict.name, "another node has this name") }
             logger.log(
@@ -112,7 +111,6 @@ struct MembershipLog {
             logger.info(
                 "This database is new, and no other node is there: waiting up to cluster.join_timeout before serving it; cluster.bootstrap: true starts at once"
             )
-        case .nobodyCame: logger.info("No other member has come: this node is the cluster")
         case .startDecided(.refused):
             logger.warning("No other member is there: serving what is here, which may not be all")
         case .startDecided(.first): logger.info("No other member answers: this node is the first")

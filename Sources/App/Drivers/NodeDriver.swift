@@ -38,6 +38,10 @@ actor NodeDriver {
     private let farewells = BatchQueue<Void>(maxCount: 1)
     private let keyRequests = BatchQueue<SerfKeyRequest>(maxCount: 16)
     private var watchers: [ObjectIdentifier: @Sendable (MembershipEvent) -> Void]
+    /// Callers that wait for the end of a retirement.
+    private var retirements: [BatchQueue<RetirementEnd>] = []
+    /// The core's answer to the order `evict`, until its caller takes it.
+    private var eviction: Result<Roster, EvictionRefusal>?
     private var links: [ExchangeID: ExchangeLink] = [:]
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
@@ -84,19 +88,22 @@ actor NodeDriver {
         try? await Task.sleep(for: NodeCore.farewell)
     }
 
-    /// Stops serving, leaves the roster, and waits until another node has everything. If that takes longer than `limit`, or
-    /// the task is cancelled, the node returns to the roster and the result is `false`.
-    func retire(within limit: Duration) async -> Bool {
-        await feed(.retire(true))
-        let end = clock.now + limit
-        // Rescued todos are not handed over.
-        while !core.replication.isRetired || store.rescuedCount > 0 {
-            guard clock.now < end, (try? await Task.sleep(for: .milliseconds(20))) != nil else {
-                await feed(.retire(false))
-                return false
-            }
-        }
-        return true
+    /// Leaves the roster, and waits until another node has everything. If the task is cancelled, the node stays.
+    func retire() async -> RetirementEnd {
+        let ends = BatchQueue<RetirementEnd>(maxCount: 1)
+        retirements.append(ends)
+        defer { retirements.removeAll { $0 === ends } }
+        await feed(.retire)
+        if let end = await ends.next()?.first { return end }
+        await feed(.stay)
+        return .unconfirmed
+    }
+
+    /// The roster without the member `name`, for the store to note.
+    func evict(_ name: String, isForced: Bool) throws(EvictionRefusal) -> Roster {
+        _ = take(.evict(name, isForced: isForced))
+        guard let answer = eviction.take() else { preconditionFailure("the core has not answered an eviction") }
+        return try answer.get()
     }
 
     /// Announces another address of this node from now on.
@@ -129,7 +136,8 @@ actor NodeDriver {
         let (collection, tombstoneCount) = store.collection
         return Moment(
             time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
-            collection: collection, tombstoneCount: tombstoneCount, damageCount: damageCount)
+            collection: collection, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
+            damageCount: damageCount)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.
@@ -194,6 +202,8 @@ actor NodeDriver {
     /// Calls the core and hands off its effects. Returns the merges, which the caller awaits.
     private func take(_ input: NodeCore.Input) -> [Merge] {
         var merges: [Merge] = []
+        let moment = moment
+        var movesGate = !gate.isOpen
         for effect in core.handle(input, at: moment) {
             switch effect {
             case .send(let message, let channel, let peer): transport.send(message, on: channel, to: peer)
@@ -212,13 +222,18 @@ actor NodeDriver {
             case .adopt(let cluster): jobs.append([.adopt(cluster)])
             case .collect(let request): jobs.append([.collect(request)])
             case .saveMembers(let members): saves.append([members])
-            case .openAPI: gate.set(isReady: true, core.replication.closure)
+            case .eviction(let answer): eviction = answer
+            case .openAPI: gate.set(Self.closure(of: &core, at: moment))
             case .emit(let event):
-                if case .replication(.closed(let closure)) = event { gate.set(isReady: core.isReady, closure) }
+                if case .replication(.closed) = event { movesGate = true }
+                if case .replication(.retirementEnded(let end)) = event {
+                    for ends in retirements { ends.append([end]) }
+                }
                 if case .membership(let event) = event { note(event) }
                 log.note(event, at: clock.now)
             }
         }
+        if movesGate { gate.set(Self.closure(of: &core, at: moment)) }
         let deadline = Self.nextDeadline(of: &core)
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
         let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
@@ -232,6 +247,9 @@ actor NodeDriver {
     /// Without `inout` the compiler copies the whole core for this question.
     @inline(never)
     private static func nextDeadline(of core: inout NodeCore) -> EngineInstant { core.nextDeadline }
+
+    @inline(never)
+    private static func closure(of core: inout NodeCore, at moment: Moment) -> Closure? { core.closure(at: moment) }
 
     private func note(_ event: MembershipEvent) {
         stopped.note(event)

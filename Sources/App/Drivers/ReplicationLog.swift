@@ -26,7 +26,9 @@ struct ReplicationLog {
             if isSynced {
                 logger.info("Node is ready")
             } else {
-                logger.warning("Node is ready, but not synced: no member that is synced itself has answered in time")
+                logger.warning(
+                    "Node is ready, but not synced: no synced member has answered. 'auto-cluster-sync status' tells what it waits for"
+                )
             }
         case .becameSynced: logger.info("Node is synced")
         case .walkFinished(let peer, let outcome):
@@ -35,6 +37,12 @@ struct ReplicationLog {
                     .warning,
                     "Todos that the cluster no longer has were set aside: see 'auto-cluster-sync rescued list'",
                     [.peerAddress: peer.address, .count: outcome.rescuedCount])
+            }
+            if isReady, outcome.keptCount > 0, let repeats = repeated.note("floor \(peer.nodeID)", at: now) {
+                logger.log(
+                    .error,
+                    "A peer takes living todos of this node for deleted, and this node keeps them: one of the two databases may be from a snapshot. If it is the peer's, stop the peer and start it empty. If the todos were deleted, run 'auto-cluster-sync evict --force' with this node's name on the peer",
+                    [.peerAddress: peer.address, .peerID: peer.nodeID, .count: outcome.keptCount, .repeats: repeats])
             }
             // Small repairs are common under load. Each peer gets one line for them in ten minutes.
             let isNews = !isReady || (outcome.isProductive && repeated.note("repair \(peer.nodeID)", at: now) != nil)
@@ -98,7 +106,7 @@ struct ReplicationLog {
                 .info, "A member is out of the roster: tombstones no longer wait for it",
                 [.peerName: replica.name, .peerID: replica.nodeID])
         case .handedOver(.safe): logger.debug("Another node has everything that was acknowledged here")
-        case .handedOver(.alone): break
+        case .handedOver(.alone), .retirementEnded: break
         case .handedOver(.unsure):
             logger.warning(
                 "Leaving, though no other node is known to have everything that was acknowledged here: keep the database"
@@ -122,6 +130,13 @@ struct ReplicationLog {
         case nil where isRetiring: logger.warning("Leaving has failed: this node serves todos again")
         case nil: if isReady { logger.info("Node serves todos again") }
         case .guest: logger.warning("This node was evicted or has old data: it serves no todos until it has caught up")
+        case .nameTaken:
+            logger.error(
+                "Another node has taken this node's name, so this node stops serving. It may have writes that no other node has: give it another node.name, and start it again"
+            )
+        case .otherKey, .otherTransport:
+            logger.error("A seed has another key or transport, and this node has no data: it serves no todos meanwhile")
+        case .awaitingSeeds, .syncing: break
         case .retiring: logger.info("Leaving for good: this node serves no more todos, and hands its data over")
         case .copy:
             logger.error(

@@ -52,7 +52,7 @@ extension NodeFigures {
         }
         figures.replication.holdups = store?.holdupsAlone ?? []
         figures.isReady = parts.isServing
-        figures.isSynced = figures.isReady
+        figures.isSynced = store?.syncWaitsAlone == []
         if let core {
             if let found = await core.driver?.replicationFigures() { figures.replication = found }
             if let found = await core.driver?.membershipFigures() { figures.membership = found }

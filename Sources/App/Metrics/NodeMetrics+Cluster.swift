@@ -14,7 +14,7 @@ extension NodeMetrics {
         },
         .gauge(
             "acs_replication_synced",
-            "1 once the node has received everything that another synced node had, or if there is no other node; else 0, also for a node that opened without its first sync."
+            "1 while a comparison has proved that the node has the cluster's data, or if it knows of no other node; else 0."
         ) { $0.isSynced ? 1 : 0 },
         .counter(
             "acs_replication_sent_rows_total",

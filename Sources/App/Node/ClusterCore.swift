@@ -129,7 +129,6 @@ final class ClusterCore: Service {
         membership.joining.isBootstrap = cluster.isBootstrap
         var replication = ReplicationConfiguration()
         replication.syncTimeout = cluster.syncTimeout
-        replication.emptyWait = cluster.isBootstrap ? .zero : cluster.joinTimeout
         replication.collectionInterval = settings.database.collectionInterval
         replication.memberRetention = cluster.memberRetention
         replication.maxMessageBytes = transport.maxMessageBytes

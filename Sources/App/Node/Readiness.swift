@@ -5,8 +5,16 @@ enum Readiness: Sendable, Equatable, CaseIterable {
     case starting
     /// The node opens and reads its database, or takes over an older one.
     case opening
-    /// The node looks for other nodes, or receives their data.
+    /// The node looks for other nodes that may have data.
+    case awaitingSeeds
+    /// The node receives the data of another node.
     case syncing
+    /// The node has no data, and a seed has another key.
+    case otherKey
+    /// The node has no data, and a seed has another transport.
+    case otherTransport
+    /// Another node has this node's name.
+    case nameTaken
     /// The node was evicted, or has old data, and compares with another node first.
     case guest
     /// A node with the same id has started earlier.
@@ -26,7 +34,11 @@ enum Readiness: Sendable, Equatable, CaseIterable {
         case .ready: "Node is ready"
         case .starting: "the node is starting"
         case .opening: "the node is reading its database"
+        case .awaitingSeeds: "the node is waiting for its seeds, which may have data; /health/info names them"
         case .syncing: "the node is still syncing"
+        case .otherKey: "a seed has another key, or only one side has a key: check cluster.encrypt_key"
+        case .otherTransport: "a seed has another transport: check node.transport.kind"
+        case .nameTaken: "another node has this node's name: change node.name, or stop one of them"
         case .guest: "the node was evicted or has old data, and catches up first"
         case .copy:
             "another node runs on a copy of this database; stop one, and run 'auto-cluster-sync adopt' on its file"

@@ -4,17 +4,22 @@ internal import Runtime
 /// Whether a member serves clients. Its driver sets the gate, and each request reads it.
 final class ServingGate: Sendable {
     private let flag = AtomicFlag()
-    private let reason = LockedBox(Readiness.syncing)
+    private let reason = LockedBox(Readiness.awaitingSeeds)
 
     var isOpen: Bool { flag.isSet }
 
     /// `.ready`, or the reason why the gate is closed.
     var readiness: Readiness { reason.value }
 
-    func set(isReady: Bool, _ closure: Closure?) {
+    func set(_ closure: Closure?) {
         let readiness: Readiness =
             switch closure {
-            case nil: isReady ? .ready : .syncing
+            case nil: .ready
+            case .awaitingSeeds: .awaitingSeeds
+            case .syncing: .syncing
+            case .otherKey: .otherKey
+            case .otherTransport: .otherTransport
+            case .nameTaken: .nameTaken
             case .guest: .guest
             case .copy: .copy
             case .retiring: .retiring

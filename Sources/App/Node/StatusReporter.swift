@@ -15,6 +15,7 @@ struct StatusReporter: Sendable {
     private struct View {
         var members: [NodeStatus.Member]
         var isSynced: Bool
+        var syncWaits: [String]
         var holdups: [Holdup]
         var summary: TreeSummary
     }
@@ -23,18 +24,19 @@ struct StatusReporter: Sendable {
         let (store, core, readiness) = (parts.store, parts.core, parts.readiness)
         let view = await core?.driver?.look { core, moment in
             View(
-                members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
+                members: Self.members(core, moment), isSynced: core.isSynced(at: moment), syncWaits: core.syncWaits,
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
         }
+        let waitsAlone = settings.cluster == nil ? store?.syncWaitsAlone : nil
         let fingerprint = (view?.summary ?? store?.summary)?.fingerprint
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
             unreachableAddress: core?.standing.value.unreachableAddress.map { "\($0)" },
-            isSynced: view?.isSynced ?? (settings.cluster == nil && store != nil),
+            isSynced: view?.isSynced ?? (waitsAlone == []),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
             members: view?.members ?? [alone(core, fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
             collection: store.map { CollectionStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
-            heldBackCount: store?.spoiltCount)
+            heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [])
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

@@ -159,7 +159,8 @@ struct SimulateRunCommand: AsyncParsableCommand {
         return "seed \(result.seed): \(result.violations.count) violations, \(result.acknowledgedCount) acknowledged, "
             + "\(result.exemptedCount) exempt, \(result.stats.faults) faults, \(result.stats.crashes) crashes, "
             + "\(result.stats.packets) packets, \(result.stats.walks) walks, "
-            + "\(result.stats.rounds) rounds, \(result.stats.entries) entries, \(result.stats.rescued) rescued, healed after \(healed), "
+            + "\(result.stats.rounds) rounds, \(result.stats.entries) entries, \(result.stats.rescued) rescued, "
+            + "\(result.stats.disputes) disputes, healed after \(healed), "
             + spread(result) + "trace " + String(repeating: "0", count: 16 - trace.count) + trace
     }
 

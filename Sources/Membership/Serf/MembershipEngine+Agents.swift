@@ -5,8 +5,8 @@ extension MembershipEngine {
     /// Time for the members of a new list to be confirmed.
     private static let agentDelay: Duration = .milliseconds(200)
 
-    /// Whether this node has met every possible node in the lists of agents.
-    var hasMetListedNodes: Bool { serf.listedNodes.allSatisfy { member(named: $0)?.isConfirmed == true } }
+    /// The possible nodes in the lists of agents that this node has not met, sorted by name.
+    var unmetListedNodes: [String] { serf.listedNodes.filter { member(named: $0)?.isConfirmed != true }.sorted() }
 
     /// Notes the possible nodes in an agent's list. Some time after a failure, only the member's name is left there.
     mutating func noteAgentList(_ remote: PushPull, _ state: SerfState) {

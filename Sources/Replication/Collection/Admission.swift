@@ -1,7 +1,19 @@
 internal import Transport
 
-/// This node's own place in the roster: how it enters as a guest, and how it leaves for good.
+/// This node's own place in the roster, and how it enters as a guest.
 struct Admission: Sendable {
+    /// Whether rounds of collection may have taken place without this node.
+    enum Past: Sendable {
+        /// They have all waited for it.
+        case member
+        /// It has rows, and no other node knew its id at its start: it was restored or adopted, or stood alone.
+        case newcomer
+        /// It has left, or was evicted.
+        case evicted
+        /// It was evicted by a node whose own file may be an old one.
+        case evictedUnproven
+    }
+
     /// The waits after the first, second and further walks with one peer whose mark stays different. The peer's disk may be
     /// full, and every node would walk with it.
     private static let waits: [Duration] = [0.05, 0.2, 1, 2, 4, 8, 16, 32, 64].map { .seconds($0) }
@@ -12,28 +24,39 @@ struct Admission: Sendable {
     private var attempts: [NodeID: (count: Int, next: EngineInstant)] = [:]
     /// The peer of the walk that `beginsWalk` has allowed.
     private var walkingWith: NodeID?
-    /// The operator has told this node to leave for good.
-    private(set) var isRetiring = false
     /// Since when the stored roster has this node as out.
     private(set) var outSince: EngineInstant?
-    /// A peer has all data of this retiring node, and knows that it is out.
-    private(set) var isRetired = false
+    /// Lasts beyond the return to the roster, until all replicas have this node's floor.
+    private(set) var past = Past.member
 
     /// Whether this node has shown todos that the cluster has deleted, and may have more of them.
     var isStale: Bool { !refusers.isEmpty }
 
-    mutating func setRetiring(_ isRetiring: Bool) {
-        (self.isRetiring, isRetired, attempts) = (isRetiring, false, [:])
+    /// Whether this node is out of the roster, and serves no clients until it is back.
+    var isShutOut: Bool { outSince != nil && past != .evictedUnproven }
+
+    mutating func begin(isNewcomer: Bool) { if isNewcomer { past = .newcomer } }
+
+    /// The next walks need not wait.
+    mutating func hasten() { attempts = [:] }
+
+    mutating func noteRoster(_ roster: Roster, own: NodeID, at now: EngineInstant) {
+        outSince = roster.isOut(own) ? outSince ?? now : nil
+        if outSince != nil { past = roster.isOutUnproven(own) ? .evictedUnproven : .evicted }
     }
 
-    mutating func noteRoster(isOut: Bool, at now: EngineInstant) { outSince = isOut ? outSince ?? now : nil }
+    /// All replicas run, and have this node's floor and roster.
+    mutating func noteAgreement() { if outSince == nil { past = .member } }
 
     mutating func forget(_ peers: Set<NodeID>) { for peer in peers { attempts[peer] = nil } }
 
     mutating func noteRefusal(by donor: NodeID) { refusers.insert(donor) }
 
-    /// Whether to walk with a peer whose heartbeat has this mark. One such walk runs at a time.
-    mutating func beginsWalk(with peer: NodeID, mark: UInt32, own: UInt32, at now: EngineInstant) -> Bool {
+    /// Whether to walk with a peer whose heartbeat has this mark. One such walk runs at a time. `isRetired`: this node is
+    /// out for good.
+    mutating func beginsWalk(with peer: NodeID, mark: UInt32, own: UInt32, isRetired: Bool, at now: EngineInstant)
+        -> Bool
+    {
         guard mark != own || (outSince != nil && !isRetired) else {
             attempts[peer] = nil
             return false
@@ -41,20 +64,14 @@ struct Admission: Sendable {
         let (count, next) = attempts[peer] ?? (0, now)
         guard walkingWith == nil, next <= now else { return false }
         // A node that is out serves no clients, so it does not wait for long.
-        let wait = Self.waits[min(count, outSince == nil ? Self.waits.count - 1 : 2)]
+        let wait = Self.waits[min(count, isShutOut || mark == own ? 2 : Self.waits.count - 1)]
         (attempts[peer], walkingWith) = ((count + 1, now + wait), peer)
         return true
     }
 
-    /// A walk that this node led has ended; `outcome` is `nil` after a failure. Returns whether the node may return to the
-    /// roster.
-    mutating func walkEnded(with peer: NodeID, _ outcome: WalkOutcome?, began: EngineInstant) -> Bool {
+    /// A walk that this node led has ended, well or not.
+    mutating func walkEnded(with peer: NodeID) {
         refusers.remove(peer)
         if walkingWith == peer { walkingWith = nil }
-        guard let outcome, let outSince else { return false }
-        if isRetiring, outSince <= began, outcome.isPeerSynced, outcome.isHandedOver, outcome.hasPeerRoster {
-            isRetired = true
-        }
-        return !isRetiring && !outcome.isBehind
     }
 }

@@ -17,6 +17,8 @@ package enum CollectionRequest: Hashable, Sendable {
     /// A donor has refused the rows with these keys and these stamps of presence. Rescue the todos now, and remove
     /// the tombstones when the floor is here.
     case forget([EncodedRow])
+    /// The same refusal from a donor whose floor this node doubts. If it names todos of this replica, all rows stay.
+    case dispute([EncodedRow])
     /// A whole walk has ended that began at this ticket. Take over the donor's floor.
     case enter(Floor, Fence.Ticket)
 }
@@ -27,6 +29,8 @@ package enum CollectionAnswer: Hashable, Sendable {
     case done(removed: [Row])
     /// The replica has changed since the ticket. Nothing was done.
     case outdated
+    /// The donor has refused this many todos, and they stay.
+    case kept(Int)
     case selected(Selection)
 }
 
@@ -42,12 +46,20 @@ package struct Selection: Hashable, Sendable {
     package internal(set) var isFull = false
     /// The leader's ticket at that moment.
     package let ticket: Fence.Ticket
+    /// The leader's wall time at that moment.
+    let wall: WallReading
+    /// The creates with right stamps that the leader has seen end.
+    let timelyBuried: VersionVector
 
     /// The proposal to collect these tombstones; `nil`: there are none, or the floor would name too many nodes. `state`
     /// must have the buried creates of all replicas.
     package func proposal(after state: CollectionState, by leader: NodeID) -> Proposal? {
         guard !tombstones.isEmpty else { return nil }
-        return state.floor.collecting(tombstones, buried: state.buried, by: leader).map {
+        // A create of a clock that was ahead would stand for all creates of its node until then. That does no harm if
+        // the node takes part. A node that is out may have made todos since, which no replica has.
+        var buried = state.buried.filter { !wall.isAhead($0.time) || !state.roster.isOut($0.origin) }
+        buried.join(timelyBuried)
+        return state.floor.collecting(tombstones, buried: buried, by: leader).map {
             Proposal(floor: $0, tombstones: tombstones)
         }
     }

@@ -13,7 +13,8 @@ package struct CollectionState: Hashable, Sendable {
     package internal(set) var floor = Floor() { didSet { rehash() } }
     /// Covers every create that a delete or a later create has ended. A tombstone does not name the create that it ends.
     package var buried = VersionVector()
-    /// Since when each absent replica is away, by this node's wall clock. Other nodes ignore this part.
+    /// Since when each absent replica is away, by this node's wall clock. A peer takes over the times of replicas that
+    /// are new to it.
     package var absences = VersionVector()
     /// The time of the floor in the last proposal. Creates follow it, since this node may miss the end of that round.
     /// Other nodes ignore this part.

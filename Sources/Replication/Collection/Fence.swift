@@ -39,6 +39,8 @@ package struct Fence: Sendable {
     private var awaited: Floor
     private var prepared: (proposal: Proposal, ticket: Ticket)?
 
+    /// The part of `state.buried` that this process has seen end, without stamps that were ahead.
+    private var timelyBuried = VersionVector()
     /// Refused tombstones. They keep their todos out until the floor is here.
     private var refused: [ByteString: EncodedRow] = [:]
 
@@ -71,17 +73,30 @@ package struct Fence: Sendable {
     }
 
     /// Notes a merge of `row` that has changed `stored`.
-    package mutating func noteMerge(of row: Row, over stored: Row?, _ trust: Trust) {
+    package mutating func noteMerge(of row: Row, over stored: Row?, _ trust: Trust, at wall: WallReading) {
         if let stored {
             guard stored.presence.stamp != row.presence.stamp else { return }
-            guard stored.presence.stamp < row.presence.stamp else { return bury(row) }
-            bury(stored)
+            guard stored.presence.stamp < row.presence.stamp else { return bury(row, at: wall) }
+            bury(stored, at: wall)
         }
         if !trust.hasAwaited, !row.isDeleted, awaited.covers(row) { ticket.arrivals += 1 }
     }
 
     /// Notes that a delete or a later create has ended this row.
-    package mutating func bury(_ row: Row) { if !row.isDeleted { state.buried.raise(to: row.presence.stamp) } }
+    package mutating func bury(_ row: Row, at wall: WallReading) {
+        guard !row.isDeleted else { return }
+        state.buried.raise(to: row.presence.stamp)
+        if !wall.isAhead(row.presence.stamp.time) { timelyBuried.raise(to: row.presence.stamp) }
+    }
+
+    /// The replica takes over the identity `new`. A cluster that was founded without it has a history in which its floor
+    /// has no part. The floor goes then, since it may cover living todos there. Each founder had agreed before.
+    package mutating func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity) {
+        guard new.isFounded, old.stage == .begun || !old.isSameCluster(as: new), !state.floor.isEmpty else { return }
+        (state.floor, awaited, prepared, refused) = (Floor(), Floor(), nil, [:])
+        ticket.arrivals += 1
+        ticket.removals += 1
+    }
 
     /// Rows have changed in unknown ways, by damage or by another program. `buried`: the creates that have ended.
     package mutating func noteReload(buried: VersionVector) {
@@ -101,6 +116,8 @@ package struct Fence: Sendable {
             state.roster.join(roster)
             state.absences = absences ?? state.absences
         case .meet(let peer):
+            // The retention of a replica that this node has never met counts from the peer's time.
+            state.absences.join(peer.absences.filter { !state.roster.knows($0.origin) })
             state.roster.join(peer.roster)
             expect(peer.floor)
             if let prepared, prepared.proposal.floor == peer.floor {
@@ -109,7 +126,7 @@ package struct Fence: Sendable {
         case .bury(let buried): state.buried.join(buried)
         case .select(let age):
             let limit = min(wall.milliseconds, Row.latestStampMilliseconds - 1) - age.wholeNanoseconds / 1_000_000
-            return .selected(try select(upTo: HybridTime(milliseconds: limit, counter: .max), rows))
+            return .selected(try select(upTo: HybridTime(milliseconds: limit, counter: .max), rows, at: wall))
         case .prepare(let proposal, let ticket):
             prepared = (proposal, ticket)
             // The round of an earlier proposal may have succeeded elsewhere.
@@ -117,6 +134,7 @@ package struct Fence: Sendable {
             state.proposed = max(isWrong ? .zero : state.proposed, proposal.floor.time)
         case .collect(let proposal, let ticket): return try collect(proposal, since: ticket, &rows)
         case .forget(let named): return try forget(named, &rows)
+        case .dispute(let named): return try dispute(named, &rows)
         case .enter(let floor, let earlier):
             if !state.floor.includes(floor) {
                 guard earlier.arrivals == ticket.arrivals, awaited.includes(floor) else { return .outdated }
@@ -128,8 +146,10 @@ package struct Fence: Sendable {
         return .done(removed: [])
     }
 
-    private func select<Rows: FencedRows>(upTo time: HybridTime, _ rows: Rows) throws(Rows.Failure) -> Selection {
-        var (selection, bytes) = (Selection(ticket: ticket), 0)
+    private func select<Rows: FencedRows>(upTo time: HybridTime, _ rows: Rows, at wall: WallReading) throws(Rows
+        .Failure) -> Selection
+    {
+        var (selection, bytes) = (Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried), 0)
         try rows.tombstones(upTo: time) { tombstone in
             selection.tombstones.append(tombstone)
             bytes += tombstone.bytes.count
@@ -161,6 +181,20 @@ package struct Fence: Sendable {
             kept[stored.key] = EncodedRow(stored)
             return false
         }
+    }
+
+    /// A damaged row has lost its stamps, and is no reason for a dispute.
+    private mutating func dispute<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows) throws(Rows.Failure)
+        -> CollectionAnswer
+    {
+        var count = 0
+        for each in named where each.row.presence.stamp != .least {
+            _ = try rows.remove(each.key) { stored in
+                if !stored.isDeleted, stored.presence.stamp == each.row.presence.stamp { count += 1 }
+                return false
+            }
+        }
+        return count > 0 ? .kept(count) : try forget(named, &rows)
     }
 
     private mutating func remove<Rows: FencedRows>(

@@ -33,6 +33,9 @@ package struct Floor: Hashable, Sendable {
         return !row.isDeleted || row.latestStamp.time <= time
     }
 
+    /// Whether a todo that was created at this stamp is covered.
+    package func covers(_ create: Stamp) -> Bool { stamps.covers(create) }
+
     mutating func join(_ other: Self) {
         time = max(time, other.time)
         rounds.join(other.rounds)

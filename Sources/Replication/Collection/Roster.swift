@@ -18,15 +18,20 @@ package struct Roster: Hashable, Sendable {
             self.nodeID = nodeID
             self.name = name
         }
+
+        /// Whether the node is known only from stamps in a file of release 0.1.0.
+        var isNameless: Bool { name.utf8.first == UInt8(ascii: "+") && name == "+\(nodeID)" }
     }
 
     private struct Entry: Hashable, Sendable {
         var version: UInt32
-        /// Empty for a node that is out.
+        /// For a node that is out: empty, or `unprovenMark`.
         var name: String
         var isOut: Bool { version % 2 == 1 }
     }
 
+    /// Release 0.2.0 passes this on, and takes the entry for any other that is out.
+    private static let unprovenMark = "?"
     private static let maxNameBytes = 128
     /// With this many bytes of names, a whole `CollectionState` still fits into one message of an exchange.
     private static let maxAllNameBytes = 256 << 10
@@ -48,6 +53,9 @@ package struct Roster: Hashable, Sendable {
     /// Whether the node has left for good, or was evicted.
     package func isOut(_ node: NodeID) -> Bool { entries[node]?.isOut == true }
 
+    /// Whether the node was evicted by one that had no proof of its own data.
+    package func isOutUnproven(_ node: NodeID) -> Bool { isOut(node) && entries[node]?.name == Self.unprovenMark }
+
     /// Whether the node is in or out.
     package func knows(_ node: NodeID) -> Bool { entries[node] != nil }
 
@@ -59,10 +67,11 @@ package struct Roster: Hashable, Sendable {
         raise(replica.nodeID, to: Entry(version: version, name: String(replica.name.prefix(Self.maxNameBytes))))
     }
 
-    /// Takes a node out.
-    package mutating func evict(_ node: NodeID) {
+    /// Takes a node out. `isUnproven`: see `isOutUnproven`. A later eviction without it replaces such a one.
+    package mutating func evict(_ node: NodeID, isUnproven: Bool = false) {
+        let version = (entries[node]?.version ?? 0) &+ (isOutUnproven(node) && !isUnproven ? 1 : 0)
         // The last version is even, so that a node can always come back.
-        raise(node, to: Entry(version: min((entries[node]?.version ?? 0) | 1, .max - 2), name: ""))
+        raise(node, to: Entry(version: min(version | 1, .max - 2), name: isUnproven ? Self.unprovenMark : ""))
     }
 
     mutating func join(_ other: Self) { for (node, entry) in other.sorted { raise(node, to: entry) } }

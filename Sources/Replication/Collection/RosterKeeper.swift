@@ -31,9 +31,24 @@ struct RosterKeeper: Sendable {
         return roster
     }
 
-    /// What the store should note, at most once a second; `nil`: nothing. Only a synced node evicts or renames.
+    /// The name of a member.
+    func name(of node: NodeID) -> String? { members.first { $0.nodeID == node }?.name }
+
+    /// The members that are peers.
+    func running(_ table: PeerTable) -> [Roster.Replica] { members.filter { table.has($0.nodeID) } }
+
+    /// The other replicas that are no peers and may come back.
+    func missing(in roster: Roster, _ table: PeerTable) -> [Roster.Replica] {
+        complete(roster).replicas.filter {
+            $0.nodeID != local?.nodeID && !table.has($0.nodeID) && !$0.isNameless && !isReplaced($0, table)
+        }
+    }
+
+    /// What the store should note, at most once a second; `nil`: nothing. Only a synced node renames, or evicts a replaced
+    /// replica. `hasCompared`: the data of all peers is here.
     mutating func amendment(
-        of state: CollectionState, _ table: PeerTable, isSynced: Bool, wallMilliseconds: Int64, at now: EngineInstant
+        of state: CollectionState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, wallMilliseconds: Int64,
+        at now: EngineInstant
     ) -> CollectionRequest? {
         guard let local, now >= notBefore else { return nil }
         notBefore = now + Self.interval / 2
@@ -51,15 +66,18 @@ struct RosterKeeper: Sendable {
         let replicas = roster.replicas
         let absent = replicas.filter { $0.nodeID != local.nodeID && !table.has($0.nodeID) }
         missedSince = Dictionary(uniqueKeysWithValues: absent.map { ($0.nodeID, missedSince[$0.nodeID] ?? now) })
+        // Only a majority evicts. A part that is cut off may lack rows, and its floor would cover them. For a synced
+        // node, replicas that have said farewell, or were gone before it came, are no sign of a cut.
+        let lost = absent.count { !isSynced || name(of: $0.nodeID) != nil }
+        let mayExpire = (isSynced || hasCompared) && replicas.count - absent.count > lost
         var absences = VersionVector()
         for replica in absent {
             let wall = HybridTime(milliseconds: wallMilliseconds)
             let since = min(state.absences[replica.nodeID] ?? wall, wall)
-            // Only a majority evicts. A part that is cut off may lack rows, and its floor would cover them.
-            let isExpired =
-                absent.count * 2 < replicas.count
-                && isExpired(replica.nodeID, after: .milliseconds(wall.milliseconds - since.milliseconds), at: now)
-            if isSynced, isExpired || isReplaced(replica, table) {
+            let absence = Duration.milliseconds(wall.milliseconds - since.milliseconds)
+            if (mayExpire && isExpired(replica.nodeID, after: absence, at: now))
+                || (isSynced && isReplaced(replica, table))
+            {
                 roster.evict(replica.nodeID)
             } else if isSynced || state.absences[replica.nodeID] != nil || missedSince[replica.nodeID] != now {
                 absences.raise(to: Stamp(time: since, origin: replica.nodeID))

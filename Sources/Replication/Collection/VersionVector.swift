@@ -36,6 +36,12 @@ package struct VersionVector: Hashable, Sendable {
     /// Keeps the later time of each node.
     package mutating func join(_ other: Self) { for stamp in other.stamps { raise(to: stamp) } }
 
+    func filter(_ isIncluded: (Stamp) -> Bool) -> Self {
+        var vector = self
+        vector.times = times.filter { isIncluded(Stamp(time: $1, origin: $0)) }
+        return vector
+    }
+
     func mapTimes(_ transform: (HybridTime) -> HybridTime) -> Self {
         var vector = self
         vector.times = times.mapValues(transform)

@@ -1,5 +1,15 @@
-/// Why a node that has opened serves no clients for a while.
+/// Why a node serves no clients.
 package enum Closure: Hashable, Sendable {
+    /// The node starts, and waits for nodes that may have data.
+    case awaitingSeeds
+    /// The node starts, and gets the data of a peer.
+    case syncing
+    /// The node has no data, and a seed has another key.
+    case otherKey
+    /// The node has no data, and a seed has another transport.
+    case otherTransport
+    /// Another node has this node's name.
+    case nameTaken
     /// The node was evicted, or has todos that the cluster has deleted. It walks with a peer first.
     case guest
     /// A node with the same id has started earlier, and runs.

@@ -15,10 +15,8 @@ struct FirstSync: Hashable, Sendable {
     private var hasSeenPeers = false
     /// Peers that this node has walked with and that are not synced themselves.
     private var unsyncedDonors: Set<NodeID> = []
-    /// A peer left before this node had walked with it. Its data may be missing here.
-    private var hasMissedPeers = false
-    /// This node has passed over rows of a donor.
-    private var hasMissedRows = false
+    /// Until then the node does not open without a synced donor, since one may still come.
+    private var waitsUntil = EngineInstant.zero
     /// This node has no row, so every peer may have rows that it lacks.
     private var isEmpty: Bool
     /// How often a walk is repeated that has not brought the donor's floor.
@@ -29,7 +27,7 @@ struct FirstSync: Hashable, Sendable {
     /// The next step of the first sync.
     enum Step: Hashable {
         case wait
-        case open(isSynced: Bool)
+        case open
         case walk(ReplicationPeer)
     }
 
@@ -42,40 +40,39 @@ struct FirstSync: Hashable, Sendable {
     /// Whether a walk with this donor is under way.
     func isAsking(_ node: NodeID) -> Bool { donor == node }
 
+    /// Whether the node has asked all peers that can help, and only waits for others.
+    func isIdle(_ table: PeerTable, _ configuration: ReplicationConfiguration) -> Bool {
+        donor == nil && hasLookedEnough(table, configuration)
+    }
+
     /// The latest instant for the next call of `advance`.
     func deadline(_ table: PeerTable, _ configuration: ReplicationConfiguration) -> EngineInstant {
-        let deadline = lastProgress + configuration.syncTimeout
+        let deadline = max(lastProgress + configuration.syncTimeout, waitsUntil)
         guard donor == nil else { return deadline }
         if table.isEmpty {
-            return hasSeenPeers ? deadline : min(deadline, startedAt + configuration.donorWait)
+            return hasSeenPeers ? deadline : min(deadline, max(startedAt + configuration.donorWait, waitsUntil))
         }
-        if hasLookedEnough(table, configuration) {
-            return min(deadline, concludesAt(table, configuration) ?? .zero)
-        }
+        if hasLookedEnough(table, configuration) { return waitsUntil }
         let retry = untried(table).map { retryAt[$0.nodeID] ?? .zero }.min() ?? .zero
         return min(deadline, max(retry, Self.listensUntil(table, configuration) ?? .zero))
     }
 
-    /// Chooses a donor, or ends the first sync.
+    /// Chooses a donor, or ends the first sync. `waitsUntil`: the earliest end without a synced donor.
     mutating func advance(
-        _ table: PeerTable, _ configuration: ReplicationConfiguration, own: TreeSummary,
+        _ table: PeerTable, _ configuration: ReplicationConfiguration, own: TreeSummary, waitsUntil: EngineInstant,
         using generator: inout SeededGenerator, at now: EngineInstant
     ) -> Step {
-        isEmpty = own.count == 0
-        if now >= lastProgress + configuration.syncTimeout { return .open(isSynced: false) }
+        (isEmpty, self.waitsUntil) = (own.count == 0, waitsUntil)
+        if now < waitsUntil, isIdle(table, configuration) {
+            // A donor that comes late gets its full time.
+            lastProgress = now
+            return .wait
+        }
+        if now >= max(lastProgress + configuration.syncTimeout, waitsUntil) { return .open }
         guard donor == nil else { return .wait }
-        if table.isEmpty {
-            guard !hasSeenPeers, now >= startedAt + configuration.donorWait else { return .wait }
-            return .open(isSynced: false)
-        }
+        if table.isEmpty { return !hasSeenPeers && now >= startedAt + configuration.donorWait ? .open : .wait }
         hasSeenPeers = true
-        if hasLookedEnough(table, configuration) {
-            if let end = concludesAt(table, configuration), now < end { return .wait }
-            // Peers without rows of their own were not asked. They prove nothing, since nodes with data may be away.
-            let hasAsked = !unsyncedDonors.isEmpty
-            let isWhole = hasAsked && untried(table).isEmpty && table.areComplete && !hasMissedPeers
-            return .open(isSynced: isWhole && !hasMissedRows)
-        }
+        if hasLookedEnough(table, configuration) { return .open }
         if let end = Self.listensUntil(table, configuration), now < end { return .wait }
         let free = untried(table).filter { (retryAt[$0.nodeID] ?? .zero) <= now && !table.isWalking($0.nodeID) }
         let heard = free.filter { table.state($0.nodeID).report.isHeard }
@@ -95,21 +92,24 @@ struct FirstSync: Hashable, Sendable {
         case nothing
         /// The donor was not synced, or its floor is not here yet, so `advance` chooses another one.
         case goesOn
-        case open(isSynced: Bool)
+        case open
     }
 
-    mutating func walkFinished(with node: NodeID, _ outcome: WalkOutcome, at now: EngineInstant) -> WalkEnd {
+    /// `isDonorSynced`: the donor says so, and its word counts.
+    mutating func walkFinished(
+        with node: NodeID, _ outcome: WalkOutcome, isDonorSynced: Bool, at now: EngineInstant
+    ) -> WalkEnd {
         guard donor == node else { return .nothing }
+        donor = nil
         if outcome.isBehind, entryRetries > 0 {
-            (donor, entryRetries) = (nil, entryRetries - 1)
+            entryRetries -= 1
+            // Further heartbeats may show that the floor is the cluster's.
+            if outcome.keptCount > 0 { retryAt[node] = now + Self.donorRetry * 3 }
             return .goesOn
         }
-        // Rows that were passed over are still missing here.
-        if outcome.isPeerSynced { return .open(isSynced: outcome.isWhole && !outcome.isBehind) }
-        donor = nil
+        if isDonorSynced { return .open }
         lastProgress = now
         unsyncedDonors.insert(node)
-        hasMissedRows = hasMissedRows || !outcome.isWhole
         return .goesOn
     }
 
@@ -121,9 +121,6 @@ struct FirstSync: Hashable, Sendable {
 
     /// A donor that was not synced is synced now. It may be chosen again, since a walk with it ends the first sync.
     mutating func donorRecovered(_ node: NodeID) { unsyncedDonors.remove(node) }
-
-    /// Members have left. One that this node had not walked with may have had data that no other node has.
-    mutating func lost(_ gone: Set<NodeID>) { if !gone.isSubset(of: unsyncedDonors) { hasMissedPeers = true } }
 
     /// Peers that may have rows which this node lacks and has not asked for. A node with data leaves out peers without
     /// rows of their own: they would get rows only when this node had sent them its own.
@@ -149,17 +146,5 @@ struct FirstSync: Hashable, Sendable {
         guard let since = table.since, table.peers.contains(where: { !table.state($0.nodeID).report.isHeard })
         else { return nil }
         return since + configuration.donorWait
-    }
-
-    /// Until when a start without a synced donor waits for members that this node has only heard of, since they may be
-    /// synced; `nil`: there are none. The wait is bounded, since an attacker can invent members. A node without data
-    /// waits longer, since it may lack everything.
-    private func concludesAt(
-        _ table: PeerTable, _ configuration: ReplicationConfiguration
-    ) -> EngineInstant? {
-        guard let since = table.since, !table.areComplete else { return nil }
-        return isEmpty
-            ? max(startedAt + configuration.emptyWait, since + configuration.hearsayWait)
-            : since + configuration.hearsayWait
     }
 }

@@ -16,7 +16,7 @@ package struct HandOver: Hashable, Sendable {
     package enum End: Hashable, Sendable {
         /// Another node has every write that was acknowledged here.
         case safe
-        /// There is no other node.
+        /// The roster has no other replica.
         case alone
         /// No peer has confirmed in time that it has everything.
         case unsure
@@ -39,14 +39,14 @@ package struct HandOver: Hashable, Sendable {
         return next.map { min($0, deadline) } ?? deadline
     }
 
-    /// Chooses the next peer to walk with, or notes the end.
+    /// Chooses the next peer to walk with, or notes the end. `isAlone`: the roster has no other replica.
     mutating func advance(
-        _ table: PeerTable, own: TreeSummary, mark: UInt32, using generator: inout SeededGenerator,
+        _ table: PeerTable, own: TreeSummary, mark: UInt32, isAlone: Bool, using generator: inout SeededGenerator,
         at now: EngineInstant
     ) -> ReplicationPeer? {
         guard end == nil else { return nil }
         if table.isEmpty {
-            end = .alone
+            end = isAlone ? .alone : .unsure
         } else if table.peers.contains(where: { Self.hasAll(table.state($0.nodeID).report, own, mark) }) {
             end = .safe
         } else if now >= deadline {

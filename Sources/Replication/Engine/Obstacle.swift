@@ -14,6 +14,8 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
     case store
     /// Rows of the peer are passed over, since another program has spoilt them in this node's database.
     case passedOver = "passed_over"
+    /// One of the two nodes keeps todos that the floor of the other one takes for deleted.
+    case disputedFloor = "disputed_floor"
 
     init(_ error: WalkError) {
         switch error {
@@ -34,6 +36,7 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
         case .unreadable: "what the peer sends cannot be read"
         case .version: "the peer speaks no version that is spoken here"
         case .store: "this node's store fails"
+        case .disputedFloor: "one of the two keeps todos that the other takes for deleted: the operator has to decide"
         case .passedOver: "another program has spoilt rows in this node's database"
         }
     }

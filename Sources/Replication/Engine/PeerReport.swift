@@ -16,12 +16,12 @@ struct PeerReport: Hashable, Sendable {
     private(set) var isSynced = false
     /// All its data came from other nodes.
     private(set) var isBlank = false
+    /// It is not synced, and knows of a node that it has not met.
+    private(set) var missesNodes = false
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
     private(set) var witness: UInt64?
     /// Since when `witness` has had this value.
     private(set) var witnessSince: EngineInstant?
-    /// All data that the peer had at some time since this node's start is here, as a walk or equal roots have shown.
-    private(set) var hasMatched = false
     /// Since when the peer's root has differed from this node's although all its changes are here; `nil`: it does not.
     private(set) var differsSince: EngineInstant?
     /// Since when each heartbeat has shown another root, for any reason.
@@ -43,11 +43,11 @@ struct PeerReport: Hashable, Sendable {
         lastSign = now
         (summary, mark) = (heartbeat.summary, heartbeat.mark ?? 0)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
+        missesNodes = heartbeat.missesNodes
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
         unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now
         if heartbeat.summary == own {
-            hasMatched = true
             differsSince = nil
         } else if heartbeat.isReady && isUpToDate {
             // A peer that is syncing differs for good reason. A peer whose changes are under way will soon agree.
@@ -64,9 +64,7 @@ struct PeerReport: Hashable, Sendable {
 
     /// A walk with the peer has ended well. `isComplete`: all its data is here; otherwise the two still differ.
     mutating func walkEnded(isComplete: Bool) {
-        guard isComplete else { return }
-        differsSince = nil
-        hasMatched = true
+        if isComplete { differsSince = nil }
     }
 
     /// Compares a heartbeat with what is known of the peer's stream; `true`: the stream has to be followed anew. A

@@ -15,8 +15,6 @@ struct PeerTable: Sendable {
     private(set) var peers: [ReplicationPeer] = []
     /// The version spoken with the peers.
     var versions = PeerVersions()
-    /// Membership awaits no answer from a node that may become a peer.
-    private(set) var areComplete = true
     /// At the last change of the peers, membership expected many more.
     var isInRush = false
     /// Since when there has been at least one peer.
@@ -63,7 +61,7 @@ struct PeerTable: Sendable {
 
     /// Sets the present peers. `own`: the id of this node, which no peer may have.
     mutating func replace(
-        with newPeers: [ReplicationPeer], own: NodeID, areComplete: Bool, at now: EngineInstant
+        with newPeers: [ReplicationPeer], own: NodeID, at now: EngineInstant
     ) -> Change {
         var change = Change()
         let known = Set(peers.map(\.nodeID))
@@ -82,7 +80,6 @@ struct PeerTable: Sendable {
             }
         }
         (peers, change.leftOut) = versions.choose(among: originals)
-        self.areComplete = areComplete
         since = peers.isEmpty ? nil : since ?? now
         let current = Set(peers.map(\.nodeID))
         change.gone = known.subtracting(current)
@@ -150,6 +147,11 @@ struct PeerTable: Sendable {
     mutating func walkAccepted(by node: NodeID, _ heads: [ReplicationMessage.StreamHead]) {
         entries[node]?.walk?.heads = heads
     }
+
+    /// The peer of a walk under way has told a floor that does not include this node's.
+    mutating func noteFork(with node: NodeID) { entries[node]?.walk?.hasForked = true }
+
+    func hasForked(with node: NodeID) -> Bool { entries[node]?.walk?.hasForked == true }
 
     /// The walk with this node has ended; `nil`: there was none.
     mutating func walkEnded(with node: NodeID) -> WalkUnderWay? {

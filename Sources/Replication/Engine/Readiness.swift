@@ -1,4 +1,6 @@
-/// The phases of a start, and whether this node is synced.
+internal import Transport
+
+/// The phases of a start.
 struct Readiness: Sendable {
     private enum Phase: Sendable {
         /// Neither a first sync nor an opening without one has begun.
@@ -10,8 +12,7 @@ struct Readiness: Sendable {
     private var phase = Phase.undecided
     /// The database had no row at this start.
     private var beganEmpty = false
-    /// All data that a synced donor had committed is here.
-    private(set) var isSynced = false
+    private(set) var beganAt = EngineInstant.zero
 
     var isUndecided: Bool {
         if case .undecided = phase { return true }
@@ -32,7 +33,7 @@ struct Readiness: Sendable {
     /// All data of this node came from other nodes.
     var isBlank: Bool { beganEmpty && !isReady }
 
-    mutating func noteStart(isEmpty: Bool) { beganEmpty = isEmpty }
+    mutating func noteStart(isEmpty: Bool, at now: EngineInstant) { (beganEmpty, beganAt) = (isEmpty, now) }
 
     mutating func begin(_ sync: FirstSync) { phase = .syncing(sync) }
 
@@ -44,15 +45,5 @@ struct Readiness: Sendable {
         return body(&sync)
     }
 
-    mutating func open(isSynced: Bool) {
-        phase = .ready
-        self.isSynced = isSynced
-    }
-
-    /// The data of an open node is known to be complete; `false`: the node is not open, or this is no news.
-    mutating func noteSynced() -> Bool {
-        guard isReady, !isSynced else { return false }
-        isSynced = true
-        return true
-    }
+    mutating func open() { phase = .ready }
 }

@@ -56,6 +56,8 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var hearsayWait: Duration = .seconds(2)
     /// How long a start without any data waits for members that may have some, if none of the present peers has.
     package var emptyWait: Duration = .seconds(10)
+    /// The operator's word that no data lies behind any seed, of this node or of its peers.
+    package var isBootstrap = false
     /// Unsynced peers that a starting node walks with before it opens. That many mean that
     /// the whole cluster is starting.
     package var maxUnsyncedDonors = 3
@@ -66,6 +68,10 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var collectionInterval: Duration = .seconds(10)
     /// A replica that is down for this long is evicted; `nil`: only an operator evicts.
     package var memberRetention: Duration?
+    /// How long a node that leaves for good waits for the confirmation of a peer.
+    package var retirementLimit: Duration = .seconds(15)
+    /// Whether a member keeps its todos against a floor that it has cause to doubt.
+    package var doubtsFloors = true
 
     /// The defaults.
     package init() {}

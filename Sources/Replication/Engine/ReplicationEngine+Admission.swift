@@ -1,29 +1,60 @@
 package import Transport
 
-/// When an open node stands back: as a guest, as a copy, or to leave for good.
+/// When an open node stands back, and when it gives up todos for the floor of a peer.
 extension ReplicationEngine {
-    /// Whether a peer has all data of this retiring node, and knows that it is out of the roster.
-    package var isRetired: Bool { collection.admission.isRetired }
-
-    /// Takes this node out of the roster, and hands its data over. With `false` the node returns.
-    package mutating func setRetiring(_ isRetiring: Bool) -> [Effect] {
-        guard isRetiring != collection.admission.isRetiring else { return [] }
-        collection.admission.setRetiring(isRetiring)
-        var roster = collection.state.roster
-        roster.evict(own.id.origin)
-        if !isRetiring, let local = collection.keeper.local { roster.admit(local) }
-        return [.collect(.amend(roster))]
+    /// Call this after each input. Reports a change of `closure`, and the end of a retirement.
+    package mutating func judgeClosure(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        let effects = judgeRetirement(at: now)
+        let new = currentClosure(summary, at: now)
+        guard new != closure else { return effects }
+        closure = new
+        return effects + [.emit(.closed(new))]
     }
 
-    /// Call this after each input. Reports a change of `closure`.
-    package mutating func judgeClosure(at now: EngineInstant) -> [Effect] {
+    private func currentClosure(_ summary: TreeSummary, at now: EngineInstant) -> Closure? {
+        if collection.retirement != nil { return .retiring }
+        if copies.isLater(at: now) { return .copy }
+        if surroundings.hasLostName { return .nameTaken }
         // An evicted node without peers cannot enter, and serves like any node that is cut off.
-        let isGuest = collection.admission.isStale || (collection.admission.outSince != nil && !table.isEmpty)
-        let new: Closure? =
-            collection.admission.isRetiring ? .retiring : copies.isLater(at: now) ? .copy : isGuest ? .guest : nil
-        guard new != closure else { return [] }
-        closure = new
-        return [.emit(.closed(new))]
+        if collection.admission.isStale || (collection.admission.isShutOut && !table.isEmpty) { return .guest }
+        return isReady ? mismatch(summary) : nil
+    }
+
+    /// The donor of a walk that this node leads has told its collection state.
+    package mutating func noteState(_ state: CollectionState, of donor: NodeID) {
+        if !state.floor.includes(collection.state.floor) { table.noteFork(with: donor) }
+    }
+
+    /// The question that the store gets in a walk with `peer`. It is another one if this node doubts the peer's floor.
+    package func vet(_ question: WalkQuestion, of peer: NodeID, at now: EngineInstant) -> WalkQuestion {
+        guard configuration.doubtsFloors else { return question }
+        switch question {
+        case .collect(.forget(let rows)) where doubtsFloor(of: peer, at: now): return .collect(.dispute(rows))
+        // The rounds of a snapshot's node seem to include those that it has forgotten.
+        case .merge(let rows, _) where collection.admission.past == .evictedUnproven: return .merge(rows, from: Floor())
+        default: return question
+        }
+    }
+
+    /// Whether this node keeps the todos that `donor` refuses. See DESIGN.md, "Doubtful floors".
+    private func doubtsFloor(of donor: NodeID, at now: EngineInstant) -> Bool {
+        let past = collection.admission.past
+        guard past != .evicted else { return false }
+        if past == .evictedUnproven || proof.hasHeld || table.hasForked(with: donor) { return true }
+        guard past == .member else { return false }
+        // Either this node's file is old, or the donor's was. The other peers tell which.
+        let (marks, theirs) = (peerMarks(at: now), table.state(donor).report.mark)
+        return surroundings.isAsking || marks.count { $0 == theirs } * 2 <= marks.count
+    }
+
+    /// Whether all peers have this node's floor and roster.
+    func peersAgree(at now: EngineInstant) -> Bool { peerMarks(at: now).allSatisfy { $0 == collection.state.mark } }
+
+    /// The marks of the peers that have data of their own. In a large cluster only recent heartbeats count.
+    private func peerMarks(at now: EngineInstant) -> [UInt32] {
+        peers.map { table.state($0.nodeID).report }.filter {
+            !$0.isBlank && (!isLarge || ($0.isHeard && $0.silence(at: now) <= configuration.headsInterval))
+        }.map(\.mark)
     }
 
     /// The store has removed these rows in a walk that this node leads.
@@ -62,7 +93,9 @@ extension ReplicationEngine {
     mutating func reconcile(with heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
         let (node, mark) = (heartbeat.stream.origin, collection.state.mark)
         guard isReady, !isLeaving, heartbeat.isReady, !table.isWalking(node), let peer = table[node],
-            collection.admission.beginsWalk(with: node, mark: heartbeat.mark ?? mark, own: mark, at: now)
+            collection.admission.beginsWalk(
+                with: node, mark: heartbeat.mark ?? mark, own: mark,
+                isRetired: collection.retirement?.isConfirmed == true, at: now)
         else { return [] }
         return [beginWalk(with: peer, at: now)]
     }
@@ -72,10 +105,16 @@ extension ReplicationEngine {
         with node: NodeID, _ outcome: WalkOutcome?, began: EngineInstant, at now: EngineInstant
     ) -> [Effect] {
         var effects: [Effect] = []
-        if collection.admission.walkEnded(with: node, outcome, began: began), let local = collection.keeper.local {
-            var roster = collection.state.roster
-            roster.admit(local)
-            effects.append(.collect(.amend(roster)))
+        collection.admission.walkEnded(with: node)
+        if let outcome, let outSince = collection.admission.outSince {
+            if outSince <= began { collection.retirement?.note(outcome) }
+            // The mark of an unproven eviction stays in the roster as long as a peer may have a doubtful floor.
+            let mayReturn = !outcome.isBehind && (collection.admission.isShutOut || peersAgree(at: now))
+            if mayReturn, collection.retirement == nil, let local = collection.keeper.local {
+                var roster = collection.state.roster
+                roster.admit(local)
+                effects.append(.collect(.amend(roster)))
+            }
         }
         collection.collector.walkEnded(with: node, isProof: outcome?.isProof == true, at: now)
         return effects + advanceRound(at: now)

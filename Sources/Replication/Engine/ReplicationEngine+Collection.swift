@@ -4,21 +4,25 @@ package import Transport
 extension ReplicationEngine {
     /// The engine's values for collection.
     struct Collecting: Sendable {
-        /// The store's state, its number of tombstones and the wall clock, as of the present input.
+        /// The store's state, its numbers of tombstones and of rescued todos, and the wall clock, as of the present input.
         var state = CollectionState()
         var tombstoneCount = 0
+        var rescuedCount = 0
         var wallMilliseconds: Int64 = 0
         var keeper: RosterKeeper
         var collector: Collector
         var admission = Admission()
+        var retirement: Retirement?
         var reportedHoldups: Set<NodeID> = []
     }
 
     /// Call this before each input. `wallMilliseconds`: the reading of this node's wall clock.
     package mutating func noteStore(
-        _ state: CollectionState, tombstoneCount: Int, wallMilliseconds: Int64, at now: EngineInstant
+        _ state: CollectionState, tombstoneCount: Int, rescuedCount: Int = 0, wallMilliseconds: Int64,
+        at now: EngineInstant
     ) -> [Effect] {
         (collection.tombstoneCount, collection.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
+        collection.rescuedCount = rescuedCount
         defer { collection.state = state }
         if state.isFull, !collection.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
         return noteChange(to: state, at: now)
@@ -31,7 +35,7 @@ extension ReplicationEngine {
             collection.collector.floorRose(at: now)
             own.forget(under: state.floor)
         }
-        collection.admission.noteRoster(isOut: state.roster.isOut(own.id.origin), at: now)
+        collection.admission.noteRoster(state.roster, own: own.id.origin, at: now)
         return collection.state.roster.replicas.filter { state.roster.isOut($0.nodeID) }.map { .emit(.leftRoster($0)) }
     }
 
@@ -63,8 +67,13 @@ extension ReplicationEngine {
     /// Runs with each regular heartbeat.
     mutating func advanceCollection(at now: EngineInstant) -> [Effect] {
         guard !isLeaving, versions.hasCollection else { return [] }
+        if collection.admission.past != .member, isSynced, peersAgree(at: now), !missesNodes {
+            collection.admission.noteAgreement()
+        }
+        let hasCompared = !proof.holds && isReady && closure == nil && hasComparedWithPeers
         let amendment = collection.keeper.amendment(
-            of: collection.state, table, isSynced: mayLead, wallMilliseconds: collection.wallMilliseconds, at: now)
+            of: collection.state, table, isSynced: mayLead, hasCompared: hasCompared,
+            wallMilliseconds: collection.wallMilliseconds, at: now)
         return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
     }
 
@@ -84,13 +93,11 @@ extension ReplicationEngine {
         }
     }
 
-    /// A node that may lack rows must not raise the floor over them. An obstacle does not count, since the round finds it.
-    private var mayLead: Bool {
-        readiness.isSynced && !isLeaving && closure == nil && collection.admission.outSince == nil
-    }
+    /// A node that may lack rows must not raise the floor over them.
+    private var mayLead: Bool { isSynced && collection.admission.outSince == nil }
 
     /// A peer of version 1 counts even if it was evicted. It cannot return to the roster, and takes writes all the same.
-    private var otherReplicas: [Roster.Replica] {
+    var otherReplicas: [Roster.Replica] {
         var roster = collection.keeper.complete(collection.state.roster)
         for member in collection.keeper.members where table[member.nodeID]?.versions.hasCollection == false {
             roster.admit(member)

@@ -11,7 +11,7 @@ extension ReplicationEngine {
     /// Where no node is synced, one must hear from all others. In a large cluster that would take many rounds of random
     /// heartbeats. So each open node that is not synced also sends its heartbeat to the node with the lowest id.
     mutating func tellFirstPeer(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard isLarge, isReady, !readiness.isSynced, let first = peers.first, first.nodeID < own.id.origin else {
+        guard isLarge, isReady, !proof.holds, let first = peers.first, first.nodeID < own.id.origin else {
             return []
         }
         return [heartbeat(for: first, summary, at: now)]
@@ -31,7 +31,7 @@ extension ReplicationEngine {
             configuration, firstUnmerged: merges.firstUnmerged, using: &generator, at: now)
         return .init(
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
-            isSynced: isSynced && !isLeaving, isBlank: readiness.isBlank,
+            isSynced: isSynced, isBlank: readiness.isBlank, missesNodes: !proof.holds && missesNodes,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others,
             mark: collection.state.mark)
     }
@@ -75,9 +75,6 @@ extension ReplicationEngine {
             $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
             if heartbeat.summary == summary { $0.standing.noteCovered(until: now) }
         }
-        if heartbeat.summary == summary {
-            damage.noteCompared(with: node, isSynced: heartbeat.isSynced, since: now, table)
-        }
         if isOfMembers(heartbeat.witness) { hear(witness: node) }
         let state = table.state(node)
         // When two nodes differ, the one with the lower id walks first. The other one
@@ -87,9 +84,10 @@ extension ReplicationEngine {
             wantWalk(with: node, notBefore: state.plan.notBeforeForRoot, at: now)
         }
         if heartbeat.isSynced { readiness.update { $0.donorRecovered(node) } }
+        effects += lookAgain(at: node, at: now)
+        if isReady, heartbeat.isSynced, heartbeat.summary == summary { effects += takeWord(since: now, summary) }
+        effects += judgeProof()
         // The first sync may have waited for this heartbeat.
-        let isComplete = heartbeat.summary == summary && (heartbeat.isSynced || haveAllMatched)
-        effects += lookAgain(at: node, at: now) + (isComplete ? noteSynced() : [])
         effects += advanceSync(summary, at: now) + reconcile(with: heartbeat, at: now)
         return effects + advanceHandOver(summary, at: now)
     }

@@ -16,7 +16,9 @@ extension ReplicationEngine {
 
     mutating func advanceHandOver(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard var leaving = handOver, leaving.end == nil else { return [] }
-        let peer = leaving.advance(table, own: summary, mark: collection.state.mark, using: &generator, at: now)
+        let peer = leaving.advance(
+            table, own: summary, mark: collection.state.mark, isAlone: otherReplicas.isEmpty, using: &generator, at: now
+        )
         handOver = leaving
         return (peer.map { [beginWalk(with: $0, at: now)] } ?? [])
             + (leaving.end.map { [.emit(.handedOver($0))] } ?? [])

@@ -1,4 +1,4 @@
-package import Transport
+internal import Transport
 
 /// Obstacles: what keeps this node from the data of its peers. They show in `isSynced`, in a peer's lag, and in one
 /// event when they begin and one when they end.
@@ -15,9 +15,6 @@ extension ReplicationEngine {
     }
 
     var hasObstacle: Bool { table.obstructedCount > 0 || table.versions.leftOutCount > 0 }
-
-    /// The store has found damage, and may have lost rows. This node is not synced until it has them back.
-    package mutating func noteDamage(at now: EngineInstant) { damage.noteDamage(at: now) }
 
     /// Looks for obstacles of all peers that have begun or ended. Runs with each heartbeat.
     mutating func lookForObstacles(at now: EngineInstant) -> [Effect] {
@@ -40,10 +37,7 @@ extension ReplicationEngine {
         for peer in peers where table.state(peer.nodeID).standing.needsProof {
             wantWalk(with: peer.nodeID, notBefore: table.state(peer.nodeID).plan.notBeforeForRoot, at: now)
         }
-        // Under steady writes, roots are seldom equal at a heartbeat.
-        if let node = damage.nextPeer(table) {
-            wantWalk(with: node, notBefore: table.state(node).plan.notBeforeForRoot, at: now)
-        }
+        seekProof(at: now)
         return effects
     }
 
@@ -63,8 +57,10 @@ extension ReplicationEngine {
         _ outcome: WalkOutcome, with node: NodeID, since began: EngineInstant, at now: EngineInstant
     ) {
         table.update(node) {
-            if outcome.isWhole {
+            if outcome.isComplete {
                 $0.standing.noteCovered(until: began)
+            } else if outcome.isWhole {
+                if outcome.keptCount + outcome.refusedCount > 0 { $0.standing.noteFailure(.disputedFloor, at: now) }
             } else {
                 $0.standing.noteFailure(outcome.failedMergeCount > 0 ? .store : .passedOver, at: now)
             }

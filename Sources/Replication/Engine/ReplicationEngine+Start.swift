@@ -3,16 +3,14 @@ package import Transport
 /// The start of a node, until it is open.
 extension ReplicationEngine {
     /// `own`: what the database held at this start, before any data came from other nodes.
-    package mutating func begin(_ own: TreeSummary) {
-        readiness.noteStart(isEmpty: own.count == 0 && collection.state.floor.isEmpty)
+    package mutating func begin(_ own: TreeSummary, at now: EngineInstant) {
+        readiness.noteStart(isEmpty: isEmpty(own), at: now)
+        collection.admission.begin(isNewcomer: !isEmpty(own) && !collection.state.roster.knows(self.own.id.origin))
     }
 
-    /// Opens without a first sync. `isSynced`: `true` if there is no other node, so that this node's data is the
-    /// cluster's; `false` if no node answered in time, since others may have more. Only the first call of this or
-    /// `beginFirstSync` counts.
-    package mutating func open(isSynced: Bool, summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard readiness.isUndecided else { return [] }
-        return becomeReady(isSynced: isSynced, summary, at: now)
+    /// Opens without a first sync, since no other node is there. Only the first call of this or `beginFirstSync` counts.
+    package mutating func open(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        readiness.isUndecided ? becomeReady(summary, at: now) : []
     }
 
     /// Members are known: syncs from one of them, then opens. Only the first call of this or `open` counts.
@@ -22,8 +20,11 @@ extension ReplicationEngine {
         return advanceSync(summary, at: now)
     }
 
-    /// No other node has appeared for as long as a start may last. Without peers, this node's data is the cluster's.
-    package mutating func settle() -> [Effect] { peers.isEmpty ? noteSynced() : [] }
+    /// Why the node has not opened yet.
+    package func startClosure(_ summary: TreeSummary) -> Closure {
+        if readiness.sync?.isIdle(table, configuration) == false { return .syncing }
+        return mismatch(summary) ?? .awaitingSeeds
+    }
 
     /// The walk has merged or skipped rows, so it makes progress.
     package mutating func walkProgressed(with node: NodeID, at now: EngineInstant) {
@@ -38,57 +39,53 @@ extension ReplicationEngine {
 
     mutating func advanceSync(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         // A leaving node does not open any more.
-        guard !isLeaving else { return [] }
-        switch readiness.update({ $0.advance(table, configuration, own: summary, using: &generator, at: now) }) ?? .wait
-        {
+        guard !isLeaving, readiness.sync != nil else { return [] }
+        let end = endOfWait(summary, at: now)
+        let step = readiness.update {
+            $0.advance(table, configuration, own: summary, waitsUntil: end, using: &generator, at: now)
+        }
+        switch step ?? .wait {
         case .wait: return []
-        case .open(let isSynced): return becomeReady(isSynced: isSynced, summary, at: now)
+        case .open: return becomeReady(summary, at: now)
         case .walk(let donor): return [.emit(.syncStarted(donor: donor)), beginWalk(with: donor, at: now)]
         }
     }
 
+    /// A walk that this node led has ended well. `began`: when it began.
     mutating func syncWalkFinished(
-        with node: NodeID, _ outcome: WalkOutcome, _ summary: TreeSummary, at now: EngineInstant
+        with node: NodeID, _ outcome: WalkOutcome, since began: EngineInstant, _ summary: TreeSummary,
+        at now: EngineInstant
     ) -> [Effect] {
-        switch readiness.update({ $0.walkFinished(with: node, outcome, at: now) }) {
-        case nil:
-            let isComplete = outcome.isWhole && (outcome.isPeerSynced || haveAllMatched)
-            return isComplete ? noteSynced() : []
+        let isDonorSynced = outcome.isPeerSynced && trustsWord(summary)
+        let end = readiness.update { $0.walkFinished(with: node, outcome, isDonorSynced: isDonorSynced, at: now) }
+        let counts = isDonorSynced && outcome.isComplete && (end == nil || end == .open)
+        let effects = counts ? takeWord(since: began, summary) : []
+        switch end {
+        case nil: return effects + judgeProof()
         case .nothing: return []
         case .goesOn: return advanceSync(summary, at: now)
-        case .open(let isSynced): return becomeReady(isSynced: isSynced, summary, at: now)
+        case .open: return becomeReady(summary, at: now)
         }
     }
 
-    /// Whether all data that each peer had is here. Where no node is synced, as after a power cut, the first node with
-    /// all data becomes synced. A starting peer does not count: it has nothing yet, and may
-    /// rely on this node's word in turn.
-    var haveAllMatched: Bool {
-        !peers.isEmpty
-            && peers.allSatisfy { peer in
-                let report = table.state(peer.nodeID).report
-                return report.hasMatched && report.isReady
-            }
+    /// Until when a start without a synced donor waits for further nodes. Members that are only heard of get a short
+    /// time, since an attacker can invent them. A node without data waits longer, since it may lack everything.
+    private func endOfWait(_ summary: TreeSummary, at now: EngineInstant) -> EngineInstant {
+        // This wait has no end. Each heartbeat of this node moves it on.
+        if mismatch(summary) != nil { return now + configuration.heartbeatInterval * 2 }
+        let end = surroundings.isAsking ? table.since.map { $0 + configuration.hearsayWait } ?? .zero : .zero
+        // In a large cluster the last heartbeat of a peer may be old.
+        guard isEmpty(summary), surroundings.isAsking || missesNodes || (!isLarge && peersMissNodes) else { return end }
+        return max(end, readiness.beganAt + configuration.emptyWait)
     }
 
-    /// The data is known to be complete: a walk with a synced donor has ended, a synced peer has the same root, or the
-    /// data of all peers is here.
-    mutating func noteSynced() -> [Effect] {
-        guard readiness.noteSynced() else { return [] }
-        // In a large cluster the news takes several steps to reach every node.
-        if isLarge { own.hastenHeartbeat(to: .zero) }
-        return [.emit(.becameSynced)]
-    }
-
-    private mutating func becomeReady(
-        isSynced: Bool, _ summary: TreeSummary, at now: EngineInstant
-    ) -> [Effect] {
-        readiness.open(isSynced: isSynced)
-        if !isSynced { streams.expectNothing() }
+    private mutating func becomeReady(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        readiness.open()
+        _ = judgeProof()
+        if !proof.holds { streams.expectNothing() }
         // Holes may have opened while no walk could begin.
         for peer in peers { noteGap(peer.nodeID, at: now) }
         // The heartbeat tells the peers at once that this node can be a donor.
-        return [.emit(.becameReady(isSynced: isSynced)), heartbeat(summary, at: now)]
-            + tellFirstPeer(summary, at: now)
+        return [.emit(.becameReady(isSynced: isSynced)), heartbeat(summary, at: now)] + tellFirstPeer(summary, at: now)
     }
 }

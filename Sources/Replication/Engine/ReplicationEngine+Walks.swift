@@ -45,7 +45,6 @@ extension ReplicationEngine {
         streams.update(node) { $0.walkEnded(walk) }
         if outcome.isWhole {
             noteCovered(walk.heads, at: now)
-            damage.noteCompared(with: node, isSynced: outcome.isPeerSynced, since: walk.began, table)
             if readiness.sync?.isAsking(node) == true { streams.noteAnswered() }
         }
         hearsay.walkEnded(with: node, isDone: true, at: now)
@@ -60,7 +59,7 @@ extension ReplicationEngine {
         if outcome.aheadCount > 0, let furthest = outcome.furthestAhead {
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
         }
-        effects += syncWalkFinished(with: node, outcome, summary, at: now)
+        effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
         effects += handOverWalkEnded(with: node, isDone: outcome.isHandedOver, at: now)
         noteGap(node, at: now)
         return effects + collectionWalkEnded(with: node, outcome, began: walk.began, at: now)

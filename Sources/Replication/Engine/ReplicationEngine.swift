@@ -44,7 +44,8 @@ package struct ReplicationEngine: Sendable {
     var streams: Streams
     var merges = MergeLedger()
     var readiness = Readiness()
-    var damage = DamageWatch()
+    var proof = SyncProof()
+    var surroundings = Surroundings()
     var clocks = PeerClocks()
     var handOver: HandOver?
     var hearsay = Hearsay()
@@ -69,10 +70,6 @@ package struct ReplicationEngine: Sendable {
 
     /// Whether clients may be answered.
     package var isReady: Bool { readiness.isReady }
-
-    /// Whether all data that a synced donor had committed is here, no obstacle keeps away a peer's data, and no row
-    /// that was lost by damage is still missing.
-    package var isSynced: Bool { readiness.isSynced && !hasObstacle && !damage.mayLackRows(table) }
 
     /// Number of peers whose streams have a hole now. The hole of a node that has left stays open, and counts again
     /// when the node is back.
@@ -115,26 +112,28 @@ package struct ReplicationEngine: Sendable {
             effects.append(heartbeat(summary, at: now))
             effects += tellFirstPeer(summary, at: now) + advanceCollection(at: now) + askCopy(at: now)
         }
-        effects += advanceSync(summary, at: now)
+        effects += advanceSync(summary, at: now) + judgeProof()
         effects += advancePeers(summary, at: now)
         effects += advanceHearsay(summary, at: now)
         effects += advanceHandOver(summary, at: now)
         return effects
     }
 
-    /// Sets the replicating members that membership knows now, without this node. `areComplete`: membership awaits no
-    /// answer from a node that may become one. `isInRush`: many more peers are about to come.
+    /// Sets the replicating members that membership knows now, without this node. `isInRush`: many more peers are
+    /// about to come.
     package mutating func setPeers(
-        _ newPeers: [ReplicationPeer], areComplete: Bool = true, isInRush: Bool = false, summary: TreeSummary,
+        _ newPeers: [ReplicationPeer], isInRush: Bool = false, summary: TreeSummary,
         at now: EngineInstant
     ) -> [Effect] {
         if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
-        let change = table.replace(with: newPeers, own: own.id.origin, areComplete: areComplete, at: now)
+        let uncompared = proof.holds ? [] : peers.filter { !proof.covers(table.state($0.nodeID).standing) }
+        let change = table.replace(with: newPeers, own: own.id.origin, at: now)
         table.isInRush = isInRush
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
-        readiness.update { $0.lost(change.gone) }
+        // Such a peer may have handed its rows to one that this node had compared itself with before.
+        if uncompared.contains(where: { change.gone.contains($0.nodeID) }) { proof.void(at: now) }
         collection.admission.forget(change.gone)
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers {

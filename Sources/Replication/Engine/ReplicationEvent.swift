@@ -4,9 +4,9 @@ package import Transport
 package enum ReplicationEvent: Hashable, Sendable {
     /// The first sync begins a walk with this donor.
     case syncStarted(donor: ReplicationPeer)
-    /// The node is open to clients. `isSynced`: a donor's data is here, or there is no donor.
+    /// The node is open to clients. `isSynced`: see `ReplicationEngine.isSynced`.
     case becameReady(isSynced: Bool)
-    /// A node that opened unsynced is synced now.
+    /// Comparisons have proved that an open node has the cluster's data.
     case becameSynced
     /// A walk that this node led has ended well.
     case walkFinished(ReplicationPeer, WalkOutcome)
@@ -30,6 +30,8 @@ package enum ReplicationEvent: Hashable, Sendable {
     case cannotEnter(ReplicationPeer)
     /// A replica has left for good, or was evicted. It may be this node.
     case leftRoster(Roster.Replica)
+    /// The order to leave for good has this result.
+    case retirementEnded(RetirementEnd)
     /// This node leaves. The value tells whether another node has its data.
     case handedOver(HandOver.End)
     /// A message has come in a version of the replication channel that this node does not

@@ -13,6 +13,8 @@ struct WalkUnderWay: Hashable, Sendable {
     let purpose: WalkPurpose
     /// The heads of all streams that the peer's answer covers.
     var heads: [ReplicationMessage.StreamHead] = []
+    /// The peer's floor lacks a round that this node has: it comes from another history.
+    var hasForked = false
 
     init(of followed: FollowedStream?, for purpose: WalkPurpose, at now: EngineInstant) {
         self.purpose = purpose

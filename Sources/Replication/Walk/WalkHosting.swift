@@ -21,6 +21,9 @@ struct WalkHosting: Sendable {
     /// Whether the donor lacks the initiator's floor.
     var isBehind: Bool { !own.floor.includes(peerFloor) }
 
+    /// Whether the initiator speaks a version with floors.
+    var hasTerms: Bool { terms != nil }
+
     /// Whether the donor has stored the initiator's roster.
     var hasRoster: Bool { terms != nil && meeting != .failed }
 

@@ -86,6 +86,7 @@ package struct WalkInitiator: Walk {
             return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
         case (.forgetting(let next), .collect(let answer)):
             if case .done(let removed) = answer { outcome.rescuedCount += removed.count { !$0.isDeleted } }
+            if case .kept(let count) = answer { outcome.keptCount += count }
             state = next
             return WalkTurn(then: .receive)
         case (.entering, .collect(let answer)):
@@ -175,11 +176,13 @@ package struct WalkInitiator: Walk {
         (outcome.isPeerSynced, outcome.hasPeerAll) = (done.isSynced, done.hasAll)
         (outcome.isPeerBehind, outcome.hasPeerRoster) = (done.isBehind, done.hasRoster)
         outcome.isBehind = visit.isGuest
+        if !visit.hasTerms { outcome.refusedCount = 0 }
         return enter()
     }
 
     private mutating func enter() -> WalkTurn {
-        guard outcome.isWhole, let request = visit.nextEnding(mayEnter: outcome.hasPeerAll) else {
+        guard outcome.isWhole, outcome.keptCount == 0, let request = visit.nextEnding(mayEnter: outcome.hasPeerAll)
+        else {
             state = .over
             return WalkTurn(then: .finished(outcome))
         }

@@ -4,14 +4,19 @@ package struct WalkOutcome: Hashable, Sendable {
     package var isPeerSynced = false
     /// The donor has stored all rows that it was sent. Set for the initiator only.
     package var hasPeerAll = true
-    /// This side still lacks the donor's floor. Set for the initiator only, like the next three.
+    /// This side still lacks the floor of the other one.
     package var isBehind = false
-    /// The donor lacks this side's floor.
+    /// The donor lacks this side's floor. Set for the initiator only, like the next three.
     package var isPeerBehind = false
     /// The donor has stored this side's roster.
     package var hasPeerRoster = false
     /// Todos that the donor refused, and that are among the rescued ones now.
     package var rescuedCount = 0
+    /// Todos that the donor refused, and that this side keeps, since it doubts the donor's floor.
+    package var keptCount = 0
+    /// Todos of the other side that this side's fence has refused. A peer of version 1 cannot give them up, and is not
+    /// counted.
+    package var refusedCount = 0
     /// Why this side has refused the walk; `nil`: it has not.
     package var refusal: WalkMessage.Refusal?
     /// Rows that were news here.
@@ -37,6 +42,9 @@ package struct WalkOutcome: Hashable, Sendable {
     /// Whether all rows that came are stored here.
     package var isWhole: Bool { passedOverCount == 0 && failedMergeCount == 0 }
 
+    /// Whether all todos and all deletes of the other side are here.
+    var isComplete: Bool { isWhole && !isBehind && refusedCount == 0 }
+
     /// Whether the donor has all rows of this side, and all deletes that this side has collected.
     var isHandedOver: Bool { hasPeerAll && !isPeerBehind }
 
@@ -53,6 +61,7 @@ package struct WalkOutcome: Hashable, Sendable {
         mergedCount += merge.isNews.count { $0 }
         aheadCount += merge.aheadCount
         passedOverCount += merge.passedOverCount
+        refusedCount += merge.refused.count { !$0.isDeleted }
         if let stamp = merge.furthestAhead { furthestAhead = max(furthestAhead ?? stamp, stamp) }
     }
 }

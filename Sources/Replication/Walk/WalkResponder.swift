@@ -232,6 +232,8 @@ package struct WalkResponder: Walk {
         state = .over
         var done = WalkMessage.Done(isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasOverflowed)
         (done.isBehind, done.hasRoster) = (hosting.isBehind, hosting.hasRoster)
+        outcome.isBehind = hosting.isBehind
+        if !hosting.hasTerms { outcome.refusedCount = 0 }
         return WalkTurn(sending: messages + [WalkMessage.done(done).encoded()], then: .finished(outcome))
     }
 

@@ -15,6 +15,9 @@ struct WalkVisit: Sendable {
 
     var isGuest: Bool { ticket != nil }
 
+    /// Whether the donor speaks a version with floors.
+    var hasTerms: Bool { errand != nil }
+
     /// The next request that ends a whole walk. `mayEnter`: the donor has judged all rows that it was sent.
     mutating func nextEnding(mayEnter: Bool) -> CollectionRequest? {
         if let buried = buried.take() { return .bury(buried) }

@@ -42,10 +42,12 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var wallMilliseconds: UInt64 = 0
         /// The sender is open to clients.
         package var isReady: Bool
-        /// The sender has all data that was there when it started, as far as it could reach other nodes.
+        /// See `ReplicationEngine.isSynced`.
         package var isSynced: Bool
         /// The sender began without a row and is not open yet, so that all its data came from other nodes.
         package var isBlank = false
+        /// The sender is not synced, and knows of a node that it has not met. Release 0.2.0 neither sets nor reads this.
+        package var missesNodes = false
         /// The members for which the sender is a witness: all data that each of them had a few seconds ago is at the
         /// sender, by their own messages. The value is the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.

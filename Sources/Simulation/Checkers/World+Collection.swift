@@ -12,10 +12,13 @@ extension World {
             noteStored(encoded.row, on: node)
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.row, on: node) }
+        case (.adopt, _): noteAdoption(on: node)
         case (.collect(.select, _), _): node.roundBeganAt = now
         case (.collect(.collect(let proposal, _), _), .collected(.done)): noteRound(proposal, of: node)
         case (.collect(.collect(let proposal, _), _), .failed): noteRound(proposal, of: node)
-        case (.collect(.forget, _), .collected(.done(let removed))): for row in removed { noteForgotten(row, by: node) }
+        case (.collect(.forget, _), .collected(.done(let removed))),
+            (.collect(.dispute, _), .collected(.done(let removed))):
+            for row in removed { noteForgotten(row, by: node) }
         case (.collect(.forget(let refused), _), .failed):
             // The commit may have reached the disk. Its rows are among the rescued ones then.
             if graveyard.expectsGuests || hasShortRetention {
@@ -30,6 +33,13 @@ extension World {
             if options.faults.onlyCollect { violate(.guest, "\(node.name) is a guest, though nothing went wrong") }
         default: break
         }
+    }
+
+    /// A node that joins a founded cluster gives up its own floor, and with it the deletes that no other floor has.
+    private func noteAdoption(on node: SimulatedNode) {
+        guard !node.replica.collection.state.floor.includes(node.floorBeforeCommit) else { return }
+        node.floorBeforeCommit = Floor()
+        noteLoss(of: node)
     }
 
     private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
@@ -49,9 +59,18 @@ extension World {
             let creates = (ledger.todos[tombstone.key]?.presence ?? []).map {
                 Graveyard.Create(key: tombstone.key, stamp: $0.stamp)
             }
-            let held = creates.filter { create in replicas.contains { $0.heldCreates.contains(create) } }
+            // After a wrong clock, the floor covers only those creates of an evicted node that the leader saw end.
+            let held = creates.filter { create in
+                replicas.contains { $0.heldCreates.contains(create) }
+                    && (proposal.floor.covers(create.stamp) || !isAheadAndOut(create.stamp.origin, on: leader))
+            }
             graveyard.bury(tombstone.row, with: held, under: proposal.floor)
         }
+    }
+
+    private func isAheadAndOut(_ origin: NodeID, on leader: SimulatedNode) -> Bool {
+        let state = leader.replica.collection.state
+        return state.roster.isOut(origin) && state.buried[origin].map(reading(leader).isAhead) == true
     }
 
     /// A node stamps a create after every delete under its own floor, unless a wrong clock has led a floor ahead.
@@ -83,13 +102,15 @@ extension World {
     /// A guest has given up a row. A node that every round has waited for has no todo to give up.
     private func noteForgotten(_ row: Row, by node: SimulatedNode) {
         node.view.forget(row.key)
+        if !row.isDeleted { node.rescuedCount += 1 }
         let isEnded = graveyard.hasEnded(row.key, row.presence.stamp)
         guard !row.isDeleted || !isEnded else { return }
         if node.rescued.insert(row.key).inserted { stats.rescued += 1 }
         say("\(node.name) gives up \(row.key), which \(isEnded ? "was" : "was not") deleted")
         let wasAwaited =
             !node.isCopy && graveyard.rounds.allSatisfy { $0.databases.contains(node.nodeID) || !$0.floor.covers(row) }
-        if wasAwaited || !(graveyard.expectsGuests || hasShortRetention) {
+        let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted
+        if wasAwaited || isRobbed || !(graveyard.expectsGuests || hasShortRetention) {
             violate(.guest, "\(node.name) gives up \(row.key)")
         }
         if !graveyard.hasEnded(row.key, row.latestStamp) { graveyard.contest(row.key, upTo: row.latestStamp) }

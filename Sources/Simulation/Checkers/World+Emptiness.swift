@@ -3,11 +3,11 @@ internal import Membership
 internal import Replication
 internal import Transport
 
-/// A node whose database was wiped must not serve an empty list while the nodes with the data are still starting.
+/// A node whose database was wiped must not say that it is synced while it has met no node with the data.
 extension World {
-    /// For a node without rows: the seeds, running or not, that have rows.
+    /// For a new database: the seeds, running or not, that have rows.
     func fullSeeds(beside node: SimulatedNode) -> [Int] {
-        guard node.replica.summary.count == 0 else { return [] }
+        guard node.replica.summary.count == 0, !node.replica.cluster.isFounded else { return [] }
         return present.filter { $0.index != node.index && isSeed($0.index) && isFull($0) }.map(\.index)
     }
 
@@ -15,16 +15,19 @@ extension World {
         !node.isCopy && !node.isGone && !node.disk.isDamaged && node.replica.summary.count > 0
     }
 
-    /// Checks an empty node that opens as synced. It breaks a promise if one of its seeds has had todos since before
-    /// its start. Three cases are allowed: the node has waited for `joinTimeout`, the network was cut, or another
-    /// synced node is open.
+    /// Checks a node that began empty and is synced now. It breaks a promise if it has none of the rows of a seed that
+    /// has had todos since before its start, unless it has met that seed or a synced node.
     func checkEmptiness(of node: SimulatedNode) {
-        guard let process = node.process, !node.isCopy, node.replica.summary.count == 0,
-            openNodes(besides: node.index).isEmpty,
-            now - process.startedAt < membershipConfiguration.joining.joinTimeout,
-            network.hasBeenWhole(since: process.startedAt + (.zero - Self.toldTrouble)),
-            let holder = process.fullSeeds.first(where: { isFull(nodes[$0]) })
+        guard let process = node.process, !node.isCopy,
+            !openNodes(besides: node.index).contains(where: { process.joinTimes[$0.name] != nil })
         else { return }
-        violate(.staleStart, "\(node.name) serves nothing, and \(nodes[holder].name), which it was told of, has todos")
+        let (rows, roster) = (node.replica.rows, node.replica.collection.state.roster)
+        let holder = process.fullSeeds.map { nodes[$0] }.first { seed in
+            isFull(seed) && !roster.knows(seed.nodeID) && process.joinTimes[seed.name] == nil
+                && seed.discardedAt ?? .zero < process.startedAt
+                && !seed.replica.rows.contains { rows[$0.key]?.row.presence == $0.value.row.presence }
+        }
+        guard let holder else { return }
+        violate(.staleStart, "\(node.name) is synced without any todo of \(holder.name), which it was told of")
     }
 }

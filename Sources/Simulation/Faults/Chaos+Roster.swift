@@ -24,45 +24,44 @@ extension Chaos {
         let index = world.pick(0..<world.nodes.count)
         guard world.isServing(index), world.isQuiet(world.nodes[index]), world.hasSeed(besides: [index]) else { return }
         guard world.nodes[index].versions.hasCollection else { return }
+        if world.chance(0.8) { world.nodes[index].rescuedCount = 0 }
         world.retire(index)
         world.perform(in: world.generator.duration(in: faults.downTime) + .seconds(8)) { $0.start(index) }
     }
 }
 
 extension World {
-    /// What `evict --force` does on a running node.
+    /// The operator's `evict` on a running node, by force unless the evicted database is gone.
     func evict(_ node: NodeID, on index: Int) {
         guard nodes[index].process != nil, nodes[index].versions.hasCollection, nodes[index].nodeID != node else {
             return
         }
-        say("\(nodes[index].name) evicts \(node)")
+        let owner = present.first { $0.nodeID == node }
+        let listed = nodes[index].replica.collection.state.roster.replicas.first { $0.nodeID == node }
+        guard let name = listed?.name ?? owner?.name else { return }
+        say("\(nodes[index].name) evicts \(name)")
         graveyard.expectsGuests = true
-        var roster = nodes[index].replica.collection.state.roster
-        roster.evict(node)
-        commit(.collect(.amend(roster), for: nil), on: index)
+        order(.evict(name, isForced: owner != nil), on: index)
     }
 
-    /// What `leave` does: the node stops after a peer has confirmed, and stays if none does within 4 s.
+    /// The operator's `leave`.
     func retire(_ index: Int) {
         say("\(nodes[index].name) retires")
         graveyard.expectsGuests = true
-        setRetiring(true, index)
-        awaitRetirement(index, epoch: nodes[index].epoch, until: now + .seconds(4))
+        order(.retire, on: index)
     }
 
-    func setRetiring(_ isRetiring: Bool, _ index: Int) {
-        feed(.retire(isRetiring), to: index)
+    func order(_ input: NodeCore.Input, on index: Int) {
+        feed(input, to: index)
         settle(index)
     }
 
-    private func awaitRetirement(_ index: Int, epoch: Int, until end: EngineInstant) {
-        guard nodes[index].epoch == epoch, let process = nodes[index].process else { return }
-        if process.withCore({ $0.replication.isRetired }), !process.isPaused {
-            checkHandOver(of: nodes[index])
-            return leave(index)
+    /// Stops a node whose retirement is confirmed, as soon as it is not paused.
+    func stopRetired(_ index: Int, epoch: Int) {
+        perform(in: .milliseconds(10)) { world in
+            guard world.nodes[index].epoch == epoch else { return }
+            if world.nodes[index].isPausedNow { world.stopRetired(index, epoch: epoch) } else { world.leave(index) }
         }
-        guard now < end else { return setRetiring(false, index) }
-        perform(in: .milliseconds(50)) { $0.awaitRetirement(index, epoch: epoch, until: end) }
     }
 
     /// Some changes arrive once more at one node, up to 20 s later. The sender must have met that node.

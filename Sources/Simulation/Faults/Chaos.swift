@@ -98,6 +98,9 @@ struct Chaos {
             Fault(name: "retirement", perMinute: faults.retirements, strike: retire),
             Fault(name: "upgrade", perMinute: faults.upgrades, strike: upgrade),
             Fault(name: "old node", perMinute: faults.oldNodes, strike: bringOldNodeBack),
+            Fault(name: "snapshot", perMinute: faults.snapshots, strike: revert),
+            Fault(name: "silent seeds", perMinute: faults.silentSeeds, strike: silenceSeeds),
+            Fault(name: "replacement", perMinute: faults.replacements, strike: replaceAll),
             Fault(name: "burst", perMinute: faults.bursts, strike: burst),
             Fault(name: "overload", perMinute: faults.overloads, strike: overload),
         ]

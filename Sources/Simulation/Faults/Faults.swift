@@ -118,6 +118,12 @@ package struct Faults: Hashable, Sendable {
     package var upgrades = 0.0
     /// A node of an older version returns: it has missed the upgrade, is rolled back, or is set up from an old image.
     package var oldNodes = 0.0
+    /// A machine is put back to a snapshot, with its old node id. It starts alone, and evicts the others.
+    package var snapshots = 0.0
+    /// Some nodes lose their disks, and start together while the seeds with the data are silent.
+    package var silentSeeds = 0.0
+    /// All nodes are replaced by empty ones, one after the other.
+    package var replacements = 0.0
 
     /// A client writes `burstWrites` todos to one node at once.
     package var bursts = 0.0
@@ -154,12 +160,19 @@ package struct Faults: Hashable, Sendable {
     /// Whether rounds of collection are frequent, and nothing goes wrong.
     var onlyCollect: Bool { self == Faults { $0.quickCollection = 1 } }
 
+    /// Whether snapshots are the only fault, with frequent rounds of collection.
+    var onlyRevert: Bool {
+        var others = self
+        others.snapshots = 0
+        return snapshots > 0 && others.onlyCollect
+    }
+
     /// Sets of faults, by their names on the command line.
     package static let presets: [String: Faults] = [
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
-        "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests, "chaos": chaos,
-        "versions": versions,
+        "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
+        "versions": versions, "procedures": procedures, "chaos": chaos,
     ]
 
     /// Faults whose rate can be set by name.
@@ -181,6 +194,7 @@ package struct Faults: Hashable, Sendable {
         "host-names": \.hostNames, "quick-collection": \.quickCollection, "short-retention": \.shortRetention,
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
+        "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
@@ -312,10 +326,23 @@ package struct Faults: Hashable, Sendable {
         $0.loss = 0.02
     }
 
+    /// Operators replace all nodes, put machines back to snapshots, and start empty nodes behind a firewall.
+    private static let procedures = Faults {
+        $0.quickCollection = 1
+        $0.snapshots = 2
+        $0.silentSeeds = 2
+        $0.replacements = 2
+        $0.hostNames = 0.3
+        $0.loss = 0.01
+    }
+
     private static let chaos = Faults {
         $0.oldVersions = 0.15
         $0.upgrades = 4
         $0.oldNodes = 0.15
+        $0.snapshots = 0.5
+        $0.silentSeeds = 0.3
+        $0.replacements = 0.3
         $0.quickCollection = 0.7
         $0.shortRetention = 0.2
         $0.evictions = 0.5

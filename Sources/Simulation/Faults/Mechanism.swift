@@ -56,4 +56,6 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case fence
     /// A guest gives up the rows that its donor refuses.
     case guests
+    /// A member keeps its todos against a floor that it has cause to doubt.
+    case floorDoubt
 }

@@ -75,7 +75,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// Deletes a todo and gives its tombstone; `nil` where the todo does not exist.
     package mutating func delete(_ key: ByteString, at wall: WallReading) -> EncodedRow? {
         guard let row = visible(key) else { return nil }
-        fence.bury(row)
+        fence.bury(row, at: wall)
         return put(EncodedRow(row.deleted(at: nextStamp(after: row, at: wall))))
     }
 
@@ -102,6 +102,7 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func adopt(_ other: ClusterIdentity) {
         guard let other = cluster.taking(over: other) else { return }
         let isSame = cluster.isSameCluster(as: other)
+        fence.noteAdoption(of: other, after: cluster)
         cluster = other
         guard !isSame else { return }
         hasher = other.hasher
@@ -181,7 +182,7 @@ package struct MemoryReplica: Replica, Sendable {
             let merged = old?.merged(with: row) ?? row
             outcome.isNews.append(merged != old)
             guard merged != old else { continue }
-            fence.noteMerge(of: row, over: old, trust)
+            fence.noteMerge(of: row, over: old, trust, at: wall)
             clock.observe(row.latestStamp.time, at: wall)
             outcome.noteNews(row.latestStamp, over: old?.latestStamp, at: wall)
             put(merged == row ? encoded.compacted : EncodedRow(merged))

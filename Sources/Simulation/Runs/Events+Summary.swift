@@ -13,7 +13,6 @@ extension MembershipEvent {
         case .memberRefuted(let member): "\(member.name) refuted, incarnation \(member.incarnation)"
         case .memberFailed(let member, let accuser): "\(member.name) failed, says \(accuser)"
         case .memberLeft(let member): "\(member.name) left"
-        case .everyoneAsked: "everyone was asked"
         case .memberForgotten(let member): "\(member.name) forgotten"
         case .nameConflict(let conflict): "conflict over the name \(conflict.name)"
         case .copyFound(let name, let place): "\(name) at \(place) is a copy of it"
@@ -28,7 +27,6 @@ extension MembershipEvent {
         case .pauseNoticed(let time): "noticed a pause of \(time)"
         case .startDecided(let decision): "start decided: \(decision)"
         case .startWaits: "waits for others, since it has no data"
-        case .nobodyCame: "nobody has come"
         case .leftCluster: "left"
         case .serf(let event): "\(event)"
         }
@@ -42,7 +40,7 @@ extension ReplicationEvent {
         case .becameReady(let isSynced): isSynced ? "open, synced" : "open, not synced"
         case .becameSynced: "synced"
         case .walkFinished(let peer, let outcome):
-            "walk with \(peer.nodeID): \(outcome.mergedCount) merged, \(outcome.sentCount) sent, ahead \(outcome.aheadCount)"
+            "walk with \(peer.nodeID): \(outcome.mergedCount) merged, \(outcome.sentCount) sent, \(outcome.keptCount) kept, ahead \(outcome.aheadCount)"
         case .walkFailed(let peer, let error): "walk with \(peer.nodeID) failed: \(error)"
         case .obstructed(let peer, let obstacle): "kept from what \(peer.nodeID) has: \(obstacle.rawValue)"
         case .unobstructed(let peer): "has what \(peer.nodeID) has"
@@ -53,6 +51,7 @@ extension ReplicationEvent {
         case .cannotEnter(let peer): "\(peer.nodeID) is too old to enter"
         case .rosterFull: "the roster is full"
         case .leftRoster(let replica): "\(replica.name) is out of the roster"
+        case .retirementEnded(let end): "retirement: \(end)"
         case .handedOver(let end): "hand-over: \(end)"
         case .unknownVersion(let version, let peer): "version \(version) from \(peer.map { "\($0)" } ?? "somebody")"
         case .versionLeftOut(let peer): "\(peer.nodeID) does not speak the version that is spoken"

@@ -100,6 +100,8 @@ package struct MutationCheck: Sendable {
         Scene(.roster, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "crashes": 4]),
         Scene(.fence, "guests", .udp, nodes: 3),
         Scene(.guests, "guests", .zmq, nodes: 3),
+        Scene(.floorDoubt, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "snapshots": 6]),
+        Scene(.startWait, "none", .zmq, nodes: 3, seconds: 60, rates: ["silent-seeds": 10]),
     ]
 
     /// The plan of one run, with or without the mechanism.

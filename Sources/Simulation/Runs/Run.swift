@@ -61,6 +61,7 @@ package struct Run {
         self.plan = plan
         self.seed = seed
         world = World(plan.options, seed: seed, watch: watch)
+        world.hasOperator = true
         if plan.options.faults.onlyTouchPackets { world.spread = Spread(nodeCount: plan.options.nodeCount) }
     }
 
@@ -102,9 +103,14 @@ package struct Run {
     private func heal() -> Duration? {
         world.mend()
         let start = world.now
+        var nextLook = start + World.operatorPatience
         while world.now < start + plan.healTime {
             world.upgradeIfCollected()
             world.run(until: world.now + .milliseconds(50))
+            if world.now >= nextLook {
+                world.followStatus()
+                nextLook = world.now + World.operatorPatience
+            }
             let areProved = world.present.allSatisfy { $0.process?.isProving == false }
             if areProved, world.areSynced, world.areEqual, world.isWhole, world.isQuiet { return world.now - start }
         }
@@ -176,7 +182,7 @@ extension World {
             if node.isCopy { replaceCopy(node.index) }
             // A process that has said farewell does not start again by itself.
             if node.process?.isLeaving == true { kill(node.index) }
-            setRetiring(false, node.index)
+            order(.stay, on: node.index)
             if node.disk.isSpoilt { discardDatabase(of: node.index, for: nil) }
             if node.disk.needsRestart { kill(node.index) } else if node.disk.isDamaged { scrub(node) }
             // The next step of a proof was among the actions.

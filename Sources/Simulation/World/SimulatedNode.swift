@@ -17,7 +17,15 @@ final class SimulatedNode {
     private var moveCount = 0
     /// Until then the other nodes may not know its current address.
     var isAwayUntil = EngineInstant.zero
-    var replica: any NodeDatabase { didSet { (view, heldCreates, floorBeforeCommit) = (NodeView(), [], Floor()) } }
+    var replica: any NodeDatabase {
+        didSet {
+            (view, heldCreates, floorBeforeCommit, rescuedCount, isReverted) = (NodeView(), [], Floor(), 0, false)
+        }
+    }
+    /// The rescued todos that the operator has not dropped.
+    var rescuedCount = 0
+    /// The database is from a snapshot of the machine, and has gone its own way since.
+    var isReverted = false
     /// The creates that the current database has stored.
     var heldCreates: Set<Graveyard.Create> = []
     /// The keys of the todos that it has rescued.
@@ -77,6 +85,9 @@ final class SimulatedNode {
         names.change(isBack: isBack)
     }
 
+    /// Gives the node the name of another one, from its next start on.
+    func takeName(of other: SimulatedNode) { names = other.names }
+
     /// Moves names, databases and what belongs to them between two hosts.
     func swapContents(with other: SimulatedNode) {
         swap(&names, &other.names)
@@ -125,7 +136,7 @@ final class SimulatedNode {
     }
 }
 
-/// The names of a node. No other node ever has one of them.
+/// The names of a node. No fault gives one of them to another node.
 struct NodeNames: Sendable {
     private let first: String
     private var count = 1

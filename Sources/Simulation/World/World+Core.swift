@@ -12,7 +12,7 @@ extension World {
         return Moment(
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, collection: collection, tombstoneCount: tombstoneCount,
-            damageCount: node.replica.damageCount)
+            rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount)
     }
 
     /// The wall time that a node stamps with: that of its own clock, within the hold that its core has asked for.
@@ -99,6 +99,8 @@ extension World {
         case .holdClock(let hold): node.process?.clockHold = hold
         case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(Floor(), by: node)), on: index)
         case .collect(let request): commit(.collect(mutated(request), for: nil), on: index)
+        case .eviction(let answer):
+            if case .success(let roster) = answer { commit(.collect(.amend(roster), for: nil), on: index) }
         case .resolve(let seed): resolve(seed, for: index)
         case .saveMembers(let members): commit(.save(members), on: index)
         case .adopt(let cluster): commit(.adopt(cluster, for: nil), on: index)
@@ -119,7 +121,8 @@ extension World {
             return schedule(.resolved(seed, by: index, epoch: nodes[index].epoch), in: .milliseconds(50))
         }
         let isSilent = !isMended && chance(0.05)
-        let addresses = isSilent ? [] : nodes.map(\.address).shuffled(using: &generator)
+        let addresses =
+            isSilent ? [] : nodes.filter { !removedSeeds.contains($0.index) }.map(\.address).shuffled(using: &generator)
         feed(.resolved(seed, addresses), to: index)
         settle(index)
     }
@@ -173,7 +176,13 @@ extension World {
     private func note(_ event: ReplicationEvent, of index: Int) {
         say("\(nodes[index].name): \(event.summary)")
         switch event {
-        case .walkFinished: stats.walks += 1
+        case .walkFinished(let peer, let outcome):
+            stats.walks += 1
+            if outcome.keptCount > 0 { noteDispute(of: index, with: peer.nodeID) }
+        case .becameSynced: checkEmptiness(of: nodes[index])
+        case .retirementEnded(.done):
+            checkHandOver(of: nodes[index])
+            stopRetired(index, epoch: nodes[index].epoch)
         case .handedOver(let end):
             nodes[index].handOver = end
             if end == .safe { checkHandOver(of: nodes[index]) }

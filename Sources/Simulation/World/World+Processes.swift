@@ -89,8 +89,9 @@ extension World {
         guard let local = localMember(node) else { return nil }
         var replication = options.replication
         replication.versions = node.versions
-        if options.without.contains(.startWait) { replication.emptyWait = .zero }
-        if hasShortMemory { (replication.emptyWait, replication.syncTimeout) = (.seconds(5), .seconds(5)) }
+        replication.retirementLimit = .seconds(4)
+        replication.doubtsFloors = !options.without.contains(.floorDoubt)
+        if hasShortMemory { replication.syncTimeout = .seconds(5) }
         let model: any TransportModel
         switch options.transport {
         case .udp: model = DatagramModel(seed: generator.next(), relays: !options.without.contains(.relays))

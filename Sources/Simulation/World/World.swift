@@ -90,6 +90,10 @@ package final class World {
     var failedViews: [FailedView: EngineInstant] = [:]
     /// How soon the nodes that were killed for good were noticed, by their index.
     package internal(set) var detections: [Int: Detection] = [:]
+    /// Nodes that are gone, and that the operator has taken out of the seeds.
+    var removedSeeds: Set<Int> = []
+    /// Whether disputes about a floor get a decision. A test that plays the operator itself leaves this off.
+    var hasOperator = false
     /// All faults have ended.
     var isMended = false
     /// Nodes whose wall clocks may be wrong: fewer than half, unless `Faults.anyClock` allows more.
@@ -150,7 +154,7 @@ package final class World {
     /// The seeds that every node is configured with.
     var seeds: [String] {
         if hasHostName { return [Self.hostName] }
-        return nodes.indices.filter(isSeed).map { "\(SimulatedNode.address($0))" }
+        return nodes.indices.filter { isSeed($0) && !removedSeeds.contains($0) }.map { "\(SimulatedNode.address($0))" }
     }
 
     func isSeed(_ index: Int) -> Bool { hasHostName || index < Self.seedCount }

@@ -42,6 +42,8 @@ package struct WorldStats: Hashable, Sendable {
     package var entries = 0
     /// Todos that guests set aside.
     package var rescued = 0
+    /// How often the operator had to decide about a doubtful floor.
+    package var disputes = 0
     /// Faults that struck.
     package var faults = 0
 }

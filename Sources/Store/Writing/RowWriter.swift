@@ -128,7 +128,7 @@ final class RowWriter {
     func delete(_ address: TodoAddress, _ condition: TodoCondition?) throws(StoreError) -> Bool {
         guard let old = try find(address, condition) else { return false }
         try writeLocal(old.row.deleted(at: try nextStamp(after: old.row.latestStamp.time)), over: old)
-        fence.bury(old.row)
+        fence.bury(old.row, at: wallClock())
         return true
     }
 
@@ -153,14 +153,14 @@ final class RowWriter {
         guard let stored = found else { return .passedOver }
         guard !fence.refuses(row, over: stored?.row, trust) else { return .refused }
         guard let old = stored else {
-            fence.noteMerge(of: row, over: nil, trust)
+            fence.noteMerge(of: row, over: nil, trust, at: wall)
             clock.observe(row.latestStamp.time, at: wall)
             try write(encoded, over: nil, from: row.latestStamp.origin)
             return .news(over: nil)
         }
         let merged = old.row.merged(with: row)
         guard merged != old.row else { return .known }
-        fence.noteMerge(of: row, over: old.row, trust)
+        fence.noteMerge(of: row, over: old.row, trust, at: wall)
         clock.observe(row.latestStamp.time, at: wall)
         // Mostly the merged row is the one that came, and keeps its bytes.
         try write(merged == row ? encoded : EncodedRow(merged), over: old, from: row.latestStamp.origin)
@@ -189,6 +189,8 @@ final class RowWriter {
         changes.tree.append(RowChange(old: entry, new: nil))
         return stored.row
     }
+
+    func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity) { fence.noteAdoption(of: new, after: old) }
 
     func noteRescuedChange() { changes.hasRescuedChanged = true }
 

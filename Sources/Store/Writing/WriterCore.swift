@@ -42,6 +42,7 @@ final class WriterCore {
         let own = adoption?.cluster ?? cluster
         guard let other = own.taking(over: other) else { return }
         try ClusterRecord.write(other, database.connection)
+        rows.noteAdoption(of: other, after: own)
         var loaded = adoption?.loaded
         if !own.isSameCluster(as: other) { loaded = try rows.rehash(for: other, database.connection, path: path) }
         adoption = (other, loaded)

@@ -54,7 +54,7 @@ extension FuzzTarget {
     private static func checkEngine(_ input: [UInt8]) throws {
         var engine = ReplicationEngine(configuration: ReplicationConfiguration(), nodeID: NodeID(1), start: 1, seed: 1)
         func address(_ number: UInt32) -> PeerAddress { PeerAddress(host: .v4(0x0a00_0000 + number), port: 7946) }
-        _ = engine.open(isSynced: true, summary: .empty, at: .zero)
+        _ = engine.open(summary: .empty, at: .zero)
         _ = engine.setPeers(
             (2...4).map { ReplicationPeer(nodeID: NodeID(UInt64($0)), address: address($0)) },
             summary: .empty, at: .zero)

@@ -54,7 +54,7 @@ struct StatusText {
     }
 
     private var waiting: [String] {
-        var lines: [String] = []
+        var lines = info.strings("waits_for").map { "being synced, for \($0)" }
         for member in members {
             guard let lag = member.number("lag"), lag >= Self.notableSeconds else { continue }
             let cause = member.string("obstacle").map { ": \($0)" } ?? ""

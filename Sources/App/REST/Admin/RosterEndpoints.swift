@@ -8,9 +8,6 @@ internal import Transport
 
 /// Takes members out of the roster, and decides about rescued todos. The server has checked that an operator asks.
 struct RosterEndpoints: Sendable {
-    /// How long a leaving node waits for the confirmation of another.
-    private static let handOverLimit: Duration = .seconds(15)
-
     let parts: NodeParts
 
     var all: [Endpoint] {
@@ -25,30 +22,33 @@ struct RosterEndpoints: Sendable {
     }
 
     private func leave() async throws -> Response {
-        guard let driver = parts.core?.driver, await !livingPeers.isEmpty else { throw Problem.noHeir }
-        guard try parts.opened.rescuedCount == 0 else { throw Problem.hasRescued }
-        guard await driver.retire(within: Self.handOverLimit) else { throw Problem.handOverFailed }
-        parts.stop()
+        switch await parts.core?.driver?.retire() ?? .noHeir {
+        case .noHeir: throw Problem.noHeir
+        case .hasRescued: throw Problem.hasRescued
+        case .unconfirmed: throw Problem.handOverFailed
+        case .done: parts.stop()
+        }
         return try remainingRoster()
     }
 
     private func evict(_ name: String, byForce isForced: Bool) async throws -> Response {
         let store = try parts.opened
-        var roster = store.collection.state.roster
-        let named = roster.replicas.filter { $0.name.utf8.elementsEqual(name.utf8) }.map(\.nodeID)
-        let others = named.filter { $0 != store.nodeID }
-        guard !others.isEmpty else { throw named.isEmpty ? Problem.noSuchReplica : Problem.evictsItself }
-        // A living member may have taken the name of an absent one.
-        let living = await livingPeers
-        let evicted = others.filter { isForced || !living.contains($0) }
-        guard !evicted.isEmpty else { throw Problem.replicaIsAlive }
-        for node in evicted { roster.evict(node) }
+        let roster: Roster
+        do throws(EvictionRefusal) {
+            if let driver = parts.core?.driver {
+                roster = try await driver.evict(name, isForced: isForced)
+            } else {
+                roster = try store.collection.state.roster.evicting(name, isForced: isForced, on: store.nodeID)
+            }
+        } catch {
+            switch error {
+            case .unknown: throw Problem.noSuchReplica
+            case .itself: throw Problem.evictsItself
+            case .running: throw Problem.replicaIsAlive
+            }
+        }
         _ = try await store.collect(.amend(roster))
         return try remainingRoster()
-    }
-
-    private var livingPeers: [NodeID] {
-        get async { await parts.core?.driver?.look { core, _ in core.replication.peers.map(\.nodeID) } ?? [] }
     }
 
     private func remainingRoster() throws -> Response {

@@ -62,7 +62,12 @@ extension Schema {
                         .example(.string("10.0.0.5:7946"))),
                 .required(
                     "synced",
-                    boolean.noted("Whether the first synchronisation was finished.").example(.boolean(true))),
+                    boolean.noted("Whether a comparison has proved that the node has the cluster's data.").example(
+                        .boolean(true))),
+                .optional(
+                    "waits_for",
+                    array(of: string().example("the seed 10.0.0.2:7946, which does not answer"))
+                        .noted("What the node needs to become synced.")),
                 .required("cluster_mode", boolean.example(.boolean(true))),
                 .optional("transport", transport.map { kind.example(.string($0)) } ?? kind),
                 .required("member_count", integer(0...Int64.max).example(.number("1"))),
@@ -156,6 +161,10 @@ extension ByteBuffer {
         }
         writeStaticString(#","synced":"#)
         writeJSON(status.isSynced)
+        if !status.syncWaits.isEmpty {
+            writeStaticString(#","waits_for":"#)
+            writeJSON(JSONValue.array(status.syncWaits.map { .string($0) }))
+        }
         writeStaticString(#","cluster_mode":"#)
         writeJSON(status.isClusterMode)
         if let transport = status.transport {

@@ -31,7 +31,7 @@ struct NodeStatus: Sendable, Equatable {
     var readiness: Readiness
     /// The address that this node announces, if no other node reaches it there.
     var unreachableAddress: String?
-    /// `false` also for a node that opened before its first sync was finished.
+    /// See `ReplicationEngine.isSynced`.
     var isSynced: Bool
     var isClusterMode: Bool
     /// The kind of transport; `nil` for a node that stands alone.
@@ -46,4 +46,6 @@ struct NodeStatus: Sendable, Equatable {
     var collection: CollectionStatus?
     /// See `Store.spoiltCount`; `nil` until the database is read.
     var heldBackCount: Int?
+    /// What the node needs to become synced, one sentence for each.
+    var syncWaits: [String] = []
 }

@@ -1,0 +1,101 @@
+package import Transport
+
+/// The one rule for "synced". See DESIGN.md, "Synced".
+extension ReplicationEngine {
+    /// Whether this node has the cluster's data: a comparison has proved it, and the data of all peers keeps coming.
+    package var isSynced: Bool { proof.holds && !hasObstacle && closure == nil && !isLeaving }
+
+    /// What the proof waits for, besides seeds; empty while it holds.
+    package var awaited: [Awaited] {
+        guard !proof.holds else { return [] }
+        let running = peers.compactMap { peer -> Awaited? in
+            let state = table.state(peer.nodeID)
+            guard !proof.covers(state.standing) || state.report.missesNodes else { return nil }
+            let name = collection.keeper.name(of: peer.nodeID) ?? "\(peer.address)"
+            return proof.covers(state.standing) ? .nodesKnown(to: name) : .comparison(with: name)
+        }
+        return missingReplicas.map { .replica($0.name) } + running
+    }
+
+    /// Whether a proof is still to be given, for which `setSurroundings` has to tell the state of the seeds.
+    package var needsProof: Bool { !proof.holds }
+
+    /// Call this whenever the surroundings may have changed, and after the peers are set.
+    package mutating func setSurroundings(_ new: Surroundings, summary: TreeSummary, at now: EngineInstant) -> [Effect]
+    {
+        guard new != surroundings else { return [] }
+        // Peers may wait for this node to meet its seeds.
+        if new.seeds == .met, surroundings.seeds != .met, greetsPeers, !table.isEmpty {
+            own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
+        }
+        surroundings = new
+        return advanceSync(summary, at: now) + judgeProof()
+    }
+
+    /// This node may lack rows: its store has found damage, or has joined a cluster with a history of its own.
+    package mutating func voidProof(at now: EngineInstant) { proof.void(at: now) }
+
+    /// Gives the proof if this node has compared itself with every node that it can know of.
+    mutating func judgeProof() -> [Effect] {
+        guard isReady, !proof.holds, !surroundings.isAsking, hasComparedWithPeers, !missesNodes, !peersMissNodes
+        else { return [] }
+        return giveProof()
+    }
+
+    /// All data that a peer had at `began` is here, and the peer has said that it is synced.
+    mutating func takeWord(since began: EngineInstant, _ summary: TreeSummary) -> [Effect] {
+        !proof.holds && began >= proof.since && trustsWord(summary) ? giveProof() : []
+    }
+
+    /// A peer without any data says nothing about a seed behind which a node may run.
+    func trustsWord(_ summary: TreeSummary) -> Bool { !isEmpty(summary) || surroundings.seeds <= .refusing }
+
+    func isEmpty(_ summary: TreeSummary) -> Bool { summary.count == 0 && collection.state.floor.isEmpty }
+
+    var hasComparedWithPeers: Bool { peers.allSatisfy { proof.covers(table.state($0.nodeID).standing) } }
+
+    /// Whether this node knows of a node that is no peer.
+    var missesNodes: Bool { surroundings.seeds != .met || !missingReplicas.isEmpty }
+
+    var peersMissNodes: Bool {
+        !configuration.isBootstrap && peers.contains { table.state($0.nodeID).report.missesNodes }
+    }
+
+    /// Why a node without data must not serve, however long it has waited.
+    func mismatch(_ summary: TreeSummary) -> Closure? {
+        guard !proof.holds, surroundings.seeds >= .otherTransport, isEmpty(summary) else { return nil }
+        return surroundings.seeds == .otherKey ? .otherKey : .otherTransport
+    }
+
+    /// Asks for the next walk that the proof needs, since roots are seldom equal under steady writes. A large cluster
+    /// that starts as a whole gets by with heartbeats.
+    mutating func seekProof(at now: EngineInstant) {
+        guard !proof.holds, !isLarge || proof.hasHeld else { return }
+        let synced = peers.map(\.nodeID).filter { table.state($0).report.isSynced }
+        let uncompared = peers.map(\.nodeID).filter { !proof.covers(table.state($0).standing) }
+        let next = (synced.isEmpty ? uncompared : synced).min {
+            table.state($0).plan.notBeforeForRoot < table.state($1).plan.notBeforeForRoot
+        }
+        if let next { wantWalk(with: next, notBefore: table.state(next).plan.notBeforeForRoot, at: now) }
+    }
+
+    private var missingReplicas: [Roster.Replica] { collection.keeper.missing(in: collection.state.roster, table) }
+
+    private mutating func giveProof() -> [Effect] {
+        proof.give()
+        guard isReady else { return [] }
+        // The news may end the wait of other nodes. In a large cluster it takes several steps to reach all.
+        own.hastenHeartbeat(to: .zero)
+        return [.emit(.becameSynced)]
+    }
+}
+
+/// A reason why a node is not synced yet. Each case has the name of a member.
+package enum Awaited: Hashable, Sendable {
+    /// A replica of the roster does not run.
+    case replica(String)
+    /// The member runs, and no comparison with it has ended well.
+    case comparison(with: String)
+    /// The member waits for a node itself.
+    case nodesKnown(to: String)
+}

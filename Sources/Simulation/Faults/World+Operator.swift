@@ -1,0 +1,43 @@
+internal import Cluster
+internal import Membership
+internal import Replication
+internal import Transport
+
+/// What the operator does when a node says that it waits for a decision.
+extension World {
+    /// The time between two looks at the status of the nodes, once all faults have ended.
+    static let operatorPatience: Duration = .seconds(8)
+
+    /// Evicts the replicas that are gone for good, and takes them out of the seeds, where a node waits for them.
+    func followStatus() {
+        let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
+        for node in present {
+            guard let core = node.process?.core, core.isReady, core.replication.needsProof else { continue }
+            for replica in node.replica.collection.state.roster.replicas where !ids.contains(replica.nodeID) {
+                evict(replica.nodeID, on: node.index)
+            }
+            guard !core.awaitedSeeds.isEmpty, gone.contains(where: isSeed) else { continue }
+            removedSeeds = Set(gone)
+            crash(node.index, downTime: .milliseconds(100))
+        }
+    }
+
+    /// A node keeps todos that `donor` takes for deleted. If it still does some seconds later, the operator decides.
+    func noteDispute(of index: Int, with donor: NodeID) {
+        guard hasOperator else { return }
+        let (node, id) = (nodes[index], nodes[index].nodeID)
+        perform(in: .seconds(4)) { world in
+            guard node.nodeID == id, node.process != nil,
+                let other = world.present.first(where: { $0.nodeID == donor && $0.process != nil }),
+                !node.replica.collection.state.floor.includes(other.replica.collection.state.floor)
+            else { return }
+            world.stats.disputes += 1
+            guard other.isReverted, !node.isReverted, world.hasSeed(besides: [other.index]) else {
+                return world.evict(id, on: other.index)
+            }
+            world.say("the operator starts \(other.name) empty")
+            world.discardDatabase(of: other.index, for: nil)
+            world.start(other.index)
+        }
+    }
+}
