@@ -173,6 +173,7 @@ final class Acceptor {
             shared.events.dropped(.unsupported)
             return
         }
+        router.liftRation(of: descriptor)
         guard link.transmit(LinkMessage.welcome(shared.local.hello).encoded()) == .sent else { return }
         links.insert(AcceptedLink(link, id: id, descriptor: descriptor, hello: hello))
         losses.noteLink()

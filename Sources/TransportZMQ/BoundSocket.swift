@@ -63,6 +63,9 @@ final class BoundSocket {
 
     func hangUp(_ descriptor: CInt) { listener.hangUp(descriptor) }
 
+    /// See `Listener.liftRation`.
+    func liftRation(of descriptor: CInt) { listener.liftRation(of: descriptor) }
+
     private func makePlace(for descriptor: CInt) {
         guard let peer = listener.peer(of: descriptor) else { return }
         let isTight = Descriptors.isTight(newest: descriptor)

@@ -42,6 +42,14 @@ struct Listener {
         if copy >= 0 { close(copy) }
     }
 
+    /// Lets a connection send any amount. Until then the guard ends it after a few KiB.
+    func liftRation(of descriptor: CInt) {
+        guard cs_own_port(descriptor) == ownPort else { return }
+        // The system's default. The call fails only for a connection that is gone.
+        var count: CInt = 9
+        _ = setsockopt(descriptor, CInt(IPPROTO_TCP), TCP_KEEPCNT, &count, socklen_t(MemoryLayout<CInt>.size))
+    }
+
     private func address(of descriptor: CInt) -> PeerAddress? {
         // The connection may have ended, and a connection of another socket may have its number.
         guard cs_own_port(descriptor) == ownPort else { return nil }

@@ -106,6 +106,8 @@ final class Publisher {
             let message = socket.receive { frame in
                 let topic = frame.bytes.dropFirst()
                 let isForBeats = topic.elementsEqual([BroadcastFrame.beatChannel])
+                // The byte 0 cancels a subscription.
+                if frame.bytes.first ?? .max > 1 { shared.events.dropped(.malformed) }
                 return (frame.bytes.first == 1 ? frame.peerHost : nil, frame.descriptor, topic.count, isForBeats)
             }
             guard let (host, descriptor, topicBytes, isForBeats) = message else { break }

@@ -125,7 +125,11 @@ enum SocketKind {
 
     private static let listening = [
         // Connections that the system holds until libzmq accepts them: a whole cluster may start at once.
-        Option(name: ZMQ_BACKLOG, value: 256)
+        Option(name: ZMQ_BACKLOG, value: 256),
+        // Marks each accepted connection for the guard, which lets it send only little until `Listener.liftRation`.
+        // libzmq sets the count only together with the keep-alive, whose first probe comes after hours.
+        Option(name: ZMQ_TCP_KEEPALIVE, value: 1),
+        Option(name: ZMQ_TCP_KEEPALIVE_CNT, value: ZMQ_GUARD_RATIONED),
     ]
 
     private static let connecting = [

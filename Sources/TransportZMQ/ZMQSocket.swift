@@ -8,8 +8,8 @@ import Transport
 ///
 /// A ROUTER gives a number to each connection without a name. libzmq (4.3.4) ends the process if a peer has claimed
 /// that number as its name before. The numbers grow by one from a first number that comes from `rand`. libzmq never
-/// seeds `rand`, so the first number would be the same in each process; therefore it is seeded here. With a key the node
-/// also names most connections itself, see `ZMQReactor`.
+/// seeds `rand`, so the first number would be the same in each process; therefore it is seeded here. Without a key the
+/// guard hides the names of peers from libzmq. With a key the node names most connections itself, see `ZMQReactor`.
 final class ZMQContext {
     fileprivate let handle: UnsafeMutableRawPointer
 
@@ -21,6 +21,8 @@ final class ZMQContext {
         zmq_ctx_set(handle, ZMQ_MAX_SOCKETS, maxSockets)
         // Only TCP needs an I/O thread here, and one thread moves more data than the disk behind it can take.
         zmq_ctx_set(handle, ZMQ_IO_THREADS, 1)
+        // CSockets/zmq_guard.c knows that thread by its name.
+        zmq_ctx_set(handle, ZMQ_THREAD_NAME_PREFIX, ZMQ_GUARD_PREFIX)
     }
 
     /// Waits until every socket is gone and the I/O thread has ended.
@@ -44,8 +46,13 @@ final class ZMQSocket {
     private var handle: UnsafeMutableRawPointer?
 
     /// Throws `failed` when libzmq or the system is out of sockets.
-    init(_ kind: SocketKind, in context: ZMQContext) throws(TransportError) {
-        guard let handle = zmq_socket(context.handle, kind.type) else {
+    convenience init(_ kind: SocketKind, in context: ZMQContext) throws(TransportError) {
+        try self.init(type: kind.type, kind.options, in: context)
+    }
+
+    /// The same for any type of libzmq.
+    init(type: CInt, _ options: [SocketKind.Option], in context: ZMQContext) throws(TransportError) {
+        guard let handle = zmq_socket(context.handle, type) else {
             throw .failed(reason: "zmq_socket: \(Self.lastError)")
         }
         var descriptor: CInt = -1
@@ -57,7 +64,7 @@ final class ZMQSocket {
         self.handle = handle
         self.descriptor = descriptor
         do throws(TransportError) {
-            for option in kind.options { try set(option) }
+            for option in options { try set(option) }
         } catch {
             close()
             throw error

@@ -135,23 +135,23 @@ final class ZMTPAttacker: Attacker {
         return bytes
     }
 
-    private static func greeting(_ mechanism: String) -> [UInt8] {
+    static func greeting(_ mechanism: String) -> [UInt8] {
         let name = Array(mechanism.utf8)
         return [0xff] + [UInt8](repeating: 0, count: 7) + [1, 0x7f, 3, 0] + name
             + [UInt8](repeating: 0, count: 20 - name.count + 32)
     }
 
-    private static func command(_ name: String, _ body: [UInt8]) -> [UInt8] {
+    static func command(_ name: String, _ body: [UInt8]) -> [UInt8] {
         frame(flags: 4, [UInt8(name.utf8.count)] + Array(name.utf8) + body)
     }
 
-    private static func property(_ name: String, _ value: [UInt8]) -> [UInt8] {
+    static func property(_ name: String, _ value: [UInt8]) -> [UInt8] {
         var bytes = [UInt8(name.utf8.count)] + Array(name.utf8)
         bytes.append(bigEndian: UInt32(value.count))
         return bytes + value
     }
 
-    private static func frame(flags: UInt8, _ body: [UInt8]) -> [UInt8] {
+    static func frame(flags: UInt8, _ body: [UInt8]) -> [UInt8] {
         guard body.count > 255 else { return [flags, UInt8(body.count)] + body }
         var bytes = [flags | 2]
         bytes.append(bigEndian: UInt64(body.count))
