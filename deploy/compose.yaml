@@ -45,6 +45,7 @@ configs:
         database: { path: /data/todos.db }
       cluster:
         name: todos
+        # An empty node waits for each of these, since any of them may have the data.
         seeds: ["node-1:7946", "node-2:7946", "node-3:7946"]
         encrypt_key_file: /run/secrets/cluster-key
 

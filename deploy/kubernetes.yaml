@@ -23,8 +23,13 @@ data:
       database: { path: /data/todos.db }
     cluster:
       name: todos
-      # This name has the addresses of all pods.
-      seeds: ["auto-cluster-sync-peers:7946"]
+      # The name of the Service lists only pods that have an address. So the first three pods are named too: an empty
+      # node then knows that one is missing. With fewer than three replicas, remove the names of the absent pods.
+      seeds:
+        - auto-cluster-sync-0.auto-cluster-sync-peers:7946
+        - auto-cluster-sync-1.auto-cluster-sync-peers:7946
+        - auto-cluster-sync-2.auto-cluster-sync-peers:7946
+        - auto-cluster-sync-peers:7946
       # The DNS of Kubernetes may keep an old answer for 30 s.
       join_timeout: 45
       encrypt_key_file: /run/secrets/auto-cluster-sync/cluster-key
@@ -73,10 +78,12 @@ metadata:
 spec:
   replicas: 3
   serviceName: auto-cluster-sync-peers
-  # After an outage all pods start together, since any of them may have the newest data. Upgrades still take one pod at
-  # a time.
+  # After an outage all pods start together, since any of them may have the newest data.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # Kubernetes would go on when a pod is ready but not synced, and while another pod is down. So a new template changes
+  # no running pod: `deploy/rollout upgrade` replaces them.
+  # The null lets `kubectl apply` change a StatefulSet that had rolling updates.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector:
     matchLabels: { app.kubernetes.io/name: auto-cluster-sync }
   template:

@@ -13,6 +13,7 @@ node:
 
 # Without this section the node stands alone. All nodes of a cluster have the same section, and different host names.
 # They reach each other at port 7946, over UDP and TCP. `auto-cluster-sync -keygen` prints a new key.
+# Name all machines as seeds, or at least three: an empty node waits only for those.
 #cluster:
 #  name: todos
 #  seeds: ["todo-a.example:7946", "todo-b.example:7946", "todo-c.example:7946"]

@@ -50,7 +50,7 @@ def check_compose(key):
             {entry["target"]: compose["configs"][entry["source"]]["content"] for entry in service["configs"]},
             {entry["target"]: key for entry in service["secrets"] if entry["source"] in compose["secrets"]})
         seeds = {seed.split(":")[0] for seed in settings["cluster"]["seeds"]}
-        check("the seeds are services", seeds <= set(compose["services"]))
+        check("the seeds are the services", seeds == set(compose["services"]))
         check(f"{name} has its own name and volume",
               service["hostname"] == name and service["volumes"] == [f"{name}:/data"] and name in compose["volumes"])
 
@@ -73,15 +73,20 @@ def check_kubernetes(key):
             check(f"the {kind} {name} selects the pods",
                   selector.get("matchLabels", selector) == nodes["template"]["metadata"]["labels"])
     peers = objects["Service", nodes["serviceName"]]["spec"]
-    check("the seed is a headless service with unready addresses",
-          settings["cluster"]["seeds"] == [f"{nodes['serviceName']}:7946"] and peers["clusterIP"] == "None"
-          and peers["publishNotReadyAddresses"])
+    check("the pods have names in a headless service, ready or not",
+          peers["clusterIP"] == "None" and peers["publishNotReadyAddresses"])
+    names = [f"auto-cluster-sync-{number}.{nodes['serviceName']}" for number in range(3)] + [nodes["serviceName"]]
+    check("the seeds are the first three pods, which exist, and the service",
+          settings["cluster"]["seeds"] == [f"{name}:7946" for name in names] and nodes["replicas"] >= 3)
+    check("only deploy/rollout replaces pods", nodes.get("updateStrategy", {}).get("type") == "OnDelete")
     http, ports = settings["node"]["http"], {port["name"]: port["containerPort"] for port in container["ports"]}
     check("clients reach the REST API", ports["http"] == http["port"])
     for probe, path in ("readinessProbe", "/health/ready"), ("livenessProbe", "/health/live"):
         request = container[probe]["httpGet"]
         check(f"the {probe} asks the probe listener",
               request["path"] == path and http["admin"].endswith(f":{ports[request['port']]}"))
+    check("deploy/rollout asks the probe listener",
+          f"probes=http://localhost:{ports['probes']}\n" in (PROJECT / "deploy/rollout").read_text())
     pause = int(container["lifecycle"]["preStop"]["exec"]["command"][-1])
     check("a node has time to stop", pod["terminationGracePeriodSeconds"] > pause + http["drain"] + STOP_SECONDS)
 
