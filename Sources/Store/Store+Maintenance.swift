@@ -28,12 +28,13 @@ extension Store {
     }
 
     /// The database as it is now, with all acknowledged writes. The log cannot be reused while the snapshot lives. Use
-    /// one snapshot at a time.
-    package func snapshot() async throws(StoreError) -> Snapshot {
+    /// one snapshot at a time. `doubt` goes into its label.
+    package func snapshot(doubt: String? = nil) async throws(StoreError) -> Snapshot {
         try await chore { [self] (core) throws(StoreError) in
             try core.takeOutsideChanges()
             let label = BackupLabel(
-                fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds)
+                fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds,
+                doubt: doubt)
             return try Snapshot(of: core.database.files, label: label)
         }
     }

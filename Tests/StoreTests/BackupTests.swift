@@ -39,6 +39,40 @@ struct BackupTests {
         #expect(try directory.contents().keys.sorted() == ["saved.db", "todos.db"])
     }
 
+    @Test("The label keeps the node's doubt, and a label without that column has none")
+    func doubt() async throws {
+        let store = try Store.open(.test(path))
+        try save(try await store.snapshot(doubt: "the reason"))
+        await store.close()
+        #expect(try FileCheck(saved).label?.doubt == "the reason")
+        try OtherProgram(saved).run("ALTER TABLE acs_backup DROP COLUMN doubt")
+        let check = try FileCheck(saved)
+        #expect(check.faults == [] && check.label != nil && check.label?.doubt == nil)
+    }
+
+    @Test("A restamped backup is whole, and a damaged one is not restamped", arguments: [false, true])
+    func restamped(isDamaged: Bool) async throws {
+        try await makeBackup()
+        let now = Int64(Date().timeIntervalSince1970 * 1_000) + 60_000
+        let restamping = Restamping(after: now - Restamping.leastAgeMilliseconds)
+        guard !isDamaged else {
+            try OtherProgram(saved).run("DELETE FROM tombstones")
+            #expect(throws: StoreError.self) { _ = try restamping.run(on: saved, now: now) }
+            return
+        }
+        for file in [path, saved] { _ = try restamping.run(on: file, now: now) }
+        let check = try FileCheck(saved)
+        #expect(try check.faults == [] && check.label?.fingerprint == FileCheck(path).rows?.fingerprint)
+    }
+
+    @Test("The todos of a file come in the order of their keys")
+    func todos() async throws {
+        try await makeBackup()
+        var keys: [String] = []
+        try FileCheck(saved).todos { keys += $0.map(\.externID) }
+        #expect(keys.count == 299 && keys == Set(keys).sorted())
+    }
+
     @Test("A cancelled backup leaves no file")
     func cancelled() async throws {
         let store = try Store.open(.test(path))

@@ -102,7 +102,7 @@ struct ClusterRecordTests {
         await store.close()
     }
 
-    @Test("Under the name of another cluster the todos stay, and the old members and identity are gone")
+    @Test("Under the name of another cluster the todos and the founded key stay, and the old members are gone")
     func otherName() async throws {
         var store = try open()
         _ = try await store.created("a")
@@ -113,8 +113,40 @@ struct ClusterRecordTests {
         #expect(try await store.knownMembers() == [member])
         store = try await reopened(store, name: "two")
         #expect(try await store.knownMembers().isEmpty)
-        #expect(store.nodeID != node && !store.cluster.isSameCluster(as: cluster) && !store.cluster.isFounded)
+        #expect(store.nodeID != node && store.cluster.isForeign(to: cluster) && store.cluster == cluster.named("two"))
         #expect(try await store.todo(externID: "a") != nil)
+        store = try await reopened(store)
+        #expect(store.cluster == cluster)
+        await store.close()
+    }
+
+    @Test("A file that has only deletes keeps its identity", arguments: [false, true])
+    func onlyDeletes(isCollected: Bool) async throws {
+        var store = try open()
+        _ = try await store.created("a")
+        #expect(try await store.delete(.externID("a")))
+        if isCollected { _ = try await store.collectAlone(age: .seconds(-1)) }
+        #expect(store.collection.tombstoneCount == (isCollected ? 0 : 1))
+        let cluster = store.cluster
+        store = try await reopened(store)
+        #expect(store.cluster == cluster)
+        await store.close()
+    }
+
+    @Test("A detached file has no deletes: no floor, no tombstone, and none that another program has made")
+    func detachedDeletes() async throws {
+        var store = try open()
+        for key in ["collected", "deleted", "removed", "kept"] { _ = try await store.created(key) }
+        #expect(try await store.delete(.externID("collected")))
+        _ = try await store.collectAlone(age: .seconds(-1))
+        #expect(try await store.delete(.externID("deleted")))
+        #expect(!store.collection.state.floor.isEmpty && store.collection.tombstoneCount == 1)
+        await store.close()
+        try OtherProgram(directory.file()).run("DELETE FROM todos WHERE extern_id = 'removed'")
+        try IdentityChange.detach.apply(to: directory.file())
+        store = try open()
+        #expect(try await allRows(of: store).map(\.key.string) == ["kept"])
+        #expect(store.collection.state == CollectionState())
         await store.close()
     }
 

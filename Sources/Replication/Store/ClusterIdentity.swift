@@ -49,6 +49,15 @@ package struct ClusterIdentity: Hashable, Sendable {
             name: UInt64(truncatingIfNeeded: hash), madeAt: madeAt, key0: key0, key1: key1, stage: stage)
     }
 
+    /// The identity of a history that branches off this one. Branches share the first half of the key, and never merge.
+    /// The same `branch` gives the same identity on every node.
+    package func branched(_ branch: UInt64) -> Self {
+        var bytes = Array("branch".utf8)
+        bytes.append(bigEndian: branch)
+        let half = UInt64(truncatingIfNeeded: SipHash(key0: key0, key1: key1).hash(bytes))
+        return Self(name: name, madeAt: madeAt, key0: key0, key1: half, stage: stage)
+    }
+
     /// A public id, from which the key cannot be computed. Never 0.
     package var id: UInt64 {
         UInt64(truncatingIfNeeded: SipHash(key0: key0, key1: key1).hash(Array("cluster".utf8))) | 1
@@ -84,10 +93,11 @@ package struct ClusterIdentity: Hashable, Sendable {
 
     /// The identity of a replica after it was asked to take over `other`; `nil`: it does not change. The stage of
     /// `other` is only the word of other nodes. So a replica that takes over another identity begins at the first
-    /// stage, unless `other` is founded.
+    /// stage, unless `other` is founded. A replica that meets another branch of its history founds its own branch instead.
     package func taking(over other: Self) -> Self? {
         if isSameCluster(as: other) { return stage < other.stage ? other : nil }
         guard givesWay(to: other) else { return nil }
+        if key0 == other.key0 { return founded }
         return other.isFounded ? other : other.at(.begun)
     }
 

@@ -22,6 +22,8 @@ package struct FileCheck: Sendable {
         package fileprivate(set) var fingerprint: String?
     }
 
+    private static let todosAtOnce = 64
+
     /// Absolute.
     package let path: String
     /// The first faults that SQLite finds in pages and indexes.
@@ -67,6 +69,21 @@ package struct FileCheck: Sendable {
         return faults
     }
 
+    /// Hands over the todos of the file, some at a time, in the order of their keys' bytes.
+    package func todos(_ take: ([Todo]) throws -> Void) throws {
+        let connection = try Self.open(path)
+        let select = try Statement(
+            "SELECT id, extern_id, todo, completed, created_at FROM todos ORDER BY extern_id", on: connection)
+        var todos: [Todo] = []
+        while try select.step() {
+            if let todo = select.todo() { todos.append(todo) }
+            guard todos.count == Self.todosAtOnce else { continue }
+            try take(todos)
+            todos = []
+        }
+        try take(todos)
+    }
+
     /// Opens a snapshot of a node's file.
     private static func open(_ path: String) throws(StoreError) -> Connection {
         var status = stat()
@@ -101,7 +118,7 @@ package struct FileCheck: Sendable {
 }
 
 extension FileCheck.Rows {
-    fileprivate init(_ connection: borrowing Connection, path: String, hasher: RowHasher?) throws(StoreError) {
+    init(_ connection: borrowing Connection, path: String, hasher: RowHasher?) throws(StoreError) {
         var tree = HashTree()
         for isTombstone in [false, true] {
             let select = try Statement(isTombstone ? RowColumns.tombstones : RowColumns.todos, on: connection)

@@ -1,12 +1,11 @@
 internal import Replication
-internal import Runtime
 package import Transport
 
 /// Gives a database a new node id, while no node runs on it. The todos and their stamps stay.
 package enum IdentityChange: Sendable {
     /// The database stays in its cluster. A copy can then run beside its original.
     case adopt
-    /// The database forgets its cluster and the members. It joins the cluster that its next seeds lead to.
+    /// The database forgets its cluster, the members and all deletes. It joins the cluster that its next seeds lead to.
     case detach
     /// The database founds a cluster. Empty nodes can join it, and the nodes of the old cluster stay apart.
     case newCluster
@@ -37,10 +36,12 @@ package enum IdentityChange: Sendable {
             case .adopt: break
             case .detach:
                 try CollectionRecord.forgetMembers(connection)
+                try CollectionRecord.forgetDeletes(connection)
                 try connection.execute("DELETE FROM cluster")
             case .newCluster:
                 try CollectionRecord.forgetMembers(connection)
-                try ClusterRecord.write(defaults.newCluster(WallClock.milliseconds()).founded, connection)
+                guard let (_, old) = try ClusterRecord.read(connection) else { break }
+                try ClusterRecord.write(old.branched(nodeID.rawValue).founded, connection)
             }
         }
         return nodeID

@@ -11,9 +11,11 @@ extension Restamping {
         package let changedCount: Int
     }
 
-    /// Restamps the rows and the clock of a file in one transaction, after it has made a copy beside it. Throws `inUse`
-    /// while a node has the file open, and `cannotOpen` if the copy exists already or if a stamp would still be later
-    /// than `now`. Nothing has changed then.
+    /// Restamps the rows and the clock of a file in one transaction, after it has made a copy beside it. The file then
+    /// belongs to a branch of its cluster, which only files with the same cut share. A backup stays a backup.
+    ///
+    /// Throws `inUse` while a node has the file open, `corrupt` for a damaged backup, and `cannotOpen` if the copy exists
+    /// already or if a stamp would still be later than `now`. Nothing has changed then.
     package func run(on name: String, now: Int64) throws(StoreError) -> Outcome {
         let file = try StampSurvey.existing(name)
         let lock = try file.lock()
@@ -35,6 +37,9 @@ extension Restamping {
     private func change(_ path: String, _ copyPath: String) throws(StoreError) -> Int {
         let connection = try Connection(path: path, mode: .readWrite)
         _ = try LeftLog.check(connection, path: path, in: SystemFiles())
+        let label = try BackupLabel.read(connection)
+        // The new fingerprint must not vouch for damage.
+        if label != nil, let fault = try FileCheck(path).faults.first { throw .corrupt(path: path, reason: fault) }
         let copy = try Statement("VACUUM INTO ?1", on: connection)
         try copy.bind(copyPath, at: 1)
         try copy.run()
@@ -53,8 +58,22 @@ extension Restamping {
             let bound = HybridTime(
                 rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
             try ClockBound(bound, on: connection).store(time(bound))
+            try branchCluster(connection, path: path, label: label)
             return references.count
         }
+    }
+
+    /// Stamps from before and after a restamping do not compare, so their files must stay apart.
+    private func branchCluster(_ connection: borrowing Connection, path: String, label: BackupLabel?) throws(StoreError)
+    {
+        guard let cluster = try ClusterRecord.read(connection)?.1.branched(cut.rawValue) else { return }
+        try ClusterRecord.write(cluster, connection)
+        guard var label,
+            let fingerprint = try FileCheck.Rows(connection, path: path, hasher: cluster.hasher).fingerprint
+        else { return }
+        label.fingerprint = fingerprint
+        try BackupLabel.remove(connection)
+        try label.write(connection)
     }
 }
 

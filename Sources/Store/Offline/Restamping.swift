@@ -20,7 +20,8 @@ package struct Restamping: Sendable {
     /// Times after that span are divided by 2 to the power of this.
     private static let farShift: UInt64 = 16
 
-    private let cut: HybridTime
+    /// The last time that stays.
+    let cut: HybridTime
 
     /// `milliseconds`: the last millisecond whose stamps stay, since 1970.
     package init(after milliseconds: Int64) {

@@ -4,7 +4,8 @@ internal import Transport
 /// The row in `cluster`: the cluster that this database belongs to. See DESIGN.md, "Clusters".
 enum ClusterRecord {
     /// Reads the identity of the cluster, within the transaction that opens the file. A database without an identity
-    /// gets one. If its cluster has another name now, the database gets a new identity, and its node a new id.
+    /// gets one. Under another name it keeps key and stage, so it joins no cluster that it stayed apart from before. Its
+    /// node gets a new id then, since the file may be a copy.
     static func open(
         _ connection: borrowing Connection, _ configuration: StoreConfiguration
     ) throws(StoreError) -> ClusterIdentity {
@@ -25,7 +26,7 @@ enum ClusterRecord {
             let update = try Statement("UPDATE node SET node_id = ?1", on: connection)
             try update.bind(configuration.newNodeID().rawValue, at: 1)
             try update.run()
-            return try begin(connection, configuration, place)
+            try CollectionRecord.forgetMembers(connection)
         }
         try connection.execute("DELETE FROM members")
         try write(place, identity, connection)
@@ -58,8 +59,13 @@ enum ClusterRecord {
         )
     }
 
+    /// Whether the file has neither todos nor deletes.
     private static func isEmpty(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        try !Statement("SELECT 1 FROM todos LIMIT 1", on: connection).step()
+        let anything = """
+            SELECT 1 FROM todos UNION ALL SELECT 1 FROM tombstones UNION ALL SELECT 1 FROM removals
+            UNION ALL SELECT 1 FROM collection WHERE part = 'floor' LIMIT 1
+            """
+        return try !Statement(anything, on: connection).step()
     }
 
     private static func begin(

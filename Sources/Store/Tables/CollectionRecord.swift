@@ -44,6 +44,18 @@ enum CollectionRecord {
         try connection.execute("DELETE FROM members; DELETE FROM collection WHERE part IN ('roster', 'absences')")
     }
 
+    /// Drops every delete, collected or not, so that the file removes no todo of the cluster that it joins. A removal whose
+    /// key has a row again stays: it only orders that row after the one that it replaced.
+    static func forgetDeletes(_ connection: borrowing Connection) throws(StoreError) {
+        try connection.execute(
+            """
+            DELETE FROM tombstones;
+            DELETE FROM removals WHERE extern_id IS NOT NULL AND extern_id NOT IN (SELECT extern_id FROM todos);
+            DELETE FROM collection WHERE part IN ('floor', 'buried', 'proposed');
+            """)
+        try SavedTree.clear(connection)
+    }
+
     /// Makes the first state of a file of an earlier version, which did not note the creates that its tombstones ended. Any
     /// node that the file knows may have made them, and may still have them. So a file with tombstones also waits for each
     /// origin of its rows. Such a node has a name like `+00c0ffee00c0ffee` until it appears.

@@ -14,11 +14,12 @@ struct ClockCommand: ParsableCommand {
             --restamp --at TIME moves all stamps later than TIME, and the file's clock with them, into the 24 hours after \
             TIME, in their order. TIME lies at least 24 hours back, and is best a moment before the wrong clock was \
             first written with. Stop ALL nodes, restamp ALL files of the cluster with the SAME time, and start the nodes \
-            then: a file that is left out holds stamps that beat every later write, for ever. Equal rows stay equal. A \
-            copy is left as FILE.before-restamp. Set this machine's clock right first.
+            then. Equal rows stay equal. A file that is left out stays apart from the others until it is restamped with \
+            that time too. So does every earlier backup: restamp it, or make a new one. A copy is left as \
+            FILE.before-restamp. Set this machine's clock right first.
             """, helpNames: CommandLineNames.help)
 
-    @Argument(help: ArgumentHelp("Database file of a node.", valueName: "file"), completion: .file())
+    @Argument(help: ArgumentHelp("Database file of a node, or a backup.", valueName: "file"), completion: .file())
     var file: String
 
     @Option(help: ArgumentHelp("Count, or move, stamps later than this: 2026-01-02T03:04:05Z.", valueName: "time"))
@@ -45,6 +46,7 @@ struct ClockCommand: ParsableCommand {
             """
             Restamped \(outcome.changedCount) rows of \(file); as it was before: \(outcome.copyPath)
             Before any node starts: all other files of the cluster, with --at \(Timestamp.format(cut))
+            A file or an earlier backup stays apart from the cluster until it is restamped with this time
             """)
     }
 

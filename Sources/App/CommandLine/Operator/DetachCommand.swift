@@ -7,9 +7,10 @@ struct DetachCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "detach", "Takes a database file out of its cluster; the todos stay.",
         """
-        The file gets a new node id, and forgets its cluster and all members. No node may run on the file. To make \
-        two clusters one, detach every file of one of them, and start these nodes with a seed of the other. They \
-        bring their todos. The later of two versions of a todo stays.
+        The file gets a new node id, and forgets its cluster, all members and all deletes. No node may run on the \
+        file. To make two clusters one, detach every file of one of them, and start these nodes with a seed of the \
+        other. They bring their todos, and remove none. The later of two versions of a todo stays. A todo that the \
+        other cluster has deleted since it was created stays deleted.
         """, failure: "the file was not changed")
 
     @Argument(help: "Database file of a node.", completion: .file()) var file: String
@@ -18,7 +19,11 @@ struct DetachCommand: ParsableCommand {
     func run() throws {
         let nodeID = try IdentityChange.detach.apply(to: file)
         try result.show(
-            "Detached \(file): its next start joins the cluster that its seeds lead to, or begins one",
+            """
+            Detached \(file): its next start joins the cluster that its seeds lead to, or begins one
+            It keeps its todos and has forgotten its deletes, so it removes no todo from that cluster.
+            The deletes of that cluster apply to it. To keep those todos too, run 'export --from' on it now, and 'import' later.
+            """,
             ["file": .string(file), "node_id": "\(nodeID)"])
     }
 }
