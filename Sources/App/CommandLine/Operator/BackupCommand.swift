@@ -10,7 +10,7 @@ struct BackupCommand: AsyncParsableCommand {
         """
         Writes go on meanwhile. The backup is an SQLite file with every write that the node has acknowledged, and \
         with the node's fingerprint. The file appears only after it was verified.
-        """, failure: "no backup was made")
+        """, failure: "no backup was made", more: CopyWarning.help)
 
     @Argument(help: "The new backup. It must not exist.", completion: .file()) var file: String
     @OptionGroup var node: NodeOptions
@@ -19,6 +19,7 @@ struct BackupCommand: AsyncParsableCommand {
     func run() async throws {
         let backup = try await fetch()
         try result.show("Saved \(file): \(backup.text)", backup.json(file: file))
+        try backup.warning?.raise()
     }
 
     private func fetch() async throws -> VerifiedBackup {

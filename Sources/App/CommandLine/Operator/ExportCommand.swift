@@ -1,35 +1,69 @@
 internal import ArgumentParser
+internal import Commands
 internal import Glibc
 internal import NIOCore
 internal import Operations
+internal import Store
 
-/// Writes the todos of a running node as JSON lines.
+/// Writes the todos of a running node, or of a file, as JSON lines.
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
-        "export", "Writes all todos of a running node as JSON lines.",
+        "export", "Writes all todos of a node or a backup as JSON lines.",
         """
         Each line has extern_id, todo, completed and created_at. The lines are ordered by extern_id, so nodes with \
         equal data give equal files. Writes during the export may show or not; 'backup' saves one moment.
-        """, failure: "the export is incomplete")
+
+        'export --from BACKUP | auto-cluster-sync import' brings back every todo of the backup that was deleted since, \
+        and changes no other todo. Put grep in between to choose some.
+        """, failure: "the export is incomplete", more: CopyWarning.help)
 
     @Argument(
         help: "The new file. It must not exist. With -, only the lines go to the standard output.", completion: .file())
     var file = "-"
+    @Option(
+        name: CommandLineNames.both("from"),
+        help: ArgumentHelp("Read this backup or database instead of a running node.", valueName: "file"),
+        completion: .file())
+    var from: String?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
+
+    func validate() throws {
+        guard from == nil || node.url == NodeOptions.defaultURL else {
+            throw ValidationError("--from and --url exclude each other")
+        }
+    }
 
     func run() async throws {
         let target = file == "-" ? nil : try NewFile(file)
         var count = 0
-        try await NodeClient.with(node) { client in
-            try await client.download(.exportTodos) { piece, _ in
-                guard let target else { return try piece.write(to: STDOUT_FILENO, named: "the standard output") }
-                try target.append(piece)
-                count += piece.withUnsafeReadableBytes { $0.count { $0 == UInt8(ascii: "\n") } }
+        let doubt = try await read { piece in
+            guard let target else { return try piece.write(to: STDOUT_FILENO, named: "the standard output") }
+            try target.append(piece)
+            count += piece.withUnsafeReadableBytes { $0.count { $0 == UInt8(ascii: "\n") } }
+        }
+        let warning = CopyWarning("export", doubt: doubt)
+        if let target {
+            try target.finish()
+            var members: [(String, JSONValue)] = [("file", .string(file)), ("todo_count", .integer(count))]
+            if let warning { members.append(warning.member) }
+            try result.show("Exported \(count) todos to \(file)", .object(JSONObject(members)))
+        }
+        try warning?.raise()
+    }
+
+    /// Hands over the lines, piece by piece. Returns the reason why they may lack writes, if there is one.
+    private func read(_ take: (ByteBuffer) throws -> Void) async throws -> String? {
+        guard let from else {
+            return try await NodeClient.with(node) { client in
+                try await client.download(.exportTodos) { piece, _ in try take(piece) }
             }
         }
-        guard let target else { return }
-        try target.finish()
-        try result.show("Exported \(count) todos to \(file)", ["file": .string(file), "todo_count": .integer(count)])
+        let check = try FileCheck(from)
+        guard check.faults.isEmpty else {
+            throw CommandFailure("\(from) is damaged: \(check.faults.joined(separator: "; "))")
+        }
+        try check.todos { try take(AdminEndpoints.lines($0)) }
+        return check.label?.doubt
     }
 }

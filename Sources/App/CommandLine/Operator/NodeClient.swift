@@ -22,6 +22,7 @@ struct NodeClient {
     private let token: AccessToken?
 
     /// Gives `body` a client, and closes the connections afterwards.
+    @discardableResult
     static func with<Value>(_ options: NodeOptions, _ body: (Self) async throws -> Value) async throws -> Value {
         let token = try options.tokenFile.flatMap { try AccessTokenFile.read($0, key: "--token-file").tokens.first }
         var configuration = HTTPClient.Configuration(
@@ -60,8 +61,11 @@ struct NodeClient {
     private var unreadable: CommandFailure { CommandFailure("the answer of \(url) cannot be read") }
 
     /// Hands the answer to `take`, piece by piece, with its whole size if the node tells it. Throws unless the answer is
-    /// complete.
-    func download(_ operation: Operation, _ take: (ByteBuffer, _ totalBytes: Int?) throws -> Void) async throws {
+    /// complete. Returns the node's reason why the answer may lack writes, if it has one.
+    @discardableResult
+    func download(_ operation: Operation, _ take: (ByteBuffer, _ totalBytes: Int?) throws -> Void) async throws
+        -> String?
+    {
         let response = try await send(operation, nil)
         let totalBytes = response.headers.first(name: "Content-Length").flatMap { Int($0) }
         do {
@@ -69,6 +73,7 @@ struct NodeClient {
         } catch let error where !(error is CommandFailure) {
             throw CommandFailure("the answer of \(url) broke off: \(Self.reason(error))")
         }
+        return response.headers.first(name: HTTPField.Name.mayLackWrites.rawName)
     }
 
     private func send(_ operation: Operation, _ body: JSONValue?) async throws -> HTTPClientResponse {

@@ -4,8 +4,10 @@ internal import Foundation
 
 /// How a command reaches a running node.
 struct NodeOptions: ParsableArguments {
+    static let defaultURL = "http://localhost:8080"
+
     @Option(name: CommandLineNames.both("url"), help: "The REST API of the node.")
-    var url = "http://localhost:8080"
+    var url = Self.defaultURL
 
     @Option(
         name: CommandLineNames.both("token-file"),

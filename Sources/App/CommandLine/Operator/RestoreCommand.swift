@@ -8,7 +8,7 @@ struct RestoreCommand: ParsableCommand {
         """
         The database gets a new node id. Its node joins the cluster of the backup, and gets all later changes: todos \
         that were deleted since stay deleted. To go back in time, use --new-cluster for ONE node, and start the \
-        others with empty databases.
+        others with empty databases. To get deleted todos back into a running cluster, see 'export --from'.
         """, failure: "no database was made")
 
     @Argument(help: "A file that 'backup' has made. It stays as it is.", completion: .file()) var file: String
@@ -30,5 +30,6 @@ struct RestoreCommand: ParsableCommand {
                 + "Start this node first, then the others with empty databases."
             : "Its node gets all later changes from the cluster."
         try result.show("Restored \(to) from a backup of \(backup.text)\n\(next)", backup.json(file: to))
+        backup.warning?.show()
     }
 }

@@ -39,11 +39,14 @@ struct ResultOptions: ParsableArguments {
 }
 
 extension CommandConfiguration {
-    /// The description of an operator's command. `failure` tells when its exit status is 1.
-    static func ofOperator(_ name: String, _ abstract: String, _ discussion: String, failure: String) -> Self {
-        Self(
+    /// The description of an operator's command. `failure` tells when its exit status is 1. `more` tells of a further status.
+    static func ofOperator(
+        _ name: String, _ abstract: String, _ discussion: String, failure: String, more: String? = nil
+    ) -> Self {
+        let last = more.map { "; \($0)" } ?? ""
+        return Self(
             commandName: name, abstract: abstract,
-            discussion: "\(discussion)\n\nExit status: 0 after success; 1 if \(failure); 2 for wrong arguments.",
+            discussion: "\(discussion)\n\nExit status: 0 after success; 1 if \(failure); 2 for wrong arguments\(last).",
             helpNames: CommandLineNames.help)
     }
 }

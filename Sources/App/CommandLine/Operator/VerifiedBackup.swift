@@ -18,14 +18,18 @@ struct VerifiedBackup {
         (self.label, todoCount) = (label, rows.todoCount)
     }
 
+    var warning: CopyWarning? { CopyWarning("backup", doubt: label.doubt) }
+
     var text: String {
         "\(todoCount) todos as of \(Timestamp.format(label.madeAtMilliseconds)), fingerprint \(label.fingerprint)"
     }
 
     func json(file: String) -> JSONValue {
-        [
-            "file": .string(file), "todo_count": .integer(todoCount), "fingerprint": .string(label.fingerprint),
-            "made_at": .string(Timestamp.format(label.madeAtMilliseconds)),
+        var members: [(String, JSONValue)] = [
+            ("file", .string(file)), ("todo_count", .integer(todoCount)), ("fingerprint", .string(label.fingerprint)),
+            ("made_at", .string(Timestamp.format(label.madeAtMilliseconds))),
         ]
+        if let warning { members.append(warning.member) }
+        return .object(JSONObject(members))
     }
 }

@@ -6,7 +6,7 @@ struct VerifyCommand: ParsableCommand {
         "verify", "Proves that a backup is whole.",
         """
         Checks every page and row, and compares the rows with the fingerprint that the node had. Only reads the \
-        file.
+        file. Repeats the warning of 'backup', if there was one.
         """, failure: "the file is damaged or is no backup")
 
     @Argument(help: "A file that 'backup' has made.", completion: .file()) var file: String
@@ -15,5 +15,6 @@ struct VerifyCommand: ParsableCommand {
     func run() throws {
         let backup = try VerifiedBackup(file, name: file)
         try result.show("\(file) is whole: \(backup.text)", backup.json(file: file))
+        backup.warning?.show()
     }
 }

@@ -25,10 +25,14 @@ struct AdminEndpoints: Sendable {
         [
             Endpoint(.backup) { try await backup(for: $0.client) },
             Endpoint(.exportTodos) { _ in
-                try await export { try await $0.todos(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes) }
+                try await export(doubt: await parts.doubt) {
+                    try await $0.todos(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes)
+                }
             },
             Endpoint(.listRescued) { _ in
-                try await export { try await $0.rescued(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes) }
+                try await export(doubt: nil) {
+                    try await $0.rescued(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes)
+                }
             },
             Endpoint(.importTodos) { try await create($0.body.objects("todos")) },
         ] + RosterEndpoints(parts: parts).all
@@ -37,7 +41,7 @@ struct AdminEndpoints: Sendable {
     /// The copy has no name while it is sent, so its space is free however the answer ends.
     private func backup(for client: Client) async throws -> Response {
         let lease = try backups.take()
-        let snapshot = try await parts.opened.snapshot()
+        let snapshot = try await parts.opened.snapshot(doubt: await parts.doubt)
         let (file, byteCount) = try await Blocking.run {
             try snapshot.withBackup(isCancelled: { !client.isThere() || parts.isStopping }) { path in
                 (try FileHandle(forReadingFrom: URL(fileURLWithPath: path)), Int(SystemFiles().size(of: path)))
@@ -57,11 +61,12 @@ struct AdminEndpoints: Sendable {
             }
             try await writer.finish(nil)
         }
-        return Self.answer(of: .backup, body)
+        return Self.answer(of: .backup, body, doubt: snapshot.label.doubt)
     }
 
     /// A failure after the first piece breaks the answer off, which the client notices.
-    private func export(_ piece: @escaping @Sendable (Store, _ after: String?) async throws -> [Todo]) async throws
+    private func export(doubt: String?, _ piece: @escaping @Sendable (Store, _ after: String?) async throws -> [Todo])
+        async throws
         -> Response
     {
         let (lease, store) = (try exports.take(), try parts.opened)
@@ -75,7 +80,7 @@ struct AdminEndpoints: Sendable {
             lease.release()
             try await writer.finish(nil)
         }
-        return Self.answer(of: .exportTodos, body)
+        return Self.answer(of: .exportTodos, body, doubt: doubt)
     }
 
     private func create(_ objects: [JSONObject]) async throws -> Response {
@@ -91,7 +96,8 @@ struct AdminEndpoints: Sendable {
         return .json(.ok, ["created": .integer(count), "skipped": .integer(todos.count - count)])
     }
 
-    private static func lines(_ todos: [Todo]) -> ByteBuffer {
+    /// The lines of an export.
+    static func lines(_ todos: [Todo]) -> ByteBuffer {
         var lines = ByteBuffer()
         for todo in todos {
             lines.writeJSON([
@@ -104,9 +110,10 @@ struct AdminEndpoints: Sendable {
         return lines
     }
 
-    private static func answer(of operation: Operations.Operation, _ body: ResponseBody) -> Response {
+    private static func answer(of operation: Operations.Operation, _ body: ResponseBody, doubt: String?) -> Response {
         var headers: HTTPFields = [.cacheControl: "no-store"]
         headers[.contentType] = operation.answer.mediaType
+        headers[.mayLackWrites] = doubt
         return Response(status: operation.answer.status, headers: headers, body: body)
     }
 }

@@ -28,14 +28,26 @@ extension Schema {
         ])
 }
 
+extension HTTPField.Name {
+    static let mayLackWrites: Self = {
+        guard let name = Self("May-Lack-Writes") else { preconditionFailure("May-Lack-Writes is no name of a header") }
+        return name
+    }()
+}
+
 extension Operation {
+    private static let doubt = Header(
+        name: .mayLackWrites,
+        note: "The reason, if the node is not synced, or reaches none of the other replicas of its roster.")
+
     static let backup = Operation(
         id: "admin-backup", method: .post, path: "/admin/backup", tag: AdminEndpoints.tag.name,
         summary: "Make a backup",
         note:
             "The backup has every write that the node has acknowledged, and the node's fingerprint. Writes go on meanwhile. "
             + "The node needs room for a copy of its database.",
-        answer: Answer(status: .ok, note: "An SQLite database.", mediaType: "application/vnd.sqlite3"),
+        answer: Answer(
+            status: .ok, note: "An SQLite database.", mediaType: "application/vnd.sqlite3", headers: [doubt]),
         errors: [.downloadRuns], isAdmin: true)
 
     static let exportTodos = Operation(
@@ -45,7 +57,7 @@ extension Operation {
             "The todos are sent while they are read, ordered by `extern_id`. Writes during the export may show or not.",
         answer: Answer(
             status: .ok, note: "One line of JSON for each todo: `extern_id`, `todo`, `completed` and `created_at`.",
-            mediaType: "application/x-ndjson"), errors: [.downloadRuns], isAdmin: true)
+            mediaType: "application/x-ndjson", headers: [doubt]), errors: [.downloadRuns], isAdmin: true)
 
     static let importTodos = Operation(
         id: "admin-import", method: .post, path: "/admin/import", tag: AdminEndpoints.tag.name, summary: "Import todos",
