@@ -107,7 +107,9 @@ struct ConfigurationFaultTests {
     @Test(
         "What keeps others out is never empty: a template without its variable opens no node",
         arguments: [
-            ("cluster: { encrypt_key: %@ }", "cluster.encrypt_key"),
+            ("node: { http: { token: %@, tokens_file: null } }", "node.http.token"),
+            ("node: { http: { token: null, tokens_file: %@ } }", "node.http.tokens_file"),
+            ("node: { http: { token: , tokens_file: , admin_token: %@ } }", "node.http.admin_token"),
             ("node: { http: { token: %@ } }", "node.http.token"),
             ("node: { http: { tokens_file: %@ } }", "node.http.tokens_file"),
             ("node: { http: { tls: { cert: %@, key: a } } }", "node.http.tls.cert"),

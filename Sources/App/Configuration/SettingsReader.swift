@@ -9,6 +9,8 @@ struct SettingsReader {
     private(set) var faults: [ConfigurationFault] = []
     /// The settings that the file gives, with their lines from 1. A key that is `null` is not given.
     private(set) var lines: [String: Int] = [:]
+    /// Guards that may stand without a value in this file.
+    private var placeholders: Set<String> = []
 
     init(_ table: SettingsTable) { self.table = table }
 
@@ -16,10 +18,21 @@ struct SettingsReader {
     mutating func read(_ text: String, into draft: inout SettingsDraft) {
         do throws(ConfigurationFault) {
             guard let root = try YAMLDocument.compose(text) else { return }
+            placeholders = Self.placeholders(in: root)
             read(root, at: "", into: &draft)
         } catch {
             faults = [error]
         }
+    }
+
+    /// The reference file of version 0.1 has these guards without values, and so have its copies. Such a file has both
+    /// `token` and `tokens_file`, and neither as `null`. A template for later versions cannot: it would fail with its
+    /// variables set too, since the two exclude each other.
+    private static func placeholders(in root: Node) -> Set<String> {
+        let tokens = ["token", "tokens_file"]
+        let http = root["node"]?["http"]
+        guard tokens.allSatisfy({ http?[$0].map { $0.isEmpty || !$0.isAbsent } ?? false }) else { return [] }
+        return Set((tokens + ["tls.cert", "tls.key", "tls.client_ca"]).map { "node.http.\($0)" })
     }
 
     private mutating func read(_ node: Node, at path: String, into draft: inout SettingsDraft) {
@@ -76,7 +89,7 @@ struct SettingsReader {
         _ node: Node, _ setting: Setting, at path: String, into draft: inout SettingsDraft
     ) {
         let rule = setting.rule
-        if rule.isGuard, node.isEmpty {
+        if rule.isGuard, node.isEmpty, !(node.isAbsent && placeholders.contains(path)) {
             if !node.isAbsent { lines[path] = node.mark?.line ?? 0 }
             return fault(node, path, "expected \(rule.expectation), or null for none, found nothing")
         }

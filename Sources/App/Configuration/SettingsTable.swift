@@ -139,7 +139,8 @@ struct SettingsTable: Sendable {
         Setting(
             "cluster.encrypt_key", .clusterKey, default: "null",
             "The secret that all nodes share: base64 of 32 bytes. \"auto-cluster-sync -keygen\" makes one. It encrypts and authenticates "
-                + "everything that nodes send each other. Without a key a node runs only on loopback addresses, or with allow_clear."
+                + "everything that nodes send each other. An empty value is no key. Without a key a node runs only on loopback addresses, or "
+                + "with allow_clear."
         ) { $0.cluster.encryptKey = $1 },
         Setting(
             "cluster.allow_clear", .flag, default: "false",

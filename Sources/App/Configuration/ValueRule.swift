@@ -200,10 +200,11 @@ extension ValueRule<HostAndPort> {
 }
 
 extension ValueRule<ClusterKey> {
+    /// No guard, since `Settings.Cluster.clearFault` keeps a node without a key from other machines.
     static var clusterKey: Self {
         Self(
             expectation: "base64 of exactly 32 bytes (auto-cluster-sync -keygen makes one)",
-            isSecret: true, isGuard: true
+            isSecret: true, isEmptyAbsent: true
         ) { ClusterKey(base64: $0) }
     }
 }
