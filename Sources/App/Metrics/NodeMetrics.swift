@@ -27,7 +27,11 @@ enum NodeMetrics {
         .metric(
             "acs_build_info", .gauge, by: ["version", "transport"],
             "Always 1. The labels name the version of this program and the transport of the node: none for a node that stands alone."
-        ) { [Sample([BuildInfo.version, $0.transportKind ?? "none"], 1)] }
+        ) { [Sample([BuildInfo.version, $0.transportKind ?? "none"], 1)] },
+        .counters(
+            "prometheus_refused_series_total", by: "cause",
+            "Series that are left out of this page. Always 0: every metric is declared, and a scrape writes all of its series."
+        ) { _ in [("undeclared", 0), ("limit", 0)] },
     ]
 
     private static let http: [Metric<NodeFigures>] = [

@@ -55,12 +55,12 @@ package struct ClusterBenchmark: Sendable {
     /// `fleet` runs the nodes and holds their files.
     package init(_ options: Options, fleet: Fleet) { (self.options, self.fleet) = (options, fleet) }
 
-    /// Takes minutes. All its processes have ended when it returns, also after a cancellation.
+    /// Takes minutes. All its processes have ended when it returns, also after a cancellation. `name`: the command.
     package func run(
-        machine: Machine, _ progress: @escaping @Sendable (String) -> Void
+        as name: String = "cluster", machine: Machine, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> BenchmarkReport {
         try await Fleet.ending([fleet]) {
-            try await measure(BenchmarkReport("cluster", machine: machine, settings: settings), progress)
+            try await measure(BenchmarkReport(name, machine: machine, settings: settings), progress)
         }
     }
 

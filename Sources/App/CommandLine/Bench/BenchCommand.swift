@@ -10,8 +10,8 @@ struct BenchCommand: AsyncParsableCommand {
             that it works: they move by half from run to run.
             """,
         subcommands: [
-            BenchTransportsCommand.self, BenchClusterCommand.self, BenchEventsCommand.self, BenchCompareCommand.self,
-            BenchBareHandlerCommand.self,
+            BenchTransportsCommand.self, BenchClusterCommand.self, BenchStoreCommand.self, BenchEventsCommand.self,
+            BenchCompareCommand.self, BenchBareHandlerCommand.self,
         ],
         helpNames: CommandLineNames.help)
 }
