@@ -1,5 +1,6 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
 # make test     runs everything that checks this project
+# make test-upgrade   upgrades real nodes from the last release, which it builds once
 # make soak     runs chaos in virtual time until stopped
 # make fuzz     tries every decoder with a million inputs
 # make docs     writes the tables of settings and metrics into the documents
@@ -11,13 +12,16 @@
 #
 # All but clean first install what is missing.
 
-.PHONY: run test soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
+.PHONY: run test test-upgrade soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
 
 test: install-for-tests
 	scripts/check
+
+test-upgrade: build
+	AUTO_CLUSTER_SYNC=.build/release/auto-cluster-sync scripts/test-upgrade
 
 soak: install
 	scripts/soak

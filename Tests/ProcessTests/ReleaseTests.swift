@@ -1,0 +1,143 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// The files in `Tests/Releases` are from the executables of the releases: see `scripts/record-release`.
+@Suite("What earlier releases have written and offered")
+final class ReleaseTests: SingleNode {
+    /// What the node of a release showed.
+    private struct Expected: Decodable {
+        struct Keyring: Decodable {
+            var configured: String
+            var names: [String]
+        }
+
+        var todos: [Todo]
+        var rows: Int
+        var fingerprint: String
+        var keyring: Keyring?
+    }
+
+    private static let root = URL(fileURLWithPath: #filePath).appending(path: "../../..").standardized
+    private static let releases = root.appending(path: "Tests/Releases")
+    static let versions = lines(of: releases.appending(path: "releases.txt")).filter { !$0.hasPrefix("#") }
+        .map { String($0.prefix { $0 != " " }) }
+    /// Version 0.1.0 has no backups, no keyring, and no hash key of its cluster.
+    static let laterVersions = versions.filter { $0 != "0.1.0" }
+
+    private static func lines(of file: URL) -> [String] {
+        ((try? String(contentsOf: file, encoding: .utf8)) ?? "").split(separator: "\n").map(String.init)
+    }
+
+    private func expected(of version: String) throws -> Expected {
+        let file = Self.releases.appending(path: "\(version)/expected.json")
+        return try JSONDecoder().decode(Expected.self, from: Data(contentsOf: file))
+    }
+
+    private func copy(_ name: String, of version: String, to target: String) throws {
+        let file = directory.appending(path: target)
+        try FileManager.default.copyItem(at: Self.releases.appending(path: "\(version)/\(name)"), to: file)
+        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file.path)
+    }
+
+    /// Starts a node that stands alone on `node.db`, and compares it with the node of the release.
+    private func openWhole(_ version: String) async throws {
+        let (expected, rest) = (try expected(of: version), REST(client: client))
+        let node = try await run(http())
+        // Strings are equal in Swift even if their Unicode forms differ.
+        func bytes(_ todos: [Todo]) -> [[UInt8]] {
+            todos.map { Array("\($0.id) \($0.extern_id) \($0.todo) \($0.completed) \($0.created_at)".utf8) }
+        }
+        let todos = try await rest.todos()
+        #expect(bytes(todos) == bytes(expected.todos), "\(todos)")
+        #expect(expected.rows > expected.todos.count, "the file has tombstones")
+        let info = try await rest.info()
+        #expect(info.todo_count + info.collection.tombstones == expected.rows)
+        if Self.laterVersions.contains(version) { #expect(info.fingerprint == expected.fingerprint) }
+        try await rest.create("deleted", "Created again")
+        #expect(try await rest.update("edited", ["todo": "Third draft"]).todo == "Third draft")
+        node.stop()
+        try directory.command("check node.db")
+    }
+
+    @Test("the executable has every route, flag, setting and metric of each release")
+    func interface() throws {
+        let command = [Self.root.appending(path: "scripts/list-interface").path, NodeProcess.executable.path]
+        let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
+        try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
+        let present = Set(Self.lines(of: script.logFile))
+        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0"]))
+        for version in Self.versions {
+            let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
+            #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
+            let gone = released.filter { !present.contains($0) }
+            #expect(gone == [], "of \(version)")
+        }
+    }
+
+    @Test("the database of a stopped node opens whole", arguments: versions)
+    func stoppedDatabase(version: String) async throws {
+        try copy("stopped.db", of: version, to: "node.db")
+        try await openWhole(version)
+    }
+
+    @Test("the database of a killed node opens whole, with its log", arguments: versions)
+    func killedDatabase(version: String) async throws {
+        for suffix in ["", "-wal"] { try copy("killed.db\(suffix)", of: version, to: "node.db\(suffix)") }
+        try await openWhole(version)
+    }
+
+    @Test("a backup is verified and restored whole", arguments: laterVersions)
+    func backup(version: String) async throws {
+        try copy("backup.db", of: version, to: "backup.db")
+        #expect(try directory.command("verify backup.db").contains(expected(of: version).fingerprint))
+        try directory.command("restore backup.db node.db")
+        try await openWhole(version)
+    }
+
+    @Test("a keyring file overrides the configured key", arguments: laterVersions)
+    func keyring(version: String) async throws {
+        let keyring = try #require(try expected(of: version).keyring)
+        try copy("stopped.db.keyring", of: version, to: "node.db.keyring")
+        let node = try await run(
+            """
+            node:
+              { http: { host: 127.0.0.1, port: \(port) }, transport: { bind_addr: "127.0.0.1:0" }, database: { path: node.db } }
+            cluster: { seeds: [], encrypt_key: "\(keyring.configured)" }
+            """)
+        struct Report: Decodable {
+            struct Member: Decodable { var keys: [String] }
+            var members: [Member]
+        }
+        let output = try directory.command("keys list --json \(client.urlOption)")
+        #expect(keyring.names.count == 2)
+        #expect(try JSONDecoder().decode(Report.self, from: Data(output.utf8)).members.map(\.keys) == [keyring.names])
+        node.stop()
+    }
+
+    @Test("bench store takes the flags of 0.1.0, and measures")
+    func benchStore() throws {
+        try directory.command(
+            "bench store --quick --only merges,opening --rows 1000 --seconds 0.01 --directory . --json a.json")
+        struct Report: Decodable {
+            struct Table: Decodable {
+                struct Row: Decodable {
+                    var name: String
+                    var figures: [Double?]
+                }
+                var title: String
+                var rows: [Row]
+            }
+            var benchmark: String
+            var tables: [Table]
+        }
+        let report = try JSONDecoder().decode(Report.self, from: Data(contentsOf: directory.appending(path: "a.json")))
+        #expect(report.benchmark == "store" && report.tables.map(\.title) == ["1000 todos"])
+        let rate = report.tables.first?.rows.first { $0.name == "full sync: rows/s" }?.figures.first
+        #expect((rate ?? 0) ?? 0 > 0)
+        for wrong in ["--only writes", "--only creates,", "--rows 999", "--seconds 0"] {
+            let flag = wrong.prefix { $0 != " " }
+            #expect(try directory.command("bench store \(wrong)", status: 2).contains("Error: \(flag)"))
+        }
+    }
+}

@@ -1,0 +1,29 @@
+# Node 1 of a cluster of three on one machine that talks over ZeroMQ. In three terminals:
+#
+#   auto-cluster-sync -config configs/local_zmq_1.yaml
+#   auto-cluster-sync -config configs/local_zmq_2.yaml
+#   auto-cluster-sync -config configs/local_zmq_3.yaml
+#
+# reference.yaml lists every key with its default.
+
+log_level: info # debug, info, warn, error
+
+node:
+  name: zmq-1 # different on every node
+  transport:
+    kind: zmq # the same on every node
+    bind_addr: "127.0.0.1:7956" # where the other nodes reach this one, TCP
+    publish_addr: "127.0.0.1:7966" # where they hear its changes, TCP; any free port when left out
+  http:
+    host: 127.0.0.1 # this machine only; 0.0.0.0 listens on every interface
+    port: 8090 # try: curl http://localhost:8090/todos
+  database:
+    path: ./todos-zmq1.db # this node's own file; made when it is not there
+
+cluster:
+  # Where to look for the cluster. One that answers is enough; the node's own address is skipped, so that the list can be
+  # the same on every node.
+  seeds:
+    - "127.0.0.1:7956"
+    - "127.0.0.1:7957"
+    - "127.0.0.1:7958"

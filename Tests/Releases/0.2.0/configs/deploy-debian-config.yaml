@@ -1,0 +1,19 @@
+# The configuration of this node. It may hold keys, so only root and the group auto-cluster-sync can read it.
+# /usr/share/doc/auto-cluster-sync/examples/reference.yaml explains every setting. After a change:
+#
+#   auto-cluster-sync check-config /etc/auto-cluster-sync/config.yaml && systemctl restart auto-cluster-sync
+
+node:
+  http:
+    # Only this machine reaches the todos. "::" is every interface: set token and tls with it.
+    host: 127.0.0.1
+    port: 8080
+  database:
+    path: /var/lib/auto-cluster-sync/todos.db
+
+# Without this section the node stands alone. All nodes of a cluster have the same section, and different host names.
+# They reach each other at port 7946, over UDP and TCP. `auto-cluster-sync -keygen` prints a new key.
+#cluster:
+#  name: todos
+#  seeds: ["todo-a.example:7946", "todo-b.example:7946", "todo-c.example:7946"]
+#  encrypt_key: KEY

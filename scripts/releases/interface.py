@@ -1,0 +1,98 @@
+"""The names that users of an executable rely on, as the executable itself tells them. One name is one line."""
+import json, pathlib, re, subprocess, tempfile
+from typing import Any, Iterator
+
+from .nodes import PATIENCE_SECONDS, Node, require, run, start_cluster
+
+METHODS: list[str] = ["get", "head", "post", "put", "patch", "delete", "options"]
+# Not every release has these in its OpenAPI document.
+PAGES: list[str] = ["/", "/docs", "/metrics", "/openapi.json", "/openapi.yaml"]
+# The values of these labels differ between nodes or builds.
+OPEN_LABELS: set[str] = {"peer", "version", "transport", "le"}
+
+
+def interface(executable: str) -> list[str]:
+    with tempfile.TemporaryDirectory(prefix="acs-interface-") as name:
+        directory = pathlib.Path(name)
+        lines = set(flags(json.loads(run(executable, "--experimental-dump-help"))["command"], []))
+        lines.update(settings(executable, directory / "settings.yaml", []))
+        # Some metrics have series only on a node with a peer.
+        with Node(directory, "one") as one, Node(directory, "two") as two:
+            start_cluster([one, two], executable)
+            lines.update(routes(one.ask("GET", "/openapi.json")))
+            lines.update(f"route GET {path}" for path in PAGES if one.request("GET", path)[0] == 200)
+            lines.update(metrics(one.metrics()))
+    return sorted(lines)
+
+
+def flags(command: dict[str, Any], path: list[str]) -> Iterator[str]:
+    """Commands, and each spelling of their flags."""
+    if path:
+        yield " ".join(["command", *path])
+    for argument in command.get("arguments", []):
+        for name in argument.get("names", []):
+            yield " ".join(["flag", *path, ("--" if name["kind"] == "long" else "-") + name["name"]])
+    for subcommand in command.get("subcommands", []):
+        yield from flags(subcommand, [*path, subcommand["commandName"]])
+
+
+def settings(executable: str, file: pathlib.Path, path: list[str]) -> Iterator[str]:
+    """The settings below a path. The executable answers an unknown key of a section with the keys that it knows."""
+    content: dict[str, Any] = {"unknown": 1}
+    for name in reversed(path):
+        content = {name: content}
+    file.write_text(json.dumps(content))
+    result = subprocess.run([executable, "-config", file], capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    require(result.returncode == 2, f"{content} is no fault of a configuration: {result.stderr}")
+    known = re.search(r"unknown key; expected one of ([\w, ]+)", result.stderr)
+    if not known:
+        yield "setting " + ".".join(path)
+        return
+    for name in known[1].split(", "):
+        yield from settings(executable, file, [*path, name])
+
+
+def routes(document: dict[str, Any]) -> Iterator[str]:
+    """Routes with their parameters, their statuses of success, and the JSON fields of requests and answers."""
+    def resolved(part: dict[str, Any]) -> dict[str, Any]:
+        while "$ref" in part:
+            target = document
+            for name in part["$ref"].split("/")[1:]:
+                target = target[name]
+            part = target
+        return part
+
+    def fields(schema: dict[str, Any], prefix: str) -> Iterator[str]:
+        schema = resolved(schema)
+        for name, inner in schema.get("properties", {}).items():
+            yield prefix + name
+            yield from fields(inner, f"{prefix}{name}.")
+        parts = [part for kind in ["oneOf", "anyOf", "allOf"] for part in schema.get(kind, [])]
+        for part in parts + ([schema["items"]] if "items" in schema else []):
+            yield from fields(part, prefix)
+
+    def body(message: dict[str, Any]) -> Iterator[str]:
+        return fields(resolved(message).get("content", {}).get("application/json", {}).get("schema", {}), "")
+
+    for path, item in document["paths"].items():
+        for method in filter(item.__contains__, METHODS):
+            route, operation = f"route {method.upper()} {path}", item[method]
+            yield route
+            for parameter in map(resolved, item.get("parameters", []) + operation.get("parameters", [])):
+                yield f"{route} takes {parameter['in']} {parameter['name']}"
+            yield from (f"{route} takes field {field}" for field in body(operation.get("requestBody", {})))
+            for status, answer in operation["responses"].items():
+                if status.startswith("2"):
+                    yield f"{route} answers {status}"
+                    yield from (f"{route} answers {status} {field}" for field in body(answer))
+
+
+def metrics(text: str) -> Iterator[str]:
+    """Metrics with their types, their labels, and the fixed values of those."""
+    for line in text.splitlines():
+        if line.startswith("# TYPE "):
+            name, kind = line.split()[2:]
+            yield f"metric {name} {kind}"
+        elif not line.startswith("#"):
+            for label, value in re.findall(r'[{,](\w+)="([^"]*)"', line):
+                yield f"metric {name} by {label}" + ("" if label in OPEN_LABELS else f" {value}")

@@ -1,0 +1,160 @@
+"""Real nodes of any release on 127.0.0.1."""
+import http.client, json, pathlib, re, signal, subprocess, time, urllib.parse
+from typing import Any, Callable
+
+from walks.nodes import ROOT, free_port
+
+# A debug build on a busy machine needs a part of this.
+PATIENCE_SECONDS: float = 90
+# A request may have been carried out or not.
+NO_ANSWER: tuple[type[Exception], ...] = (OSError, http.client.HTTPException)
+
+
+class Failure(Exception):
+    """A promise is broken, or a step cannot be taken."""
+
+
+def require(condition: object, complaint: str) -> None:
+    if not condition:
+        raise Failure(complaint)
+
+
+def eventually(claim: str, condition: Callable[[], object]) -> None:
+    end = time.monotonic() + PATIENCE_SECONDS
+    while not condition():
+        require(time.monotonic() < end, f"not within {PATIENCE_SECONDS:.0f} s: {claim}")
+        time.sleep(0.02)
+
+
+def run(executable: str, *arguments: object, text: str = "") -> str:
+    """The standard output of a command, which has to succeed. `text` is its input."""
+    command = [executable, *map(str, arguments)]
+    result = subprocess.run(command, input=text, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    require(result.returncode == 0, f"{' '.join(command)} ended with {result.returncode}: {result.stderr}")
+    return result.stdout
+
+
+def build_released(*version: str) -> str:
+    """The executable of a release, by default of the last one. The first call builds it."""
+    result = subprocess.run([ROOT / "scripts" / "build-released", *version], stdout=subprocess.PIPE, text=True)
+    require(result.returncode == 0, "the released executable could not be built")
+    return result.stdout.strip()
+
+
+def todo_path(key: str) -> str:
+    return "/todos/by-extern-id/" + urllib.parse.quote(key, safe="")
+
+
+class Node:
+    """One node of a cluster. Its files and ports outlive its processes. A `with` statement kills the last one."""
+
+    def __init__(self, directory: pathlib.Path, name: str, transport: str = "udp", key: str | None = None) -> None:
+        self.name, self.port, self.address = name, free_port(), f"127.0.0.1:{free_port()}"
+        self.url = f"http://127.0.0.1:{self.port}"
+        self.database, self.configuration, self.log = (directory / f"{name}.{kind}" for kind in ["db", "yaml", "log"])
+        self.process: subprocess.Popen[bytes] | None = None
+        # Every release has these settings.
+        self.settings: dict[str, Any] = {
+            "node": {
+                "name": name, "http": {"host": "127.0.0.1", "port": self.port},
+                "transport": {"kind": transport, "bind_addr": self.address}, "database": {"path": str(self.database)},
+            },
+            "cluster": {"seeds": [], "encrypt_key": key},
+        }
+
+    def __enter__(self) -> "Node":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.kill()
+
+    def start(self, executable: str) -> None:
+        self.configuration.write_text(json.dumps(self.settings))
+        self.configuration.chmod(0o600)
+        with self.log.open("a") as log:
+            self.process = subprocess.Popen([executable, "-config", self.configuration], stdout=log, stderr=log)
+
+    def stop(self) -> None:
+        assert self.process
+        self.process.send_signal(signal.SIGTERM)
+        self.await_end()
+
+    def await_end(self) -> None:
+        process = self.process
+        assert process
+        eventually(f"{self.name} ends", lambda: process.poll() is not None)
+        require(process.returncode == 0, f"{self.name} ended with {process.returncode}")
+
+    def kill(self) -> None:
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+    def request(self, method: str, path: str, body: object = None) -> tuple[int, bytes]:
+        """Status and body of the answer. Raises one of `NO_ANSWER`."""
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS)
+        try:
+            if body is None:
+                connection.request(method, path)
+            else:
+                connection.request(method, path, json.dumps(body).encode(), {"Content-Type": "application/json"})
+            answer = connection.getresponse()
+            return answer.status, answer.read()
+        finally:
+            connection.close()
+
+    def ask(self, method: str, path: str, body: object = None) -> Any:
+        """The JSON of an answer, which has to be a success."""
+        status, content = self.request(method, path, body)
+        require(status < 300, f"{self.name} answered {method} {path} with {status}: {content!r}")
+        return json.loads(content or "null")
+
+    def has(self, key: str) -> bool:
+        return self.request("GET", todo_path(key))[0] == 200
+
+    def info(self) -> Any:
+        return self.ask("GET", "/health/info")
+
+    def await_synced(self) -> None:
+        """Returns as soon as the node says that it is ready and synced."""
+        def is_synced() -> bool:
+            require(self.process and self.process.poll() is None, f"{self.name} has ended: {self.log.read_text()}")
+            try:
+                status, content = self.request("GET", "/health/info")
+            except NO_ANSWER:
+                return False
+            return status == 200 and all(json.loads(content)[name] for name in ["ready", "synced"])
+
+        eventually(f"{self.name} is ready and synced", is_synced)
+
+    def metrics(self) -> str:
+        return self.request("GET", "/metrics")[1].decode()
+
+    def total(self, pattern: str) -> float:
+        """The sum of all series whose names match. There has to be one."""
+        values = re.findall(rf"^(?:{pattern})(?:{{.*}})? (\S+)$", self.metrics(), re.MULTILINE)
+        require(values, f"{self.name} has no metric {pattern}")
+        return sum(map(float, values))
+
+
+def start_cluster(nodes: list[Node], executable: str) -> None:
+    """Starts empty nodes that are each other's seeds, and waits until they are synced."""
+    for node in nodes:
+        node.settings["cluster"]["seeds"] = [seed.address for seed in nodes]
+        node.start(executable)
+    await_whole(nodes)
+
+
+def await_whole(nodes: list[Node]) -> None:
+    """Waits until the nodes are synced, and each sees the others alive."""
+    def alive(node: Node) -> set[str]:
+        return {member["name"] for member in node.info()["members"] if member["status"] == "alive"}
+
+    names = {node.name for node in nodes}
+    for node in nodes:
+        node.await_synced()
+    eventually("all nodes see each other alive", lambda: all(alive(node) == names for node in nodes))
+
+
+def await_equal(nodes: list[Node]) -> None:
+    eventually("the fingerprints are equal", lambda: len({node.info()["fingerprint"] for node in nodes}) == 1)
