@@ -127,10 +127,10 @@ cluster:
   # every attempt, tries again for ever, and skips its own address.
   seeds:
 
-  # true: if no other node answers within two seconds, this node begins the cluster. Use it for the first start of a new
-  # cluster, and remove it afterwards. false: a new, empty database waits for its seeds up to join_timeout, since they
-  # may hold data. A node with data serves as soon as all seeds refuse, and says that it is not synced until
-  # join_timeout is over.
+  # true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced.
+  # Use it for the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its
+  # seeds up to join_timeout, since they may hold data, and is not synced before each of them or a synced member has
+  # answered.
   bootstrap: false
 
   # Seconds that a node waits at its start for seeds that do not answer.
@@ -140,7 +140,7 @@ cluster:
   sync_timeout: 30
 
   # Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 604800 is a week.
-  # More than half of the members must run. null: only the command evict does that.
+  # The running members must outnumber the failed ones. null: only the command evict does that.
   member_retention: null
 
   # Seconds without a word from any other member after which the node says that it is not ready, so that balancers avoid
@@ -149,8 +149,8 @@ cluster:
   max_staleness: null
 
   # The secret that all nodes share: base64 of 32 bytes. "auto-cluster-sync -keygen" makes one. It encrypts and
-  # authenticates everything that nodes send each other. Without a key a node runs only on loopback addresses, or with
-  # allow_clear.
+  # authenticates everything that nodes send each other. An empty value is no key. Without a key a node runs only on
+  # loopback addresses, or with allow_clear.
   encrypt_key: null
 
   # true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then

@@ -18,7 +18,7 @@ struct MetricsTests {
     func names() {
         let metrics = NodeMetrics.all
         for metric in metrics {
-            #expect(metric.name.wholeMatch(of: /(acs|http|process)(_[a-z]+)+/) != nil, "\(metric.name)")
+            #expect(metric.name.wholeMatch(of: /(acs|http|process|prometheus)(_[a-z]+)+/) != nil, "\(metric.name)")
             #expect((metric.kind == .counter) == metric.name.hasSuffix("_total"), "\(metric.name)")
             #expect(metric.help.hasSuffix("."), "\(metric.name)")
         }

@@ -99,7 +99,8 @@ struct UpgradeTests {
             world.restart(upgraded, speaking: latest)
             for index in 0..<3 { try write(.create(text: "x"), "\(upgraded)-\(index)", on: index, in: world) }
             try #require(world.reach(within: .seconds(40)) { $0.isWhole })
-            #expect(!keys(0, in: world).contains("\(upgraded)-2") && !keys(2, in: world).contains("\(upgraded)-0"))
+            // Changes have one layout in both versions, so some arrive before their sender knows of the upgrade.
+            #expect(!keys(2, in: world).contains("\(upgraded)-0"))
             let isClaimed = world.reach(within: .seconds(60)) { world in
                 world.nodes.contains { $0.process?.core.replication.isSynced == true }
             }
