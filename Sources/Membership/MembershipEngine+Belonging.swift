@@ -42,7 +42,7 @@ extension MembershipEngine {
     }
 
     /// The founded cluster of this node's members, until this node has taken it over.
-    private var joinedCluster: ClusterTag? {
+    var joinedCluster: ClusterTag? {
         table.liveCount > 0 && local.cluster?.isFounded == false ? own.joinedCluster : nil
     }
 

@@ -126,7 +126,8 @@ extension MembershipEngine {
     /// has not noticed their restart.
     private mutating func askWhoProbes(_ peer: PeerAddress) {
         let isCurious =
-            local.cluster?.isFounded == false && table.count <= ClusterSize.maxPromptPeers && !isAsking
+            local.cluster?.isFounded == false && joinedCluster == nil && table.count <= ClusterSize.maxPromptPeers
+            && !isAsking
             && table.livingSlot(at: peer) == nil
         guard !isLeaving, table.liveCount == 0 || isCurious, LocalMember.isUsable(address: peer), !local.isOwn(peer),
             prober.mayAskBack(at: clock.time)

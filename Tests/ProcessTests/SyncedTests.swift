@@ -134,8 +134,8 @@ struct SyncedTests {
         try cluster.stop(0)
         try cluster.removeDatabase(0)
         try cluster.start(0)
-        try await cluster.converged(count: 2, within: .seconds(30))
         try await cluster.areAllSynced()
+        try await cluster.converged(count: 2, within: .seconds(30))
     }
 }
 

@@ -70,6 +70,7 @@ struct FirstSyncTests {
     @Test("if all peers leave without a heartbeat, the node opens after the timeout and says that it is not synced")
     func allGo() {
         var engine = joinedEngine(peers: [2])
+        engine.knows([2])
         _ = engine.setPeers([], at: milliseconds(200))
         #expect(!run(&engine, to: milliseconds(29_000)).contains { $0 == .emit(.becameReady(isSynced: true)) })
         #expect(!engine.isReady)

@@ -255,6 +255,7 @@ struct ReplicationEngineTests {
     @Test("if the donor leaves during the first sync, the node opens after the timeout and says that it is not synced")
     func donorGone() {
         var engine = startingEngine(heard: [2])
+        engine.knows([2])
         _ = engine.beginFirstSync(at: .zero)
         _ = engine.walkFailed(with: NodeID(2), .exchange(.closed), at: milliseconds(700))
         _ = engine.setPeers([], at: milliseconds(800))
@@ -266,6 +267,8 @@ struct ReplicationEngineTests {
     @Test("a joined node without replicating peers opens soon and says that it is not synced")
     func nobodyToSyncFrom() {
         var engine = TestedEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)
+        engine.summary = TreeSummary(root: 1, count: 1)
+        engine.knows([2])
         _ = engine.beginFirstSync(at: .zero)
         #expect(runUntil(milliseconds(600), &engine).contains(.emit(.becameReady(isSynced: false))))
     }

@@ -21,6 +21,12 @@ struct TestedEngine {
         return engine.open(summary: summary, at: now)
     }
 
+    /// These nodes are replicas, whether they run or not.
+    mutating func knows(_ nodes: [UInt64]) {
+        let members = nodes.map { Roster.Replica(nodeID: NodeID($0), name: "node-\($0)") }
+        engine.setMembers(members, local: Roster.Replica(nodeID: engine.own.id.origin, name: "own"))
+    }
+
     mutating func beginFirstSync(at now: EngineInstant) -> [Effect] {
         engine.beginFirstSync(summary: summary, at: now)
     }

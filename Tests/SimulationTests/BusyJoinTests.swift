@@ -14,6 +14,7 @@ struct BusyJoinTests {
         var options = WorldOptions()
         (options.nodeCount, options.transport) = (count, transport)
         let world = World(options, seed: seed)
+        world.removedSeeds = [2]
         for index in 0..<2 { world.start(index) }
         #expect(world.reach(within: .seconds(40)) { $0.nodes[1].process?.core.replication.isSynced == true })
         for number in 0..<writeCount {

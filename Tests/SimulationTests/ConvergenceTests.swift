@@ -25,6 +25,7 @@ struct ConvergenceTests {
     @Test("A node that starts under writes lacks nothing once it is open", arguments: TransportKind.allCases, 1...10)
     func startsUnderWrites(transport: TransportKind, seed: UInt64) {
         let world = started(5, transport, seed: seed)
+        #expect(world.reach(within: .seconds(10)) { $0.areFounded })
         world.kill(4)
         world.run(until: world.now + .seconds(6))
         world.start(4)

@@ -161,7 +161,7 @@ struct DoubtfulFloorTests {
             scene.run(seconds: 8)
             scene.world.discardDatabase(of: index, for: nil)
             scene.world.nodes[index].rename(isBack: false)
-            if areKilled { scene.world.nodes[index].changeAddress() }
+            if areKilled, index > 0 { scene.world.nodes[index].changeAddress() }
             scene.world.start(index)
             try scene.until { $0.isSynced(index) }
         }

@@ -134,6 +134,12 @@ struct HistoryTests {
         #expect(scene.keys(0).contains("deleted") == wasAwaited)
         scene.world.nodes[2].isGone = true
         scene.world.mend([3])
+        if !wasAwaited {
+            // The joiner was synced and never out, so it waits for the operator.
+            scene.run(seconds: 20)
+            #expect(scene.keys(3).contains("deleted"))
+            scene.evict(3, on: 0)
+        }
         scene.ends(with: ["first", "second"], rescued: wasAwaited ? 0 : 1)
     }
 

@@ -156,12 +156,16 @@ struct SimulateRunCommand: AsyncParsableCommand {
     private static func describe(_ result: Run.Result) -> String {
         let healed = result.healedAfter.map { "\($0.inSeconds.short) s" } ?? "never"
         let trace = String(result.fingerprint, radix: 16)
-        return "seed \(result.seed): \(result.violations.count) violations, \(result.acknowledgedCount) acknowledged, "
-            + "\(result.exemptedCount) exempt, \(result.stats.faults) faults, \(result.stats.crashes) crashes, "
-            + "\(result.stats.packets) packets, \(result.stats.walks) walks, "
-            + "\(result.stats.rounds) rounds, \(result.stats.entries) entries, \(result.stats.rescued) rescued, "
-            + "\(result.stats.disputes) disputes, healed after \(healed), "
-            + spread(result) + "trace " + String(repeating: "0", count: 16 - trace.count) + trace
+        let stats = result.stats
+        let counts: [(count: Int, noun: String)] = [
+            (result.violations.count, "violations"), (result.acknowledgedCount, "acknowledged"),
+            (result.exemptedCount, "exempt"), (stats.faults, "faults"), (stats.crashes, "crashes"),
+            (stats.packets, "packets"), (stats.walks, "walks"), (stats.rounds, "rounds"), (stats.entries, "entries"),
+            (stats.rescued, "rescued"), (stats.disputes, "disputes"),
+        ]
+        let list = counts.map { "\($0.count) \($0.noun)" }.joined(separator: ", ")
+        let padding = String(repeating: "0", count: 16 - trace.count)
+        return "seed \(result.seed): \(list), healed after \(healed), \(spread(result))trace \(padding)\(trace)"
     }
 
     private static func spread(_ result: Run.Result) -> String {

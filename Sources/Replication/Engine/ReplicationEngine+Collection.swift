@@ -70,9 +70,8 @@ extension ReplicationEngine {
         if collection.admission.past != .member, isSynced, peersAgree(at: now), !missesNodes {
             collection.admission.noteAgreement()
         }
-        let hasCompared = !proof.holds && isReady && closure == nil && hasComparedWithPeers
         let amendment = collection.keeper.amendment(
-            of: collection.state, table, isSynced: mayLead, hasCompared: hasCompared,
+            of: collection.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent,
             wallMilliseconds: collection.wallMilliseconds, at: now)
         return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
     }
@@ -93,8 +92,16 @@ extension ReplicationEngine {
         }
     }
 
-    /// A node that may lack rows must not raise the floor over them.
-    private var mayLead: Bool { isSynced && collection.admission.outSince == nil }
+    /// A node that may lack rows of a replica must not raise the floor over them. A missing seed is no replica, and the
+    /// tombstones of a node that waits for one must not pile up.
+    private var mayLead: Bool {
+        collection.admission.outSince == nil && (isSynced || (lacksOnlyAbsent && missingReplicas.isEmpty))
+    }
+
+    /// Whether the proof waits for absent nodes alone.
+    private var lacksOnlyAbsent: Bool {
+        !proof.holds && isReady && closure == nil && !isLeaving && !surroundings.isAsking && hasComparedWithPeers
+    }
 
     /// A peer of version 1 counts even if it was evicted. It cannot return to the roster, and takes writes all the same.
     var otherReplicas: [Roster.Replica] {

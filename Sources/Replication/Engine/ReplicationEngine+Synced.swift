@@ -79,7 +79,7 @@ extension ReplicationEngine {
         if let next { wantWalk(with: next, notBefore: table.state(next).plan.notBeforeForRoot, at: now) }
     }
 
-    private var missingReplicas: [Roster.Replica] { collection.keeper.missing(in: collection.state.roster, table) }
+    var missingReplicas: [Roster.Replica] { collection.keeper.missing(in: collection.state.roster, table) }
 
     private mutating func giveProof() -> [Effect] {
         proof.give()

@@ -8,7 +8,8 @@ extension World {
     /// For a new database: the seeds, running or not, that have rows.
     func fullSeeds(beside node: SimulatedNode) -> [Int] {
         guard node.replica.summary.count == 0, !node.replica.cluster.isFounded else { return [] }
-        return present.filter { $0.index != node.index && isSeed($0.index) && isFull($0) }.map(\.index)
+        return present.filter { $0.index != node.index && isFull($0) }.map(\.index)
+            .filter { isSeed($0) && !removedSeeds.contains($0) }
     }
 
     private func isFull(_ node: SimulatedNode) -> Bool {
