@@ -209,7 +209,7 @@ let package = Package(
         .testTarget(
             name: "StoreTests",
             dependencies: [
-                "CSQLite", "Membership", "Replication", "Simulation", "Store", "TestSupport", "Transport",
+                "CSQLite", "Membership", "Replication", "Runtime", "Simulation", "Store", "TestSupport", "Transport",
             ],
             swiftSettings: strict),
         .testTarget(

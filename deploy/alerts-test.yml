@@ -99,6 +99,28 @@ tests:
         eval_time: 9m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
+  - name: DiskHangs
+    interval: 15s
+    input_series:
+      - { series: 'acs_store_disk_fault{instance="bad", cause="hanging"}', values: 0x16 1x8 }
+      - { series: 'acs_store_disk_fault{instance="brief", cause="hanging"}', values: 0x18 1 0x5 }
+      - { series: 'acs_store_disk_fault{instance="full", cause="full"}', values: 1x24 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="DiskHangs", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: LogGrows
+    interval: 1m
+    input_series:
+      - { series: 'acs_store_log_bytes{instance="bad"}', values: 70000000+1000000x15 }
+      - { series: 'acs_store_log_bytes{instance="reused"}', values: 67108864x15 }
+      - { series: 'acs_store_log_bytes{instance="backup"}', values: 16000000x9 90000000x5 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="LogGrows", alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
   - name: StoreFails
     interval: 1m
     input_series:

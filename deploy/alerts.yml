@@ -66,6 +66,22 @@ groups:
           summary: "{{ $labels.instance }} refuses writes, since its disk is full."
           description: Make room. The node needs no restart.
 
+      # A slow disk hangs again and again, and answers in between.
+      - alert: DiskHangs
+        expr: max by (job, instance) (avg_over_time(acs_store_disk_fault{cause="hanging"}[2m])) > 0.25
+        labels: { severity: critical }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} does not answer."
+          description: The node fails writes, and is not ready. Check its disk. The node needs no restart.
+
+      - alert: LogGrows
+        expr: acs_store_log_bytes > 64 * 1024 * 1024
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The write-ahead log of {{ $labels.instance }} has grown to {{ $value | humanize1024 }}B."
+          description: Another program keeps a read transaction open. End it, or the log fills the disk.
+
       # A node without clients answers no 507.
       - alert: StoreFails
         expr: max by (job, instance) (acs_replication_obstacles{cause="store"}) > 0

@@ -261,6 +261,11 @@ struct ReplicationExchanges: Sendable {
         if case .following(var walking, let served) = talk, let turn = walking.storeFailed() {
             return follow(turn, id, walking, served, &engine, from: peer, at: now, &out)
         }
+        if case .following = talk {
+            // Without an answer the peer would blame the network.
+            close(id, sending: [WalkMessage.refusal(.busy).encoded()], at: now, &out)
+            return out.append(.emit(.serveFailed(peer, .store)))
+        }
         if case .leading(let donor, var walking?) = talk, case .step(let step)? = walking.storeFailed() {
             return follow(step, id, .leading(donor, walking), at: now, &out)
         }

@@ -12,4 +12,7 @@ package final class AtomicFlag: Sendable {
 
     /// Sets the flag, or clears it. May be called more than once.
     package func set(_ isSet: Bool = true) { value.store(isSet, ordering: .releasing) }
+
+    /// Sets the flag. Returns `true` to the one caller that found it clear.
+    package func setFirst() -> Bool { !value.exchange(true, ordering: .acquiringAndReleasing) }
 }

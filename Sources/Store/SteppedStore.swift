@@ -75,30 +75,33 @@ package final class SteppedStore {
     }
 
     // MARK: Writing. Each request waits for a transaction, or fails at once with `overloaded` or `tooLarge`.
+    // A request that `watchDisk` has given up may get further answers.
 
     /// See `Store.create`. `reply` also gets the attempts, one for each transaction that tried the write.
+    /// `arrival`: the wall time in milliseconds at which the write has arrived; `nil`: that of its commit counts.
     package func create(
-        externID: String, text: String, then reply: @escaping (Result<CreateOutcome, StoreError>, [Attempt]) -> Void
+        externID: String, text: String, arrival: Int64? = nil,
+        then reply: @escaping (Result<CreateOutcome, StoreError>, [Attempt]) -> Void
     ) {
-        submit(externID, reply) { () throws(StoreError) in try .create(externID: externID, text: text) }
+        submit(externID, arrival, reply) { () throws(StoreError) in try .create(externID: externID, text: text) }
     }
 
     /// See `Store.update`. `reply` also gets the attempts, as for `create`.
     package func update(
-        externID: String, text: String?, isCompleted: Bool?, if condition: TodoCondition?,
+        externID: String, text: String?, isCompleted: Bool?, if condition: TodoCondition?, arrival: Int64? = nil,
         then reply: @escaping (Result<Todo?, StoreError>, [Attempt]) -> Void
     ) {
-        submit(externID, reply) { () throws(StoreError) in
+        submit(externID, arrival, reply) { () throws(StoreError) in
             try .update(.externID(externID), text: text, isCompleted: isCompleted, if: condition)
         }
     }
 
     /// See `Store.delete`. `reply` also gets the attempts, as for `create`.
     package func delete(
-        externID: String, if condition: TodoCondition?,
+        externID: String, if condition: TodoCondition?, arrival: Int64? = nil,
         then reply: @escaping (Result<Bool, StoreError>, [Attempt]) -> Void
     ) {
-        submit(externID, reply) { .delete(.externID(externID), if: condition) }
+        submit(externID, arrival, reply) { .delete(.externID(externID), if: condition) }
     }
 
     /// See `Store.merge`.
@@ -136,14 +139,14 @@ package final class SteppedStore {
     /// Submits the write, and notes the row before and after it. The attempts of failed transactions are reported too:
     /// after an `ioError` their writes may be in the file.
     private func submit<Value: Sendable>(
-        _ externID: String, _ reply: @escaping (Result<Value, StoreError>, [Attempt]) -> Void,
+        _ externID: String, _ arrival: Int64?, _ reply: @escaping (Result<Value, StoreError>, [Attempt]) -> Void,
         _ make: () throws(StoreError) -> TodoWrite<Value>
     ) {
         let write: TodoWrite<Value>
         do throws(StoreError) { write = try make() } catch { return reply(.failure(error), []) }
         let key = ByteString(externID)
         var attempts: [Attempt] = []
-        let request = LocalWrite(bytes: write.bytes, reply: { reply($0, attempts) }) {
+        let request = LocalWrite(bytes: write.bytes, arrival: arrival ?? .max, reply: { reply($0, attempts) }) {
             (core: WriterCore) throws(StoreError) -> Value in
             let before = try core.rows.row(key: key)
             let count = core.rows.changes.local.count
@@ -186,7 +189,11 @@ package final class SteppedStore {
         let work = batch
         batch = []
         if !work.isEmpty { opened.core.process(work) }
+        opened.queue.noteFinished()
     }
+
+    /// See `Store.watchDisk`. The disk hangs while the caller does not commit the transaction under way.
+    package func watchDisk() { opened.queue.watch() }
 
     /// Ends cleanly: writes the waiting requests, and moves the log into the database.
     package func close() {

@@ -45,17 +45,18 @@ extension Store {
     /// Creates rescued todos again, as new writes of this node: the named ones, or all for `nil`. A todo whose `externID`
     /// exists stays among the rescued ones. Returns the number of created todos. After an error some may be created.
     package func restoreRescued(_ externIDs: [String]?) async throws(StoreError) -> Int {
-        try await releaseRescued(externIDs, restores: true)
+        try await releaseRescued(externIDs, restores: true, arrival: wallClock().milliseconds)
     }
 
     /// Discards rescued todos: the named ones, or all for `nil`. Returns their number. After an error some may be gone.
     package func dropRescued(_ externIDs: [String]?) async throws(StoreError) -> Int {
-        try await releaseRescued(externIDs, restores: false)
+        try await releaseRescued(externIDs, restores: false, arrival: wallClock().milliseconds)
     }
 
-    private func releaseRescued(_ externIDs: [String]?, restores: Bool) async throws(StoreError) -> Int {
+    private func releaseRescued(_ externIDs: [String]?, restores: Bool, arrival: Int64) async throws(StoreError) -> Int
+    {
         if let externIDs {
-            return try await write { (core) throws(StoreError) in
+            return try await write(arrival: arrival) { (core) throws(StoreError) in
                 try core.rows.releaseRescued(externIDs, restores: restores, core.database.connection)
             }
         }
@@ -63,7 +64,7 @@ extension Store {
         while true {
             let page = try await rescued(afterExternID: last, maxBytes: 64 << 10).map(\.externID)
             guard let next = page.last else { return count }
-            count += try await releaseRescued(page, restores: restores)
+            count += try await releaseRescued(page, restores: restores, arrival: arrival)
             last = next
         }
     }

@@ -23,6 +23,7 @@ extension Store {
         }
         return Store(
             path: opened.path, files: configuration.files, nodeID: opened.nodeID, streamStart: opened.streamStart,
-            committed: opened.committed, rows: opened.rows, writer: writer, readers: pool)
+            committed: opened.committed, rows: opened.rows, writer: writer, readers: pool,
+            wallClock: configuration.wallClock)
     }
 }

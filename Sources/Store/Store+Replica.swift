@@ -5,7 +5,7 @@ extension Store {
     /// them. If it fails, some of these may be committed. Merging the rows again is harmless.
     package func merge(_ rows: [EncodedRow], from floor: Floor = Floor()) async throws(StoreError) -> MergeOutcome {
         let result: Result<MergeOutcome, StoreError> = await withCheckedContinuation { continuation in
-            writer.queue.submit(MergeRequest(rows: rows, from: floor) { continuation.resume(returning: $0) })
+            writer.queue.submit(MergeRequest(rows: rows, from: floor, reply: FirstAnswer(continuation).take))
         }
         return try result.get()
     }

@@ -5,7 +5,7 @@ package import Transport
 /// The todos of this node in one SQLite file. Every write is durable before it is acknowledged.
 ///
 /// One thread writes, and shares each commit among all waiting requests. Other threads read, and never wait for the
-/// writer. A write is carried out even if its task is cancelled.
+/// writer. A write is carried out even if its task is cancelled. It is stamped with the time of its arrival.
 package final class Store: ReplicaStore, Sendable {
     /// The random id of this database, which it has from the beginning. It is the origin in all stamps of this node.
     package let nodeID: NodeID
@@ -18,14 +18,16 @@ package final class Store: ReplicaStore, Sendable {
     /// The path of the file: absolute and without symbolic links.
     package let path: String
     private let files: any FileSystem
+    let wallClock: @Sendable () -> WallReading
     let rows: IndexedRows
     let writer: Writer
     let readers: ReaderPool
 
     init(
         path: String, files: any FileSystem, nodeID: NodeID, streamStart: UInt64, committed: BatchQueue<EncodedRow>,
-        rows: IndexedRows, writer: Writer, readers: ReaderPool
+        rows: IndexedRows, writer: Writer, readers: ReaderPool, wallClock: @escaping @Sendable () -> WallReading
     ) {
+        self.wallClock = wallClock
         self.path = path
         self.files = files
         self.nodeID = nodeID
@@ -158,30 +160,30 @@ package final class Store: ReplicaStore, Sendable {
     }
 
     func write<Value>(_ write: TodoWrite<Value>) async throws(StoreError) -> Value {
-        try await self.write(bytes: write.bytes, write.body)
+        try await self.write(bytes: write.bytes, arrival: wallClock().milliseconds, write.body)
     }
 
     /// Runs `body` in a transaction that it may share with other requests, and waits until that is durable. `bytes`:
-    /// the size of the data in `body`, for the limit of waiting bytes.
+    /// the size of the data in `body`, for the limit of waiting bytes. `arrival`: see `LocalRequest.arrival`.
     func write<Value: Sendable>(
-        bytes: Int = 0, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
+        bytes: Int = 0, arrival: Int64? = nil, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
     ) async throws(StoreError) -> Value {
-        try await run(bytes, body) { writer.queue.submit($0) }
+        try await run(bytes, arrival, body) { writer.queue.submit($0) }
     }
 
     /// Runs `body` on the writer's thread, between two transactions.
     func chore<Value: Sendable>(
         _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value
     ) async throws(StoreError) -> Value {
-        try await run(0, body) { writer.queue.submit(chore: $0) }
+        try await run(0, nil, body) { writer.queue.submit(chore: $0) }
     }
 
     private func run<Value: Sendable>(
-        _ bytes: Int, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value,
+        _ bytes: Int, _ arrival: Int64?, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value,
         submit: (any LocalRequest) -> Void
     ) async throws(StoreError) -> Value {
         let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
-            submit(LocalWrite(bytes: bytes, reply: { continuation.resume(returning: $0) }, body))
+            submit(LocalWrite(bytes: bytes, arrival: arrival, reply: FirstAnswer(continuation).take, body))
         }
         return try result.get()
     }

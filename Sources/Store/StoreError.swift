@@ -1,7 +1,7 @@
 /// An error of the database.
 ///
 /// Errors of `Store.open` leave the file as it was. After an error, nothing of a write is visible. Only after an
-/// `ioError` may the write appear after a crash, since the disk did not say how much of it was done.
+/// `ioError` or `diskHangs` may the write appear later, since the disk did not say how much of it was done.
 package enum StoreError: Error, Hashable, Sendable {
     /// The file or its directory is missing, not writable, or no regular file; or the system is out of threads. A retry
     /// helps once that is repaired.
@@ -28,6 +28,9 @@ package enum StoreError: Error, Hashable, Sendable {
     case diskFull(path: String)
     /// The disk or the file system has failed. A retry can help. See above for the write.
     case ioError(path: String, reason: String)
+    /// A call to the disk has not returned for seconds. A request that waited was dropped. One whose transaction had
+    /// begun may be committed when the disk returns. A retry helps then.
+    case diskHangs
     /// The file is damaged. Restore it, or remove it and let the cluster fill a new one.
     case corrupt(path: String, reason: String)
     /// A key or text is longer than `Row.maxKeyBytes` or `Row.maxTextBytes`. Nothing has
@@ -66,7 +69,7 @@ package enum StoreError: Error, Hashable, Sendable {
         switch self {
         case .tooLarge, .refused, .unlike, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt: false
         case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .busy, .diskFull, .ioError, .overloaded,
-            .closed, .cancelled:
+            .closed, .cancelled, .diskHangs:
             true
         }
     }
@@ -90,6 +93,7 @@ extension StoreError: CustomStringConvertible {
         case .stampsUsedUp: "the todo was stamped in the year 9999, and no later write can follow"
         case .diskFull(let path): "no room left to write \(path)"
         case .ioError(let path, let reason): "reading or writing \(path) failed: \(reason)"
+        case .diskHangs: "the disk of the database does not answer"
         case .corrupt(let path, let reason): "\(path) is damaged: \(reason)"
         case .tooLarge(let bytes, let limit): "\(bytes) bytes are more than the limit of \(limit)"
         case .refused: "the todo is not as the write wants it"

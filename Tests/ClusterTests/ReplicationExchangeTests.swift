@@ -115,6 +115,19 @@ struct ReplicationExchangeTests {
         check(ask(4, &node)?.next == .ask(.topSums), "there is room again")
     }
 
+    @Test("A donor whose store cannot answer refuses, so that its peer does not blame the network")
+    func failingDonor() throws {
+        var node = try open()
+        let question = WalkMessage.Open(
+            lowestVersion: 1, highestVersion: 1, node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
+        let id = ExchangeID.accepted(1, on: .replication)
+        node.feed(.accepted(id, from: peerAddress))
+        node.feed(.exchange(id, .received(WalkMessage.open(question).encoded())))
+        let step = node.feed(.exchange(id, .storeFailed)).steps.first?.1
+        #expect(step == ExchangeStep(sending: [WalkMessage.refusal(.busy).encoded()], then: .close))
+        #expect(node.effects.events == [.serveFailed(peerAddress, .store)])
+    }
+
     @Test("A pushed change is answered once it is durable, and not at all if it cannot be stored")
     func takenPush() throws {
         var node = try open()

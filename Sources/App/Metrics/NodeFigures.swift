@@ -16,6 +16,7 @@ struct NodeFigures: Sendable {
         var tombstones = 0
         var rescued = 0
         var isFounded = false
+        var diskFault: DiskFault?
     }
 
     let http: HTTPMetrics
@@ -48,7 +49,7 @@ extension NodeFigures {
             figures.store = OfStore(
                 todos: store.todoCount, summary: store.summary, waitingWrites: store.waitingWriteCount,
                 outsideChanges: store.outsideChanges, tombstones: store.collection.tombstoneCount,
-                rescued: store.rescuedCount, isFounded: store.cluster.isFounded)
+                rescued: store.rescuedCount, isFounded: store.cluster.isFounded, diskFault: store.diskFault)
         }
         figures.replication.holdups = store?.holdupsAlone ?? []
         figures.isReady = parts.isServing

@@ -100,6 +100,10 @@ enum NodeMetrics {
         .gauge("acs_store_waiting_writes", "Writes of clients and merges from other nodes that wait for the writer.") {
             $0.store.waitingWrites
         },
+        .gauges(
+            "acs_store_disk_fault", by: "cause",
+            "1 while the disk takes no writes. cause is hanging if a call to the disk has not returned for 4 s; full or failing if the last write ended that way."
+        ) { figures in DiskFault.allCases.map { ($0.rawValue, figures.store.diskFault == $0 ? 1 : 0) } },
         .counters(
             "acs_store_outside_changes_total", by: "kind",
             "Rows that this node found other than it had written them: inserted, edited or removed by another program, which became writes of this node; or damaged, which copies of other nodes replace. A damaged index, which is rebuilt from its rows, counts as one."

@@ -51,6 +51,7 @@ final class NodeParts: Sendable {
 
     var readiness: Readiness {
         if signals.isAsked { return .stopping }
+        if store?.diskFault == .hanging { return .diskHangs }
         switch stage {
         case .starting: return .starting
         case .opening: return .opening

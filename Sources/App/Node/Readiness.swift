@@ -25,6 +25,8 @@ enum Readiness: Sendable, Equatable, CaseIterable {
     case unreachable
     /// The node has heard no other node for longer than `cluster.max_staleness`. It still serves todos.
     case stale
+    /// A call to the disk has not returned for seconds. Writes fail; reads are still tried.
+    case diskHangs
     /// The node was told to stop. It may still serve todos.
     case stopping
 
@@ -46,6 +48,7 @@ enum Readiness: Sendable, Equatable, CaseIterable {
         case .unreachable:
             "other nodes cannot reach this one at the address that it tells them; its log and /health/info name it"
         case .stale: "the node has heard nothing of the others for longer than cluster.max_staleness"
+        case .diskHangs: "the disk does not answer: a commit has hung for seconds"
         case .stopping: "the node is stopping"
         }
     }

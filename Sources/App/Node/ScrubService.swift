@@ -84,8 +84,8 @@ struct ScrubService: Service {
         let mismatchCount = store.outsideChanges.mismatchedBuckets
         do throws(StoreError) {
             try await repair()
-        } catch .overloaded {
-            // The next pass finds the same buckets.
+        } catch .overloaded, .diskHangs {
+            // The next pass finds the same buckets. `DiskService` reports a disk that hangs.
         } catch {
             failures.note("The database has a fault that the node cannot repair", reason: "\(error)")
         }

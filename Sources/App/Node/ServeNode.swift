@@ -94,6 +94,7 @@ private func run(
     // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
     var services: [ServiceGroupConfiguration.ServiceConfiguration] = [
         .init(service: reload, serviceName: "reload"),
+        .init(service: DiskService(parts: parts, logger: logger), serviceName: "disk"),
         .init(
             service: ScrubService(
                 parts: parts, tidying: Tidying(settings), passes: figures.scrubPasses, logger: logger),

@@ -36,7 +36,8 @@ struct StatusReporter: Sendable {
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
             members: view?.members ?? [alone(core, fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
             collection: store.map { CollectionStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
-            heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [])
+            heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
+            diskFault: store?.diskFault?.description)
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

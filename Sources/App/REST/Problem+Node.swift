@@ -40,7 +40,7 @@ extension Problem {
         case .refused, .unlike: self = .preconditionFailed
         case .diskFull: self = .storageFull
         case .overloaded, .closed, .cancelled, .busy: self = .unavailable
-        case .cannotOpen, .notADatabase, .inUse, .ioError, .corrupt, .rowChanged: self = .storageFailed
+        case .cannotOpen, .notADatabase, .inUse, .ioError, .diskHangs, .corrupt, .rowChanged: self = .storageFailed
         case .foreign, .newerVersion, .invalidRow, .tooLarge, .failed, .stampsUsedUp: self = .unexpected
         }
     }

@@ -29,6 +29,8 @@ struct MergeLedger: Sendable {
 
     private var messages: [ReplicationEngine.MergeToken: [Message]] = [:]
     private var count: UInt64 = 0
+    /// The oldest merge at the last call of `waitingTime`, and when that call first saw it.
+    private var oldest: (number: UInt64, seenAt: EngineInstant)?
 
     var isEmpty: Bool { messages.isEmpty }
 
@@ -39,6 +41,13 @@ struct MergeLedger: Sendable {
             first[message.stream] = min(first[message.stream] ?? message.sequence, message.sequence)
         }
         return first
+    }
+
+    /// For how long the store has left a merge unanswered, at least. Exact to the time between two calls.
+    mutating func waitingTime(at now: EngineInstant) -> Duration {
+        let number = messages.keys.lazy.map(\.number).min()
+        if number != oldest?.number { oldest = number.map { ($0, now) } }
+        return oldest.map { now - $0.seenAt } ?? .zero
     }
 
     /// Keeps the messages until the merge has ended; `nil`: there is nothing to merge.

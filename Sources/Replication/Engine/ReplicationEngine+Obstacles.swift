@@ -20,9 +20,12 @@ extension ReplicationEngine {
     mutating func lookForObstacles(at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
         let isStoreFailing = peers.contains { table.state($0.nodeID).standing.blamesStore }
+        // Heartbeats wait behind a merge, so a slow store makes all peers seem silent.
+        let isDeaf = merges.waitingTime(at: now) > Self.usualDifference / 4
         for peer in peers {
             let gapSince = streams[peer.nodeID]?.gapSince
             let isSilent = isSilent(peer.nodeID, at: now)
+            if isSilent, isDeaf { noteObstacle(.store, with: peer.nodeID, at: now) }
             let patience = configuration.obstaclePatience
             let isNews = table.update(peer.nodeID) {
                 $0.standing.look(

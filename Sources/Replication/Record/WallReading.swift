@@ -10,12 +10,25 @@ package struct WallReading: Hashable, Sendable {
     package var isConfirmed: Bool
     /// The time shown to people: the held time where it is confirmed, otherwise the reading of this node's own clock.
     package var shownMilliseconds: Int64
+    /// The time that a write is stamped with: that of its arrival, if it has waited.
+    package var stampMilliseconds: Int64 { min(milliseconds, arrivalMilliseconds) }
+    private var arrivalMilliseconds = Int64.max
 
     /// `ownMilliseconds`: the reading of this node's own clock, if it differs.
     package init(milliseconds: Int64, isConfirmed: Bool = false, ownMilliseconds: Int64? = nil) {
         self.milliseconds = milliseconds
         self.isConfirmed = isConfirmed
         shownMilliseconds = isConfirmed ? milliseconds : ownMilliseconds ?? milliseconds
+    }
+
+    /// This reading for a write that arrived when the wall time was `arrivalMilliseconds`; `nil`: it arrives now.
+    ///
+    /// A client may give up a write that waits, repeat it on another node, and write on there. With a stamp of its
+    /// arrival, the write loses against all of these, however late it is committed.
+    package func forWrite(arrivedAt arrivalMilliseconds: Int64?) -> Self {
+        var reading = self
+        reading.arrivalMilliseconds = arrivalMilliseconds ?? .max
+        return reading
     }
 
     /// Whether the time is too late to come from a right clock.

@@ -25,6 +25,9 @@ package struct ClientLedger: Sendable {
         var answeredAt: EngineInstant
         /// The stamp is close to the true time, or its node heard so many right clocks that it had to be.
         var isTimely: Bool
+        /// No clock had shown a later time when the write was asked for, in milliseconds. A write with a later stamp is
+        /// newer for certain, however wrong the clocks are. `nil`: unknown.
+        var horizon: Int64?
     }
 
     /// Every write to one todo, by register.
@@ -47,13 +50,19 @@ package struct ClientLedger: Sendable {
     /// writes.
     var allowsDamage = false
 
+    /// The latest time that a write has arrived at or was stamped with, in milliseconds.
+    private(set) var latestMilliseconds: Int64 = 0
+
     init() {}
+
+    mutating func noteTime(_ milliseconds: Int64) { latestMilliseconds = max(latestMilliseconds, milliseconds) }
 
     /// Records a client's write that a node has committed. `row` is the todo after it; the write is those registers
     /// that have the latest stamp of the row.
     mutating func committed(_ row: Row, _ span: Span, isAcknowledged: Bool) {
         if isAcknowledged { acknowledgedCount += 1 }
         let stamp = row.latestStamp
+        noteTime(stamp.time.milliseconds)
         func version<Value>(_ register: Register<Value>?) -> Version<Value>? {
             guard let register, register.stamp == stamp else { return nil }
             return Version(value: register.value, stamp: stamp, span: span, isAcknowledged: isAcknowledged)
@@ -194,6 +203,28 @@ extension ClientLedger {
                 Self.disorder(todo.completed).map { "\(key), its tick: \($0)" },
             ].compactMap { $0 }
         }
+    }
+
+    /// Todos where a write that waited has won over a newer one that was acknowledged. The client of the first write may
+    /// have given it up, and made the newer one.
+    var overtakings: [String] {
+        todos.keys.sorted().compactMap { key in
+            guard let todo = todos[key] else { return nil }
+            let found = Self.overtaking(todo.presence) ?? Self.overtaking(todo.text) ?? Self.overtaking(todo.completed)
+            return found.map { "\(key): \($0)" }
+        }
+    }
+
+    private static func overtaking<Value>(_ versions: [Version<Value>]) -> String? {
+        for old in versions {
+            guard let horizon = old.span.horizon, old.stamp.time.milliseconds > horizon else { continue }
+            let newer = versions.first {
+                $0.isAcknowledged && $0.span.askedAt > old.span.askedAt && $0.stamp.time.milliseconds > horizon
+                    && old.isLater(than: $0.stamp)
+            }
+            if let newer { return "a write of \(old.span.askedAt) has won over one of \(newer.span.askedAt)" }
+        }
+        return nil
     }
 
     private static func disorder<Value>(_ versions: [Version<Value>]) -> String? {

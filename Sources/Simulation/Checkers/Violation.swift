@@ -40,6 +40,8 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case leaving
         /// A write did not reach every node soon enough, although only packets were lost or only paths were cut.
         case lateWrite = "late write"
+        /// A write that waited for a disk has won over a newer, acknowledged one, or its client got no answer for long.
+        case hangingDisk = "hanging disk"
         /// The store failed although its disk did not, or SQLite finds its files damaged.
         case store
         /// A queue holds more than its limit.

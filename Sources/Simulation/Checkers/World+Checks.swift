@@ -119,6 +119,7 @@ extension World {
     /// After the healing: no write is lost or invented, and all replicas are equal field by field.
     func checkData() {
         for disorder in ledger.disorders { violate(.disorder, disorder) }
+        for overtaking in ledger.overtakings { violate(.hangingDisk, overtaking) }
         for node in present {
             for fault in ledger.faults(of: node.replica, graveyard) {
                 violate(fault.checker, "\(node.name): \(fault.detail)")

@@ -16,9 +16,12 @@ final class MemoryDatabase: NodeDatabase {
     var faults = DiskFaults()
     private var members: [KnownMember] = []
     private var locals = Deque<DatabaseWork>()
-    /// Without a limit: every caller waits for its merge, so there are few.
-    private var merges = Deque<DatabaseWork>()
+    /// Without a limit: every caller waits for its merge, so there are few. Each with the number of writes that were
+    /// queued before it, which it must not overtake.
+    private var merges = Deque<(work: DatabaseWork, localsBefore: Int)>()
+    private var localCount = 0
     private var batch: [DatabaseWork] = []
+    private var stall = StallWatch()
 
     init(_ replica: MemoryReplica) { self.replica = replica }
 
@@ -42,14 +45,16 @@ final class MemoryDatabase: NodeDatabase {
     func read(_ key: ByteString) -> FoundRow? { FoundRow(row: replica.rows[key]) }
 
     func submit(_ work: DatabaseWork) -> DatabaseResult? {
+        guard !stall.isStalled else { return DatabaseResult(work: work, outcome: .failed(.diskHangs)) }
         switch work {
         case .write:
             guard locals.count < Self.maxWaiting else {
                 return DatabaseResult(work: work, outcome: .failed(.overloaded))
             }
             locals.append(work)
+            localCount += 1
         case .save(let members): self.members = members
-        case .merge, .walkMerge, .adopt, .collect: merges.append(work)
+        case .merge, .walkMerge, .adopt, .collect: merges.append((work, localCount))
         }
         return nil
     }
@@ -59,16 +64,37 @@ final class MemoryDatabase: NodeDatabase {
     func beginTransaction(_ size: TransactionSize) -> Bool {
         guard batch.isEmpty else { return false }
         while batch.count < size.localRequests, let work = locals.popFirst() { batch.append(work) }
-        batch += merges
-        merges = []
+        while let first = merges.first, first.localsBefore <= localCount - locals.count {
+            batch.append(merges.removeFirst().work)
+        }
         return !batch.isEmpty
     }
 
+    func watchDisk() -> [DatabaseResult] {
+        guard !stall.isStalled else { return [] }
+        stall.look(progress: batch.isEmpty ? nil : 0)
+        guard stall.isStalled else { return [] }
+        defer { (locals, merges) = ([], []) }
+        let failed = batch.filter(Self.isGivenUpWhenBegun) + Array(locals) + merges.map(\.work)
+        return failed.map { DatabaseResult(work: $0, outcome: .failed(.diskHangs)) }
+    }
+
+    /// As in the store's queue.
+    private static func isGivenUpWhenBegun(_ work: DatabaseWork) -> Bool {
+        switch work {
+        case .write, .merge, .walkMerge: true
+        case .collect, .save, .adopt: false
+        }
+    }
+
     func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
-        let works = batch
-        batch = []
-        if faults.isFull { return works.map { DatabaseResult(work: $0, outcome: .failed(.diskFull(path: ""))) } }
-        let results = works.map { DatabaseResult(work: $0, outcome: apply($0, wall)) }
+        let results = batch.map { work in
+            DatabaseResult(
+                work: work, outcome: faults.isFull ? .failed(.diskFull(path: "")) : apply(work, wall),
+                isLate: stall.isStalled && Self.isGivenUpWhenBegun(work))
+        }
+        (batch, stall) = ([], StallWatch())
+        if faults.isFull { return results }
         replica.commit()
         committed.append(
             results.compactMap { result in if case .written(let row, _) = result.outcome { row } else { nil } })
@@ -81,7 +107,7 @@ final class MemoryDatabase: NodeDatabase {
         case .whole: results = commitTransaction(at: wall)
         case .notBegun, .after: batch = []
         }
-        (locals, merges) = ([], [])
+        (locals, merges, stall) = ([], [], StallWatch())
         return results
     }
 
@@ -103,7 +129,7 @@ final class MemoryDatabase: NodeDatabase {
         switch work {
         case .write(let write):
             let before = replica.rows[write.key]?.row
-            guard let row = apply(write, wall) else { return .refused }
+            guard let row = apply(write, wall.forWrite(arrivedAt: write.arrival)) else { return .refused }
             return .written(row, before: before)
         case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
             return .merged(replica.merge(rows, from: floor, at: wall))

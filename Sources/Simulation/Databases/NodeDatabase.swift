@@ -76,6 +76,9 @@ protocol NodeDatabase: Replica, AnyObject {
     /// Makes the transaction under way durable, and gives the result of each piece of its work.
     func commitTransaction(at wall: WallReading) -> [DatabaseResult]
 
+    /// See `Store.watchDisk`; the transaction under way hangs. Gives the work that has failed for that reason.
+    func watchDisk() -> [DatabaseResult]
+
     /// The process has ended. Gives the results of the last transaction, which no caller has learned.
     func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult]
     /// Flips one bit of the files. `false` where there are no files.
@@ -130,6 +133,8 @@ struct DatabaseResult {
     var outcome: Outcome
     /// Rows that failed transactions tried to write. They may be in the database.
     var attempts: [Row] = []
+    /// The caller has an answer already: that the disk hangs.
+    var isLate = false
 }
 
 /// Limits for the work of one transaction.
@@ -164,6 +169,10 @@ struct ClientWrite: Sendable {
     var isConditional: Bool
     /// When the client asked for it.
     var askedAt: EngineInstant
+    /// The wall time of its node at that moment; `nil` with the mechanism `arrivalStamps` off.
+    var arrival: Int64?
+    /// See `ClientLedger.Span.horizon`.
+    var horizon: Int64?
 }
 
 /// The kinds of writes that clients ask for.

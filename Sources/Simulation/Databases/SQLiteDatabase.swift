@@ -7,6 +7,14 @@ internal import Transport
 
 /// The store of the service, on a simulated disk. Each process of the node opens the same files.
 final class SQLiteDatabase: NodeDatabase {
+    /// Work that the store has got. It may answer more than once if the disk hangs.
+    private final class Request {
+        let work: DatabaseWork
+        var isAnswered = false
+
+        init(_ work: DatabaseWork) { self.work = work }
+    }
+
     private let disk: VirtualDisk
     let nodeID: NodeID
     /// The identity that the first process gives the new database.
@@ -21,6 +29,8 @@ final class SQLiteDatabase: NodeDatabase {
     private var results: [DatabaseResult] = []
     private var lastCollection = (state: CollectionState(), tombstoneCount: 0)
     private var contents = DatabaseContents()
+    /// Work was given up since the last commit.
+    private var hasHung = false
     private let none = BatchQueue<EncodedRow>(maxCount: 1)
 
     /// `nodeID` and `cluster` are those that the first process gives the new database, or those of the database on
@@ -194,44 +204,54 @@ final class SQLiteDatabase: NodeDatabase {
     func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
         self.wall.value = wall
         store?.commitTransaction()
+        // A part of a merge that was given up has no answer that names its rows.
+        if hasHung { contents.forget() }
+        hasHung = false
+        return takeResults()
+    }
+
+    func watchDisk() -> [DatabaseResult] {
+        store?.watchDisk()
+        hasHung = hasHung || !results.isEmpty
         return takeResults()
     }
 
     func submit(_ work: DatabaseWork) -> DatabaseResult? {
         guard let store else { return DatabaseResult(work: work, outcome: .failed(.closed)) }
+        let request = Request(work)
         switch work {
-        case .write(let write): submit(write, to: store)
-        case .collect(let request, _):
-            store.collect(request) { [unowned self] result in
+        case .write(let write): submit(write, as: request, to: store)
+        case .collect(let collection, _):
+            store.collect(collection) { [unowned self] result in
                 if case .success(.done(let removed)) = result {
                     for row in removed { contents.noteChange(of: row.key) }
                 }
                 switch result {
-                case .success(let answer): note(work, .collected(answer))
-                case .failure(let error): note(work, .failed(error))
+                case .success(let answer): note(request, .collected(answer))
+                case .failure(let error): note(request, .failed(error))
                 }
             }
         case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
             store.merge(rows, from: floor) { [unowned self] result in
                 for row in rows { contents.noteChange(of: row.row.key) }
                 switch result {
-                case .success(let outcome): note(work, .merged(outcome))
-                case .failure(let error): note(work, .failed(error))
+                case .success(let outcome): note(request, .merged(outcome))
+                case .failure(let error): note(request, .failed(error))
                 }
             }
         case .adopt(let cluster, _):
             store.adopt(cluster) { [unowned self] result in
                 contents.forget()
                 switch result {
-                case .success: note(work, .adopted)
-                case .failure(let error): note(work, .failed(error))
+                case .success: note(request, .adopted)
+                case .failure(let error): note(request, .failed(error))
                 }
             }
         case .save(let members):
             store.saveKnownMembers(members) { [unowned self] result in
                 switch result {
-                case .success: note(work, .saved)
-                case .failure(let error): note(work, .failed(error))
+                case .success: note(request, .saved)
+                case .failure(let error): note(request, .failed(error))
                 }
             }
         }
@@ -240,18 +260,23 @@ final class SQLiteDatabase: NodeDatabase {
     }
 
     /// Calls the store in the same way as the REST API.
-    private func submit(_ write: ClientWrite, to store: SteppedStore) {
-        let externID = write.key.string
+    private func submit(_ write: ClientWrite, as request: Request, to store: SteppedStore) {
+        let (externID, arrival) = (write.key.string, write.arrival)
         switch write.kind {
         case .create(let text):
-            store.create(externID: externID, text: text) { [unowned self] in note(write, $0.map { _ in }, $1) }
+            store.create(externID: externID, text: text, arrival: arrival) { [unowned self] in
+                note(request, write.key, $0.map { _ in }, $1)
+            }
         case .update(let text, let completed):
-            store.update(externID: externID, text: text, isCompleted: completed, if: condition(of: write, store)) {
-                [unowned self] in note(write, $0.map { _ in }, $1)
+            store.update(
+                externID: externID, text: text, isCompleted: completed, if: condition(of: write, store),
+                arrival: arrival
+            ) {
+                [unowned self] in note(request, write.key, $0.map { _ in }, $1)
             }
         case .delete:
-            store.delete(externID: externID, if: condition(of: write, store)) { [unowned self] in
-                note(write, $0.map { _ in }, $1)
+            store.delete(externID: externID, if: condition(of: write, store), arrival: arrival) { [unowned self] in
+                note(request, write.key, $0.map { _ in }, $1)
             }
         }
     }
@@ -262,24 +287,26 @@ final class SQLiteDatabase: NodeDatabase {
     }
 
     private func note(
-        _ write: ClientWrite, _ result: Result<Void, StoreError>, _ attempts: [SteppedStore.Attempt]
+        _ request: Request, _ key: ByteString, _ result: Result<Void, StoreError>, _ attempts: [SteppedStore.Attempt]
     ) {
-        contents.noteChange(of: write.key)
-        let work = DatabaseWork.write(write)
+        contents.noteChange(of: key)
         switch result {
         case .success:
-            guard let last = attempts.last, let after = last.after else { return note(work, .refused) }
-            note(work, .written(after, before: last.before), attempts.dropLast())
-        case .failure(.refused): note(work, .refused, attempts)
-        case .failure(let error): note(work, .failed(error), attempts)
+            guard let last = attempts.last, let after = last.after else { return note(request, .refused) }
+            note(request, .written(after, before: last.before), attempts.dropLast())
+        case .failure(.refused): note(request, .refused, attempts)
+        case .failure(let error): note(request, .failed(error), attempts)
         }
     }
 
     private func note(
-        _ work: DatabaseWork, _ outcome: DatabaseResult.Outcome, _ attempts: some Collection<SteppedStore.Attempt> = []
+        _ request: Request, _ outcome: DatabaseResult.Outcome, _ attempts: some Collection<SteppedStore.Attempt> = []
     ) {
         results.append(
-            DatabaseResult(work: work, outcome: outcome, attempts: attempts.compactMap { $0.after?.row }))
+            DatabaseResult(
+                work: request.work, outcome: outcome, attempts: attempts.compactMap { $0.after?.row },
+                isLate: request.isAnswered))
+        request.isAnswered = true
     }
 
     private func takeResults() -> [DatabaseResult] {

@@ -86,6 +86,7 @@ struct Chaos {
                 node.disk.slowUntil = world.now + world.generator.duration(in: faults.downTime)
             },
             Fault(name: "full disk", perMinute: faults.fullDisks, strike: fullDisk),
+            Fault(name: "hanging disk", perMinute: faults.hangingDisks, strike: hangingDisk),
             Fault(name: "copied database", perMinute: faults.copiedDatabases, strike: copyDatabase),
             Fault(name: "restored backup", perMinute: faults.restoredBackups, strike: restoreBackup),
             Fault(name: "rename", perMinute: faults.renames, strike: rename),

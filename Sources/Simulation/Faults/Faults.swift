@@ -73,6 +73,8 @@ package struct Faults: Hashable, Sendable {
     package var slowDisks = 0.0
     /// The longest commit on a slow disk.
     package var slowCommit: Duration = .milliseconds(300)
+    /// No commit of a disk ends for up to 20 s. Clients give their writes up, and repeat them on another node.
+    package var hangingDisks = 0.0
     /// A disk is full for a while, so that commits fail.
     package var fullDisks = 0.0
     /// Some reads, writes and syncs of a disk fail for a while. This and the next two faults need `StoreKind.sqlite`.
@@ -172,7 +174,7 @@ package struct Faults: Hashable, Sendable {
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
-        "versions": versions, "procedures": procedures, "chaos": chaos,
+        "hangs": hangs, "versions": versions, "procedures": procedures, "chaos": chaos,
     ]
 
     /// Faults whose rate can be set by name.
@@ -184,7 +186,7 @@ package struct Faults: Hashable, Sendable {
         "donor-deaths": \.donorDeaths, "clock-jumps": \.clockJumps, "clock-freezes": \.clockFreezes,
         "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
         "bad-disks": \.badDisks, "bit-flips": \.bitFlips, "text-flips": \.textFlips, "slow-disks": \.slowDisks,
-        "full-disks": \.fullDisks,
+        "full-disks": \.fullDisks, "hanging-disks": \.hangingDisks,
         "copied-databases": \.copiedDatabases,
         "restored-backups": \.restoredBackups, "bursts": \.bursts, "overloads": \.overloads,
         "renames": \.renames, "address-swaps": \.addressSwaps,
@@ -261,6 +263,12 @@ package struct Faults: Hashable, Sendable {
         $0.crashes = 10
         $0.drift = 200
         $0.clockSpread = .milliseconds(500)
+    }
+
+    private static let hangs = Faults {
+        $0.hangingDisks = 8
+        $0.quickCollection = 0.5
+        $0.crashes = 1
     }
 
     private static let disks = Faults {
@@ -370,6 +378,7 @@ package struct Faults: Hashable, Sendable {
         $0.clockSpread = .milliseconds(200)
         $0.slowDisks = 1
         $0.fullDisks = 0.3
+        $0.hangingDisks = 0.5
         $0.badDisks = 0.3
         $0.bitFlips = 0.2
         $0.textFlips = 0.2

@@ -12,6 +12,10 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case durableClock
     /// Acknowledged writes are on the disk, with `StoreKind.sqlite`.
     case sync
+    /// A write is stamped with the time of its arrival, however long it waits for its commit.
+    case arrivalStamps
+    /// Work that waits for a hanging commit fails after seconds.
+    case diskWatch
     /// The wall time of a node is held to what the other clocks show.
     case clockHold
     /// A leaving node makes sure that the others have all its data.

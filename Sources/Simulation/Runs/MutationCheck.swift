@@ -74,6 +74,8 @@ package struct MutationCheck: Sendable {
         Scene(.durableClock, "clocks", .udp, nodes: 1, seconds: 120, writes: 1, rates: ["any-clock": 1]),
         // All nodes lose power at once. Otherwise another node would still have the write.
         Scene(.sync, "crashes", .udp, nodes: 3, seconds: 120, store: .sqlite),
+        Scene(.arrivalStamps, "hangs", .udp, nodes: 3),
+        Scene(.diskWatch, "hangs", .udp, nodes: 3, seconds: 90, writes: 5),
         Scene(.clockHold, "clocks", .udp, seconds: 120),
         Scene(.handOver, "farewells", .udp, nodes: 3, seconds: 60, writes: 300),
         Scene(.refutation, "pauses", .udp, seconds: 90),

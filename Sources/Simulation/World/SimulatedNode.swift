@@ -267,6 +267,10 @@ struct SimulatedDisk {
     var isSpoilt = false
     /// Until then commits are slow.
     var slowUntil = EngineInstant.zero
+    /// Until then no commit ends.
+    var hangsUntil = EngineInstant.zero
+    /// When the process looks next whether its commit hangs.
+    var nextLook = EngineInstant.zero
     /// When the disk last recovered from being full or failing.
     var wellSince = EngineInstant.zero
     /// The process dies after the next such step, in this way.

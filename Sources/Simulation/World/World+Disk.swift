@@ -15,9 +15,12 @@ extension World {
         }
         checkFirstService(of: nodes[index])
         let isConditional = options.store == .sqlite && diskChance(0.2)
-        return commit(
-            .write(ClientWrite(key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now)), on: index
-        )
+        let arrival = reading(nodes[index]).milliseconds
+        ledger.noteTime(arrival)
+        let write = ClientWrite(
+            key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now,
+            arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]))
+        return commit(.write(write), on: index)
     }
 
     /// `false` when the database refuses the work at once.
@@ -59,6 +62,10 @@ extension World {
         if node.process?.isPaused == true {
             return schedule(.commit(index, epoch: node.epoch), in: .milliseconds(10))
         }
+        if !isMended, now < node.disk.hangsUntil {
+            schedule(.commit(index, epoch: node.epoch), in: .milliseconds(10))
+            return watchDisk(of: node)
+        }
         node.disk.isCommitting = false
         stats.commits += 1
         let results = node.replica.commitTransaction(at: reading(node))
@@ -87,6 +94,7 @@ extension World {
             let wall = reading(node)
             check(encoded.row, after: before, on: node, wall)
             check(wall, of: node)
+            ledger.noteTime(encoded.row.latestStamp.time.milliseconds)
             spread?.committed(encoded.key, at: now)
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.row.key, at: now) }
@@ -117,9 +125,11 @@ extension World {
         dieIfDue(index, after: .tell)
     }
 
-    private func answer(_ result: DatabaseResult, on index: Int) {
+    func answer(_ result: DatabaseResult, on index: Int) {
         if !options.hasCheckers, case .write = result.work { return }
-        note(result, isAcknowledged: true, on: nodes[index])
+        note(result, isAcknowledged: !result.isLate, on: nodes[index])
+        guard !result.isLate else { return }
+        if case .write(let write) = result.work { checkAnswerTime(of: write, on: nodes[index]) }
         switch (result.work, result.outcome) {
         case (.write, .written(let encoded, _)):
             checkWritten(encoded, on: nodes[index])
@@ -146,7 +156,8 @@ extension World {
     func note(_ result: DatabaseResult, isAcknowledged: Bool, on node: SimulatedNode) {
         guard case .write(let write) = result.work else { return }
         func note(_ row: Row, _ isTimely: Bool, _ isAcknowledged: Bool) {
-            let span = ClientLedger.Span(askedAt: write.askedAt, answeredAt: now, isTimely: isTimely)
+            let span = ClientLedger.Span(
+                askedAt: write.askedAt, answeredAt: now, isTimely: isTimely, horizon: write.horizon)
             ledger.committed(row, span, isAcknowledged: isAcknowledged)
         }
         for attempt in result.attempts { note(attempt, false, false) }
@@ -226,7 +237,7 @@ extension World {
         case .ioError:
             // An error without a process comes from the end of that process.
             if node.process != nil, !node.disk.isFailing { violate(.store, words) }
-        case .overloaded: break
+        case .overloaded, .diskHangs: break
         }
     }
 

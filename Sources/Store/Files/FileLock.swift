@@ -56,6 +56,8 @@ final class FileLock: DatabaseLock, @unchecked Sendable {
             if code == EWOULDBLOCK { throw .inUse(path: database) }
             throw .cannotOpen(path: database, reason: "\(path) cannot be locked: \(systemMessage(code))")
         }
+        // If root is killed, the file stays, and the service has to open it. The lock holds with any owner.
+        try? FileOwner.inherit(path)
         return descriptor
     }
 }

@@ -101,7 +101,7 @@ package struct SystemFiles: FileSystem {
         return String(cString: resolved)
     }
 
-    private static func split(_ name: String) -> (directory: String, file: String) {
+    static func split(_ name: String) -> (directory: String, file: String) {
         guard let slash = name.utf8.lastIndex(of: UInt8(ascii: "/")) else { return (".", name) }
         let directory = name[..<slash]
         return (directory.isEmpty ? "/" : String(directory), String(name[name.utf8.index(after: slash)...]))

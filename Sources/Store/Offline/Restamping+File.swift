@@ -43,6 +43,7 @@ extension Restamping {
         let copy = try Statement("VACUUM INTO ?1", on: connection)
         try copy.bind(copyPath, at: 1)
         try copy.run()
+        try FileOwner.inherit(copyPath)
         try SystemFiles().sync(copyPath)
         try connection.execute("PRAGMA synchronous = FULL")
         return try connection.transaction { () throws(StoreError) in

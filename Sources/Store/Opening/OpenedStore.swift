@@ -40,7 +40,9 @@ struct OpenedStore {
         let opening: Opening
         do throws(StoreError) {
             let hasLog = try Self.prepare(connection, configuration, path)
-            opening = try Opening(connection, configuration, path: path, checksIndexes: hasLog)
+            opening = try connection.withTemporaryFiles(beside: file.path, in: configuration.files) {
+                () throws(StoreError) in try Opening(connection, configuration, path: file.path, checksIndexes: hasLog)
+            }
         } catch {
             // Moving a long log into the database takes long, and this log may not have been checked.
             if case .cancelled = error { connection.keepLogOnClose() }
@@ -62,15 +64,19 @@ struct OpenedStore {
         var readers: [ReaderSlot] = []
         for _ in 0..<readerCount { readers.append(ReaderSlot(try Reader(files))) }
         self.readers = readers
+        queue = WriteQueue(
+            maxRequests: configuration.maxWaitingRequests, maxBytes: configuration.maxWaitingBytes,
+            vitals: WriterVitals())
         core = WriterCore(
             try WriterConnection(
-                connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion),
+                connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
+                vitals: queue.vitals),
             rows: rows, cluster: opening.cluster, keeper: opening.keeper,
             recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
-                onTodoChanges: configuration.onTodoChanges, onOutsideChanges: configuration.onOutsideChanges))
-        queue = WriteQueue(maxRequests: configuration.maxWaitingRequests, maxBytes: configuration.maxWaitingBytes)
+                onTodoChanges: configuration.onTodoChanges, onOutsideChanges: configuration.onOutsideChanges),
+            queue: queue)
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
     }
@@ -93,15 +99,24 @@ struct OpenedStore {
         }
         // A log beside the file is part of the database. Reading it takes shared memory, the file `-shm`, which stays:
         // another program that has opened the database meanwhile would go on with an unlinked file.
-        try inspect(file, vfsName, isImmutable: !file.hasCompanion("-wal"), cancellation)
+        let hasJournal = file.hasCompanion("-journal")
+        do throws(StoreError) {
+            let isImmutable = !hasJournal && !file.hasCompanion("-wal")
+            try inspect(file.path, as: .inspection(isImmutable: isImmutable), of: file, vfsName, cancellation)
+        } catch .cannotOpen where hasJournal {
+            // The journal is hot, and a connection that only reads cannot roll it back.
+            try HotJournal.withCopy(of: file.path) { (copy) throws(StoreError) in
+                try inspect(copy, as: .readWrite, of: file, vfsName, cancellation)
+            }
+        }
     }
 
-    /// A function of its own, so that the connection closes at the end.
+    /// `path`: that of the file, or of its copy. A function of its own, so that the connection closes at the end.
     private static func inspect(
-        _ file: DatabaseFile, _ vfsName: String?, isImmutable: Bool, _ cancellation: Cancellation
+        _ path: String, as mode: Connection.Mode, of file: DatabaseFile, _ vfsName: String?,
+        _ cancellation: Cancellation
     ) throws(StoreError) {
-        let connection = try Connection(
-            path: file.path, mode: .inspection(isImmutable: isImmutable), vfsName: vfsName)
+        let connection = try Connection(path: path, mode: mode, vfsName: vfsName)
         cancellation.watch(connection)
         switch try SeedDatabase.classify(connection) {
         case .blank: break

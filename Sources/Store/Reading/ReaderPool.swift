@@ -33,6 +33,7 @@ final class ReaderPool: @unchecked Sendable {
     private var waitingThreads = 0
     private var runningThreads: Int
     private var isClosed = false
+    private var stall = ReaderStall()
 
     /// Starts one thread for each reader. If this throws, the threads that were started end.
     init(_ readers: [Handover<ReaderSlot>], maxJobs: Int) throws(SystemThread.Refused) {
@@ -58,15 +59,24 @@ final class ReaderPool: @unchecked Sendable {
         _ lane: Lane, _ body: @escaping @Sendable (Reader) throws(StoreError) -> Value
     ) async throws(StoreError) -> Value {
         let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
-            let refusal = submit(lane) { reader in
+            let answer = FirstAnswer(continuation)
+            let refusal = submit(lane, answer) { reader in
                 let result = Result { () throws(StoreError) in try body(reader) }
                 // The cache must not keep a bad page after the disk has recovered.
                 if case .failure = result { reader.connection.dropCache() }
-                continuation.resume(returning: result)
+                answer.take(result)
             }
-            if let refusal { continuation.resume(returning: .failure(refusal)) }
+            if let refusal { answer.take(.failure(refusal)) }
         }
         return try result.get()
+    }
+
+    /// Fails the reads of walks if the long jobs stand still. Call this once in each `StallWatch.interval`.
+    func watch() {
+        condition.lock()
+        let givenUp = stall.look(hasWork: longJobsRunning + longJobs.count > 0)
+        condition.unlock()
+        for giveUp in givenUp { giveUp() }
     }
 
     /// Accepts no more jobs. Returns when the waiting ones are done and all connections are closed.
@@ -82,7 +92,7 @@ final class ReaderPool: @unchecked Sendable {
         condition.unlock()
     }
 
-    private func submit(_ lane: Lane, _ job: @escaping Job) -> StoreError? {
+    private func submit<Value>(_ lane: Lane, _ answer: FirstAnswer<Value>, _ job: @escaping Job) -> StoreError? {
         var wakes = false
         condition.lock()
         defer {
@@ -94,7 +104,16 @@ final class ReaderPool: @unchecked Sendable {
         guard shortJobs.count + longJobs.count < maxJobs else { return .overloaded }
         switch lane {
         case .short: shortJobs.append(job)
-        case .walk, .list: longJobs.append(job, isList: lane == .list)
+        case .list: longJobs.append(job, isList: true)
+        case .walk:
+            guard let number = stall.admit(giveUp: { answer.take(.failure(.diskHangs)) }) else { return .diskHangs }
+            longJobs.append(
+                { [self] reader in
+                    job(reader)
+                    condition.lock()
+                    stall.noteAnswer(number)
+                    condition.unlock()
+                }, isList: false)
         }
         wakes = waitingThreads > 0 && (lane == .short || longJobsRunning < maxLongJobsRunning)
         return nil
@@ -119,6 +138,8 @@ final class ReaderPool: @unchecked Sendable {
         defer { condition.unlock() }
         while true {
             if !shortJobs.isEmpty {
+                // A long job that waits behind short ones does not wait for the disk.
+                if longJobsRunning == 0 { stall.noteProgress() }
                 // The other half is left for the other thread.
                 let count = min(Self.maxJobsTogether, (shortJobs.count + 1) / 2)
                 return ((0..<count).compactMap { _ in shortJobs.popFirst() }, false)
@@ -137,6 +158,7 @@ final class ReaderPool: @unchecked Sendable {
     private func longJobEnded() {
         condition.lock()
         longJobsRunning -= 1
+        stall.noteProgress()
         // This thread takes the next long job itself, unless short ones come first.
         if isClosed || (!shortJobs.isEmpty && longJobs.count > 0) { condition.broadcast() }
         condition.unlock()

@@ -130,7 +130,7 @@ final class ChangedRows {
         guard let todo = try foreignTodo(id) else { return }
         var stamp = todo.takeOverStamp(nodeID)
         if !isTakeOver {
-            let isPast = todo.createdAtMilliseconds <= wall.milliseconds
+            let isPast = todo.createdAtMilliseconds <= wall.stampMilliseconds
             let created = Stamp(time: HybridTime(milliseconds: todo.createdAtMilliseconds), origin: nodeID)
             stamp = isPast ? created : nextStamp(after: .zero, &clock) ?? stamp
         }

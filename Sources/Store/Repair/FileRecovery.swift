@@ -48,7 +48,7 @@ struct FileRecovery {
         // No file has this data version. So the writer reads all rows, and finds the writes of other programs.
         let new = try WriterConnection(
             connection, files: WatchedFiles(database: path, in: system), bound: old.clockBound.durable,
-            dataVersion: .min)
+            dataVersion: .min, vitals: old.vitals)
         let opened = try readers.map { (_) throws(StoreError) in Handover(try Reader(new.files)) }
         for (inbox, reader) in zip(readers, opened) { inbox.value = reader }
         placed = nil
@@ -70,7 +70,10 @@ struct FileRecovery {
             try? system.remove(copy)
         }
         try old.connection.beginSnapshot()
-        try old.connection.copy(to: copy, vfsName: system.vfsName)
+        try old.connection.copy(to: copy, vfsName: system.vfsName) {
+            old.vitals.progress.add()
+            return false
+        }
         // A copy takes time. The operator may have brought another file meanwhile.
         if let now = old.files.fault, now != fault { throw old.files.error(now) }
         // The name of the log belongs to the new file from now on.

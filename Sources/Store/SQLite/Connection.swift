@@ -98,6 +98,9 @@ struct Connection: ~Copyable {
 
     var isReadOnly: Bool { sqlite3_db_readonly(handle, "main") == 1 }
 
+    /// The rows that this connection has written, rolled back or not. The count wraps.
+    var changeCount: Int32 { sqlite3_total_changes(handle) }
+
     /// The size of the committed part of the log. Valid within a write transaction.
     var committedLogBytes: Int64 { acs_least_wal_bytes(handle) }
 

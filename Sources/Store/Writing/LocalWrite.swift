@@ -1,14 +1,18 @@
-/// Takes the result of a request, on the writer's thread.
+/// Takes the result of a request, on the writer's thread. If the request is given up, another thread calls this too,
+/// before or after the writer.
 typealias Reply<Value> = (Result<Value, StoreError>) -> Void
 
 /// A write for a user of this node, mostly of one row. The user waits for the result.
 protocol LocalRequest: AnyObject {
     /// The size of its key and text.
     var bytes: Int { get }
+    /// The wall time at which a client's write arrived, in milliseconds; `nil` for the node's own requests.
+    var arrival: Int64? { get }
     /// Runs within a transaction. May be called again after that was rolled back.
     func run(_ core: WriterCore) throws(StoreError)
     /// Sends the result, after the commit.
     func answer()
+    /// For any thread.
     func fail(_ error: StoreError)
 }
 
@@ -17,19 +21,23 @@ protocol LocalRequest: AnyObject {
 /// Not `Sendable`: handed over under the queue's lock, and then used by the writer alone.
 final class LocalWrite<Value: Sendable>: LocalRequest {
     let bytes: Int
+    let arrival: Int64?
     private let body: (WriterCore) throws(StoreError) -> Value
     private let reply: Reply<Value>
     private var outcome: Result<Value, StoreError> = .failure(.closed)
 
     init(
-        bytes: Int, reply: @escaping Reply<Value>, _ body: @escaping (WriterCore) throws(StoreError) -> Value
+        bytes: Int, arrival: Int64? = nil, reply: @escaping Reply<Value>,
+        _ body: @escaping (WriterCore) throws(StoreError) -> Value
     ) {
+        self.arrival = arrival
         self.bytes = bytes
         self.body = body
         self.reply = reply
     }
 
     func run(_ core: WriterCore) throws(StoreError) {
+        core.rows.arrival = arrival
         do throws(StoreError) {
             outcome = .success(try body(core))
         } catch {

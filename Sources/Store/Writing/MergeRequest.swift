@@ -62,4 +62,7 @@ final class MergeRequest {
         isFinished = true
         reply(.failure(error))
     }
+
+    /// Tells the caller that the disk hangs. For any thread, also while the writer merges a part.
+    func giveUp() { reply(.failure(.diskHangs)) }
 }

@@ -18,6 +18,8 @@ final class RowWriter {
 
     /// Replaced when the database is written anew.
     var table: RowTable
+    /// The wall time at which the running request arrived: see `WallReading.forWrite`.
+    var arrival: Int64?
     private let nodeID: NodeID
     private var hasher: RowHasher
     private let wallClock: @Sendable () -> WallReading
@@ -54,13 +56,14 @@ final class RowWriter {
         return clock.bound
     }
 
-    /// Reads all rows anew, after another program has written.
+    /// Reads all rows anew, after another program has written. `waitingSince`: the arrival of the oldest write that
+    /// waits. The edits of the other program get no later stamps, since the stamp of that write has to follow theirs.
     func reload(
-        _ connection: borrowing Connection, path: String, checksIndexes: Bool = true
+        _ connection: borrowing Connection, path: String, waitingSince: Int64?, checksIndexes: Bool = true
     ) throws(StoreError) -> Loader.Loaded {
         let loader = Loader(
-            path: path, nodeID: nodeID, hasher: hasher, wall: wallClock(), skipsSpoiltRows: true,
-            checksIndexes: checksIndexes)
+            path: path, nodeID: nodeID, hasher: hasher, wall: wallClock().forWrite(arrivedAt: waitingSince),
+            skipsSpoiltRows: true, checksIndexes: checksIndexes)
         let loaded = try loader.load(connection, &clock)
         fence.noteReload(buried: loaded.buried)
         return loaded
@@ -71,7 +74,7 @@ final class RowWriter {
         for cluster: ClusterIdentity, _ connection: borrowing Connection, path: String
     ) throws(StoreError) -> Loader.Loaded {
         hasher = cluster.hasher
-        let loaded = try reload(connection, path: path, checksIndexes: false)
+        let loaded = try reload(connection, path: path, waitingSince: nil, checksIndexes: false)
         changes.tree = []
         return loaded
     }
@@ -216,7 +219,7 @@ final class RowWriter {
     }
 
     private func nextStamp(after earlier: HybridTime, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
-        let time = clock.next(wall ?? wallClock(), after: earlier)
+        let time = clock.next((wall ?? wallClock()).forWrite(arrivedAt: arrival), after: earlier)
         guard time.milliseconds <= Row.latestStampMilliseconds else { throw .stampsUsedUp }
         return Stamp(time: time, origin: nodeID)
     }

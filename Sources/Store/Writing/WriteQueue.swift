@@ -1,10 +1,12 @@
 internal import DequeModule
 internal import class Foundation.NSCondition
 internal import Replication
+internal import Runtime
 internal import Transport
 
 /// Requests that wait for the writer. Local writes and merges have separate queues, so that a long
-/// merge does not delay local writes.
+/// merge does not delay local writes. A merge never runs before a local write that came earlier: the stamp of that write
+/// would have to follow the merged ones.
 ///
 /// `@unchecked Sendable`: all state is used under `condition` only.
 final class WriteQueue: @unchecked Sendable {
@@ -42,32 +44,47 @@ final class WriteQueue: @unchecked Sendable {
             case .merge(let request, _): request.fail(error)
             }
         }
+
+        /// See `LocalRequest.arrival`.
+        var arrival: Int64? { if case .local(let request) = self { request.arrival } else { nil } }
     }
 
+    let vitals: WriterVitals
     private let condition = NSCondition()
     private let maxRequests: Int
     private let maxBytes: Int
     private var locals = Deque<any LocalRequest>()
-    private var merges = Deque<MergeRequest>()
+    /// Each with the number of local requests that were queued before it, since the start.
+    private var merges = Deque<(request: MergeRequest, localsBefore: Int)>()
+    /// The number of local requests that were queued since the start.
+    private var localCount = 0
     /// Their callers make one at a time: the scrub, and a backup.
     private var chores = Deque<any LocalRequest>()
     private var bytes = 0
     private var isClosed = false
     private var isWriterWaiting = false
+    /// What the writer has taken and not finished; `nil`: nothing.
+    private var taken: [Work]?
+    private var stall = StallWatch()
 
-    init(maxRequests: Int, maxBytes: Int) {
+    init(maxRequests: Int, maxBytes: Int, vitals: WriterVitals) {
+        self.vitals = vitals
         self.maxRequests = maxRequests
         self.maxBytes = maxBytes
     }
 
     /// Queues the request, or fails it at once.
     func submit(_ request: any LocalRequest) {
-        if let refusal = admit(request.bytes, { locals.append(request) }) { request.fail(refusal) }
+        let refusal = admit(request.bytes) {
+            locals.append(request)
+            localCount += 1
+        }
+        if let refusal { request.fail(refusal) }
     }
 
     /// Queues the request, or fails it at once.
     func submit(_ request: MergeRequest) {
-        if let refusal = admit(request.bytes, { merges.append(request) }) { request.fail(refusal) }
+        if let refusal = admit(request.bytes, { merges.append((request, localCount)) }) { request.fail(refusal) }
     }
 
     /// Queues a request that runs outside of a transaction, or fails it at once.
@@ -82,6 +99,42 @@ final class WriteQueue: @unchecked Sendable {
         return locals.count + merges.count
     }
 
+    /// The arrival of the oldest write of a client that is not finished.
+    var oldestArrival: Int64? {
+        condition.lock()
+        defer { condition.unlock() }
+        return ((taken ?? []).compactMap(\.arrival) + locals.compactMap(\.arrival)).min()
+    }
+
+    /// See `Store.diskFault`.
+    var diskFault: DiskFault? {
+        condition.lock()
+        defer { condition.unlock() }
+        return stall.isStalled ? .hanging : vitals.failure.value
+    }
+
+    /// Looks whether the writer stands still: see `StallWatch`. If so, all waiting requests fail, and further ones fail
+    /// at once. The writes of clients and the merges that the writer has taken fail too, though they may still be
+    /// committed. Its other requests go on waiting, since their callers must know what they have changed.
+    func watch() {
+        condition.lock()
+        let wasStalled = stall.isStalled
+        stall.look(progress: taken == nil ? nil : vitals.progress.value)
+        guard stall.isStalled, !wasStalled else { return condition.unlock() }
+        let (begun, waiting, waitingMerges) = (taken ?? [], Array(locals) + chores, merges)
+        (locals, chores, merges, bytes) = ([], [], [], 0)
+        condition.unlock()
+        for piece in begun {
+            switch piece {
+            case .local(let request): if request.arrival != nil { request.fail(.diskHangs) }
+            case .merge(let request, _): request.giveUp()
+            case .chore: break
+            }
+        }
+        for request in waiting { request.fail(.diskHangs) }
+        for merge in waitingMerges { merge.request.giveUp() }
+    }
+
     /// Accepts no more requests. Those that wait are still written.
     func close() {
         condition.lock()
@@ -92,6 +145,7 @@ final class WriteQueue: @unchecked Sendable {
 
     /// Waits for work; `nil`: the queue is closed and empty. For the writer alone.
     func next() -> [Work]? {
+        noteFinished()
         condition.lock()
         defer { condition.unlock() }
         while locals.isEmpty && merges.isEmpty && chores.isEmpty {
@@ -100,14 +154,27 @@ final class WriteQueue: @unchecked Sendable {
             condition.wait()
             isWriterWaiting = false
         }
-        return take(Self.maxLocalRequests, Self.maxMergeRows)
+        taken = take(Self.maxLocalRequests, Self.maxMergeRows)
+        return taken
     }
 
     /// Takes waiting work up to these limits, and does not wait for more. For the writer alone.
     func takeNow(maxLocalRequests: Int, maxMergeRows: Int) -> [Work] {
         condition.lock()
         defer { condition.unlock() }
-        return take(min(maxLocalRequests, Self.maxLocalRequests), min(maxMergeRows, Self.maxMergeRows))
+        let work = take(min(maxLocalRequests, Self.maxLocalRequests), min(maxMergeRows, Self.maxMergeRows))
+        if !work.isEmpty { taken = work }
+        return work
+    }
+
+    /// The work that was taken last is finished. For the writer alone.
+    func noteFinished() {
+        condition.lock()
+        let finished = taken
+        (taken, stall) = (nil, StallWatch())
+        condition.unlock()
+        // A request may hold the last reference to the store, which closes this queue.
+        withExtendedLifetime(finished) {}
     }
 
     private func take(_ maxLocalRequests: Int, _ maxMergeRows: Int) -> [Work] {
@@ -125,7 +192,7 @@ final class WriteQueue: @unchecked Sendable {
     private func takeMerges(_ work: inout [Work], _ maxMergeRows: Int) {
         var rowCount = 0
         var byteCount = 0
-        while let merge = merges.first {
+        while let (merge, localsBefore) = merges.first, localsBefore <= localCount - locals.count {
             if merge.isFinished {
                 dropFirstMerge()
                 continue
@@ -144,7 +211,7 @@ final class WriteQueue: @unchecked Sendable {
         }
     }
 
-    private func dropFirstMerge() { if let merge = merges.popFirst() { bytes -= merge.bytes } }
+    private func dropFirstMerge() { if let merge = merges.popFirst() { bytes -= merge.request.bytes } }
 
     private func admit(_ requestBytes: Int, _ append: () -> Void) -> StoreError? {
         var wakes = false
@@ -155,6 +222,7 @@ final class WriteQueue: @unchecked Sendable {
             if wakes { condition.signal() }
         }
         guard !isClosed else { return .closed }
+        guard !stall.isStalled else { return .diskHangs }
         let waiting = locals.count + merges.count
         guard waiting < maxRequests, waiting == 0 || bytes + requestBytes <= maxBytes else { return .overloaded }
         append()

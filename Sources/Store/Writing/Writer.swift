@@ -11,7 +11,7 @@ final class Writer: Sendable {
         self.queue = queue
         let ended = ended
         try SystemThread.start("store-writer") {
-            Self.run(core, queue)
+            Self.run(core)
             lock.release()
             ended.open()
         }.detach()
@@ -25,5 +25,5 @@ final class Writer: Sendable {
 
     /// The core, and with it the connection, ends with this function.
     @inline(never)
-    private static func run(_ core: Handover<WriterCore>, _ queue: WriteQueue) { core.take().run(queue) }
+    private static func run(_ core: Handover<WriterCore>) { core.take().run() }
 }

@@ -1,8 +1,13 @@
 internal import Replication
+internal import Runtime
 
 /// The only connection that writes, with the statements of a transaction. For the writer's thread.
 final class WriterConnection {
+    /// SQLite cuts the log down to this size when it reuses it. The log is usually a quarter as long.
+    static let maxUsualLogBytes: Int64 = 64 << 20
+
     let connection: Connection
+    let vitals: WriterVitals
     let files: WatchedFiles
     let begin: Statement
     let commit: Statement
@@ -13,16 +18,21 @@ final class WriterConnection {
 
     /// `bound`: the durable bound of the clock. `dataVersion`: SQLite's data version when the rows were read.
     init(
-        _ connection: consuming Connection, files: WatchedFiles, bound: HybridTime, dataVersion: Int64
+        _ connection: consuming Connection, files: WatchedFiles, bound: HybridTime, dataVersion: Int64,
+        vitals: WriterVitals
     ) throws(StoreError) {
         begin = try Statement("BEGIN IMMEDIATE", on: connection)
         commit = try Statement("COMMIT", on: connection)
         clockBound = try ClockBound(bound, on: connection)
         self.dataVersion = try DataVersion(dataVersion, on: connection)
+        vitals.watch(connection)
+        self.vitals = vitals
         self.connection = connection
         self.files = files
         logPath = files.path + "-wal"
     }
+
+    deinit { vitals.letGo(connection) }
 
     /// Outside of a write transaction this is only a hint, since another program may be making a checkpoint.
     var seemsLogCut: Bool { isLogCut || files.system.size(of: logPath) < connection.committedLogBytes }
@@ -49,15 +59,26 @@ final class WriterConnection {
         let isDue = free >= used && used <= 32 << 20
         guard isDue || isRepeated, !isLogCut else { return true }
         if isDue { try connection.execute("VACUUM") }
-        // Writes must not wait for a reader.
-        let timeout = try connection.integer("PRAGMA busy_timeout")
-        try connection.execute("PRAGMA busy_timeout = 0")
-        defer { try? connection.execute("PRAGMA busy_timeout = \(timeout)") }
-        return try connection.integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0
+        return try emptyLog()
     }
 
     /// Moves the log into the database and empties it, as far as that is possible now.
-    func checkpoint() { if !isLogCut { try? connection.execute("PRAGMA wal_checkpoint(TRUNCATE)") } }
+    func checkpoint() { if !isLogCut { _ = try? emptyLog() } }
+
+    /// Empties a log that a reader has let grow, if that reader is gone. Notes whether the log stays that large.
+    func trimLog() {
+        var isOversized: Bool { files.system.size(of: logPath) > Self.maxUsualLogBytes }
+        guard isOversized else { return vitals.isLogOversized.set(false) }
+        checkpoint()
+        vitals.isLogOversized.set(isOversized)
+    }
+
+    /// Returns `false` if a reader is in the way. SQLite would wait for the reader, and all writes with it.
+    private func emptyLog() throws(StoreError) -> Bool {
+        vitals.letGo(connection)
+        defer { vitals.watch(connection) }
+        return try connection.integer("PRAGMA wal_checkpoint(TRUNCATE)") == 0
+    }
 }
 
 extension Connection {
@@ -71,7 +92,7 @@ extension Connection {
             PRAGMA temp_store = MEMORY;
             PRAGMA secure_delete = FAST;
             PRAGMA wal_autocheckpoint = \(configuration.checkpointPages);
-            PRAGMA journal_size_limit = 67108864;
+            PRAGMA journal_size_limit = \(WriterConnection.maxUsualLogBytes);
             """)
     }
 }

@@ -1,4 +1,5 @@
 internal import Replication
+internal import Runtime
 
 /// The state of the writer thread: the only connection that writes, and the way from requests to transactions.
 ///
@@ -15,17 +16,23 @@ final class WriterCore {
     private var adoption: (cluster: ClusterIdentity, loaded: Loader.Loaded?)?
     private var keeper: TreeKeeper
     private let news: CommitNews
+    private let queue: WriteQueue
     private var recovery: FileRecovery
     private var damageReadings = DamageReadings()
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private var isUnreadable = false
+    /// Whether SQLite's temporary data goes to files now.
+    private var hasTemporaryFiles = false
+    /// SQLite's count of changed rows when the disk last failed a write; `nil`: a write has succeeded since.
+    private var changesAtFailure: Int32?
     /// How often all rows were read.
     private(set) var readingCount = 0
 
     init(
         _ database: WriterConnection, rows: RowWriter, cluster: ClusterIdentity, keeper: TreeKeeper,
-        recovery: FileRecovery, news: CommitNews
+        recovery: FileRecovery, news: CommitNews, queue: WriteQueue
     ) {
+        self.queue = queue
         self.database = database
         self.rows = rows
         self.cluster = cluster
@@ -49,7 +56,7 @@ final class WriterCore {
     }
 
     /// Works until the queue is closed and empty, then leaves a database without a log.
-    func run(_ queue: WriteQueue) {
+    func run() {
         while let work = queue.next() { process(work) }
         finish()
     }
@@ -78,6 +85,7 @@ final class WriterCore {
         }
         do throws(StoreError) {
             news.publish(try transactionWithRoom(work))
+            noteSuccess()
             for piece in work { piece.answer() }
             saveTreeIfDue()
         } catch {
@@ -86,9 +94,23 @@ final class WriterCore {
                 process(Array(work.prefix(work.count / 2)))
                 process(Array(work.dropFirst(work.count / 2)))
             } else {
+                noteFailure(error)
                 for piece in work { piece.fail(error) }
             }
         }
+    }
+
+    private func noteFailure(_ error: StoreError) {
+        guard let fault = DiskFault(error) else { return }
+        changesAtFailure = database.connection.changeCount
+        database.vitals.failure.value = fault
+    }
+
+    /// A transaction that has written nothing says nothing about the disk.
+    private func noteSuccess() {
+        guard let count = changesAtFailure, count != database.connection.changeCount else { return }
+        changesAtFailure = nil
+        database.vitals.failure.value = nil
     }
 
     /// Takes over the writes of other programs, and recovers removed files. Runs between transactions, and writes nothing
@@ -112,6 +134,7 @@ final class WriterCore {
     func repair(buckets: [UInt16]) throws(StoreError) {
         try takeOutsideChanges()
         saveTreeIfDue()
+        database.trimLog()
         guard !buckets.isEmpty else { return }
         let reader = try Reader(database.files)
         let count = try reader.snapshot { () throws(StoreError) in
@@ -205,7 +228,20 @@ final class WriterCore {
 
     private func readAll() throws(StoreError) -> Loader.Loaded {
         readingCount += 1
-        return try rows.reload(database.connection, path: path)
+        return try rows.reload(database.connection, path: path, waitingSince: queue.oldestArrival)
+    }
+
+    /// Reading all rows may rebuild an index. SQLite chooses the place of temporary data when a transaction begins.
+    private func transactionWithTemporaryFiles(
+        _ work: [WriteQueue.Work], _ upkeep: Upkeep?
+    ) throws(StoreError) -> CommitNews.Item {
+        database.connection.rollBack()
+        hasTemporaryFiles = true
+        defer { hasTemporaryFiles = false }
+        let database = database
+        return try database.connection.withTemporaryFiles(beside: path, in: database.files.system) {
+            () throws(StoreError) in try transaction(work, upkeep)
+        }
     }
 
     /// Runs the work in one durable transaction. If it throws, nothing has changed except the
@@ -227,7 +263,9 @@ final class WriterCore {
             let version = try database.dataVersion.current()
             // Another program has written while this one runs. It should not, but the tree has to stay right even then.
             isUnreadable = version != database.dataVersion.known
-            var reloaded = isUnreadable || upkeep == .readAll ? try readAll() : nil
+            let readsAll = isUnreadable || upkeep == .readAll
+            if readsAll, !hasTemporaryFiles { return try transactionWithTemporaryFiles(work, upkeep) }
+            var reloaded = readsAll ? try readAll() : nil
             isUnreadable = false
             for piece in work { try piece.run(self) }
             if let rehashed = adoption?.loaded {

@@ -23,6 +23,7 @@ struct RestoreCommand: ParsableCommand {
         while let piece = try source.nextPiece() { try target.append(piece) }
         let backup = try VerifiedBackup(target.draftPath, name: "the copy of \(file)")
         try (newCluster ? IdentityChange.newCluster : .adopt).apply(to: target.draftPath)
+        try FileOwner.inherit(target.draftPath)
         try target.finish()
         let next =
             newCluster

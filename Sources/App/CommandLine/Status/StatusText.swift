@@ -54,7 +54,8 @@ struct StatusText {
     }
 
     private var waiting: [String] {
-        var lines = info.strings("waits_for").map { "being synced, for \($0)" }
+        var lines = info.string("disk_fault").map { ["all writes, for the disk: \($0)"] } ?? []
+        lines += info.strings("waits_for").map { "being synced, for \($0)" }
         for member in members {
             guard let lag = member.number("lag"), lag >= Self.notableSeconds else { continue }
             let cause = member.string("obstacle").map { ": \($0)" } ?? ""

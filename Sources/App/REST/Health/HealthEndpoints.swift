@@ -86,6 +86,9 @@ extension Schema {
                     integer(0...Int64.max).noted(
                         "Rows that another program has spoilt. They are not shown and not replicated."
                     ).example(0)),
+                .optional(
+                    "disk_fault",
+                    string().noted("Why the disk takes no writes. Missing while it does.").example("the disk is full")),
                 .optional("collection", CollectionStatus.schema),
             ])
     }
@@ -190,6 +193,10 @@ extension ByteBuffer {
         if let count = status.heldBackCount {
             writeStaticString(#","held_back":"#)
             writeString(String(count))
+        }
+        if let fault = status.diskFault {
+            writeStaticString(#","disk_fault":"#)
+            writeJSON(fault)
         }
         if let collection = status.collection {
             writeStaticString(#","collection":"#)

@@ -48,4 +48,6 @@ struct NodeStatus: Sendable, Equatable {
     var heldBackCount: Int?
     /// What the node needs to become synced, one sentence for each.
     var syncWaits: [String] = []
+    /// Why the disk takes no writes.
+    var diskFault: String?
 }

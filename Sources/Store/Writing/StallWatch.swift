@@ -1,0 +1,26 @@
+/// Tells when a thread that has work makes no progress, since a call to the disk does not return.
+///
+/// It counts looks, not time. So a process that was paused does not take the pause for a hanging disk.
+package struct StallWatch: Sendable {
+    /// The time between two looks.
+    package static let interval: Duration = .seconds(1)
+    /// Looks in a row without progress that count as a stall. So a stall shows after 4 to 5 s: before a peer gives up a
+    /// walk with this node, and before this node takes its peers for silent.
+    package static let looksThatCount = 4
+
+    private var lastProgress: Int?
+    private var stillLooks = 0
+
+    /// A watch that has seen nothing.
+    package init() {}
+
+    /// Whether the thread has stood still for `looksThatCount` looks.
+    package var isStalled: Bool { stillLooks >= Self.looksThatCount }
+
+    /// Call this once in each `interval`. `progress`: a count that changes with each step of the thread; `nil`: the
+    /// thread has no work.
+    package mutating func look(progress: Int?) {
+        stillLooks = progress != nil && progress == lastProgress ? min(stillLooks + 1, Self.looksThatCount) : 0
+        lastProgress = progress
+    }
+}

@@ -1,0 +1,43 @@
+internal import CSQLite
+internal import Glibc
+internal import Runtime
+
+/// What other threads can know of the writer without waiting for it.
+final class WriterVitals: Sendable {
+    /// Steps of SQLite's virtual machine that count as one step of the writer: about 0.1 ms.
+    private static let machineSteps: Int32 = 10_000
+    /// The wait for a lock of another program: 5 s in all, in pauses of 5 ms.
+    private static let lockPauses: (count: Int32, microseconds: UInt32) = (1_000, 5_000)
+
+    /// Grows while the writer computes or waits for a lock. It stands still within a call to the disk.
+    let progress = AtomicCount()
+    /// The fault that the last write met.
+    let failure = LockedBox<DiskFault?>(nil)
+    /// Whether the log was larger than `WriterConnection.maxUsualLogBytes` after the last try to empty it.
+    let isLogOversized = AtomicFlag()
+
+    /// Counts the work and the waits of this connection as progress. The caller keeps `self` alive until `letGo`.
+    func watch(_ connection: borrowing Connection) {
+        let context = Unmanaged.passUnretained(progress).toOpaque()
+        sqlite3_progress_handler(
+            connection.handle, Self.machineSteps,
+            { context in
+                if let context { Unmanaged<AtomicCount>.fromOpaque(context).takeUnretainedValue().add() }
+                return 0
+            }, context)
+        sqlite3_busy_handler(
+            connection.handle,
+            { context, pauseCount in
+                guard let context, pauseCount < WriterVitals.lockPauses.count else { return 0 }
+                Unmanaged<AtomicCount>.fromOpaque(context).takeUnretainedValue().add()
+                usleep(WriterVitals.lockPauses.microseconds)
+                return 1
+            }, context)
+    }
+
+    /// From now on the connection counts no progress, and waits for no lock.
+    func letGo(_ connection: borrowing Connection) {
+        sqlite3_progress_handler(connection.handle, 0, nil, nil)
+        sqlite3_busy_handler(connection.handle, nil, nil)
+    }
+}
