@@ -32,10 +32,10 @@ struct ClusterFounding: Sendable {
     private var notBefore = EngineInstant.zero
     private var peerCount = 0
     private var restsUntil = EngineInstant.zero
-    /// Whether nodes of this cluster may be behind the seeds alone. That ends when the node has data and a founded
-    /// cluster, whose roster names all replicas. Founding by nodes that began empty does not end it: it rests on time.
-    private(set) var dependsOnSeeds = true
-    private var beganEmpty = false
+    /// What the database held at the start: whether it had data, and whether it knew another replica.
+    private var began = (hasData: false, knewOthers: false)
+    /// The node has taken over the identity of a founded cluster since its start.
+    private var hasJoined = false
 
     /// `name` is `nil` for a node whose tags name no cluster.
     init(name: String?, _ joining: JoinConfiguration, at now: EngineInstant) {
@@ -43,7 +43,15 @@ struct ClusterFounding: Sendable {
         agreesFrom = now + (joining.isBootstrap ? .zero : joining.maxSeedBackOff * 3)
     }
 
-    mutating func begin(isEmpty: Bool) { beganEmpty = isEmpty }
+    mutating func begin(hasData: Bool, knowsOthers: Bool) { began = (hasData, knowsOthers) }
+
+    /// Whether the roster may lack nodes of this cluster that only a seed leads to. The roster of a founded cluster has
+    /// them all, unless empty nodes have founded it by a timeout, or the database has forgotten its members. An
+    /// eviction shows that the operator looks after the roster.
+    func dependsOnSeeds(_ roster: Roster) -> Bool {
+        guard cluster?.isFounded == true else { return true }
+        return !hasJoined && !(began.hasData && began.knewOthers) && !roster.hasFormerReplicas
+    }
 
     /// Whether `cluster` is founded, and another one than this node had so far.
     func isJoining(_ cluster: ClusterIdentity) -> Bool {
@@ -59,7 +67,7 @@ struct ClusterFounding: Sendable {
     /// Notes the store's cluster. Returns `false` if it is unchanged.
     mutating func noteChange(to cluster: ClusterIdentity) -> Bool {
         guard self.cluster != cluster else { return false }
-        if cluster.isFounded, !beganEmpty || isJoining(cluster) { dependsOnSeeds = false }
+        if isJoining(cluster) { hasJoined = true }
         self.cluster = cluster
         return true
     }

@@ -65,10 +65,13 @@ package struct NodeCore: Sendable {
     /// `ReplicationEngine.isSynced` between two inputs: the store may have found damage since the last one.
     package func isSynced(at moment: Moment) -> Bool { replication.isSynced && moment.damageCount == damageCount }
 
-    /// The seeds that keep this node from being synced.
-    package var awaitedSeeds: [MissingSeed] {
-        let count = replication.needsProof && founding.dependsOnSeeds && !membership.configuration.joining.isBootstrap
-        return count ? membership.missingSeeds : []
+    /// The seeds that keep this node from being synced. A seed of another cluster always counts: this cluster may be the
+    /// wrong one of two.
+    package func awaitedSeeds(at moment: Moment) -> [MissingSeed] {
+        guard replication.needsProof, !membership.configuration.joining.isBootstrap else { return [] }
+        let missing = membership.missingSeeds
+        return founding.dependsOnSeeds(moment.collection.roster)
+            ? missing : missing.filter { $0.outcome == .otherCluster }
     }
 
     /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being
@@ -132,7 +135,8 @@ package struct NodeCore: Sendable {
         case .begin(let seeds, let known):
             let hasData = moment.summary.count > 0 || !moment.collection.floor.isEmpty
             replication.begin(moment.summary, at: moment.time)
-            founding.begin(isEmpty: !hasData)
+            let others = moment.collection.roster.replicas.filter { $0.nodeID != membership.local.nodeID }
+            founding.begin(hasData: hasData, knowsOthers: !others.isEmpty)
             let effects = membership.join(seeds: seeds, knownMembers: known, hasData: hasData, at: moment.time)
             tellMembers()
             carryOut(effects, moment, &out)
@@ -267,7 +271,7 @@ package struct NodeCore: Sendable {
 
     private mutating func tellSurroundings(_ moment: Moment, _ out: inout [Effect]) {
         var surroundings = Surroundings()
-        surroundings.seeds = Surroundings.Seeds(awaitedSeeds)
+        surroundings.seeds = Surroundings.Seeds(awaitedSeeds(at: moment))
         surroundings.isAsking = replication.needsProof && (peerChanges.deadline != nil || membership.isAsking)
         surroundings.hasLostName = membership.hasLostName
         carryOut(replication.setSurroundings(surroundings, summary: moment.summary, at: moment.time), moment, &out)

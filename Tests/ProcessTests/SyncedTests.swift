@@ -43,6 +43,23 @@ struct SyncedTests {
         try await cluster.areAllSynced()
     }
 
+    @Test("a database that has forgotten its members under a new cluster name is not synced alone")
+    func renamed() async throws {
+        let cluster = try TestCluster(2, transport: "udp")
+        try await cluster.startAll()
+        try await cluster[0].create("a", "x")
+        try await cluster.founded(0..<2)
+        for index in 0..<2 {
+            try cluster.stop(index)
+            try cluster.configure(index, replacing: "cluster:\n", with: "cluster:\n  name: renamed\n")
+        }
+        try cluster.start(0)
+        try await cluster.ready(0)
+        #expect(try await !cluster[0].info().synced)
+        try cluster.start(1)
+        try await cluster.areAllSynced()
+    }
+
     @Test("an empty node waits for a host name that leads only to itself")
     func ownName() async throws {
         let cluster = try TestCluster(1, transport: "udp", joinTimeout: 2)

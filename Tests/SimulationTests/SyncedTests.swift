@@ -92,6 +92,23 @@ struct SyncedTests {
         }
     }
 
+    @Test(
+        "empty nodes that have founded a cluster by a timeout stay unsynced after a restart", arguments: [false, true])
+    func foundedApart(hasData: Bool) throws {
+        let world = try cluster(3, .udp)
+        world.kill(2)
+        for index in 0..<2 { world.discardDatabase(of: index, for: nil) }
+        for index in 0..<2 { world.start(index) }
+        try #require(world.reach(within: .seconds(20)) { $0.nodes[..<2].allSatisfy(\.replica.cluster.isFounded) })
+        if hasData {
+            world.write(.create(text: "x"), key: "new", on: 0)
+            world.start(2)
+        }
+        world.run(until: world.now + .seconds(2))
+        for index in 0..<2 { world.crash(index, downTime: .zero) }
+        #expect(!world.reach(within: .seconds(40)) { $0.isSynced(0) || $0.isSynced(1) })
+    }
+
     @Test("the last running replica warns when it stops, also after farewells", arguments: TransportKind.allCases)
     func lastReplica(transport: TransportKind) throws {
         let world = try cluster(3, transport)

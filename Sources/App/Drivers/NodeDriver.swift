@@ -95,7 +95,7 @@ actor NodeDriver {
         defer { retirements.removeAll { $0 === ends } }
         await feed(.retire)
         if let end = await ends.next()?.first { return end }
-        await feed(.stay)
+        if retirements.count == 1 { await feed(.stay) }
         return .unconfirmed
     }
 

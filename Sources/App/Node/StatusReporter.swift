@@ -24,7 +24,8 @@ struct StatusReporter: Sendable {
         let (store, core, readiness) = (parts.store, parts.core, parts.readiness)
         let view = await core?.driver?.look { core, moment in
             View(
-                members: Self.members(core, moment), isSynced: core.isSynced(at: moment), syncWaits: core.syncWaits,
+                members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
+                syncWaits: core.syncWaits(at: moment),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
         }
         let waitsAlone = settings.cluster == nil ? store?.syncWaitsAlone : nil

@@ -25,6 +25,8 @@ extension Problem {
 
     static let tooSlow = Problem(
         status: .requestTimeout, detail: "the request body took too long", headers: [.connection: "close"])
+    static let abandoned = Problem(
+        status: .requestTimeout, detail: "the request has waited, and its client has closed the connection")
     static let headersTooLarge = Problem(
         status: .requestHeaderFieldsTooLarge, detail: "the request's header has too many fields, or one is too long",
         headers: [.connection: "close"])

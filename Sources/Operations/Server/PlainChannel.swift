@@ -44,7 +44,8 @@ struct PlainChannel: ServerChildChannel {
         await connection.serve { request, body in
             // The decoder of HTTP/1 refuses long headers itself. The decoder of HTTP/2 checks only the sum of all fields,
             // and its limit is 16 KiB until the client has confirmed the server's settings.
-            let refusal: Problem? = isHTTP2 && !limits.allow(request.headerFields) ? .headersTooLarge : nil
+            var refusal: Problem? = isHTTP2 && !limits.allow(request.headerFields) ? .headersTooLarge : nil
+            if request.method != .get, request.method != .head, await placed.isAbandoned { refusal = .abandoned }
             var response = try await responder.respond(to: request, body: body, from: client, refusal: refusal)
             response.headers.append(date.now)
             // `HTTP1Rules` has put this field into each request after which the connection ends.

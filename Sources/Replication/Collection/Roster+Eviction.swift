@@ -28,7 +28,9 @@ extension Roster {
         // A running member may have taken the name of an absent one.
         let evicted = named.filter { $0 != own && (isForced || !present.contains($0)) }
         guard !evicted.isEmpty else { throw .running }
-        let hasMajority = replicas.count { $0.nodeID == own || present.contains($0.nodeID) } * 2 > replicas.count
+        // Earlier evictions of this kind make no majority.
+        let reached = replicas.count { $0.nodeID == own || present.contains($0.nodeID) }
+        let hasMajority = reached * 2 > replicas.count + unprovenCount
         var roster = self
         for node in evicted { roster.evict(node, isUnproven: !isProven && !hasMajority && !present.contains(node)) }
         return roster

@@ -56,6 +56,12 @@ package struct Roster: Hashable, Sendable {
     /// Whether the node was evicted by one that had no proof of its own data.
     package func isOutUnproven(_ node: NodeID) -> Bool { isOut(node) && entries[node]?.name == Self.unprovenMark }
 
+    /// Number of nodes for which `isOutUnproven` holds.
+    var unprovenCount: Int { entries.keys.count(where: isOutUnproven) }
+
+    /// Whether some node has left for good, or was evicted.
+    package var hasFormerReplicas: Bool { entries.values.contains(where: \.isOut) }
+
     /// Whether the node is in or out.
     package func knows(_ node: NodeID) -> Bool { entries[node] != nil }
 

@@ -42,9 +42,11 @@ extension ReplicationEngine {
         guard past != .evicted else { return false }
         if past == .evictedUnproven || proof.hasHeld || table.hasForked(with: donor) { return true }
         guard past == .member else { return false }
-        // Either this node's file is old, or the donor's was. The other peers tell which.
+        // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves
+        // clients does not give way to a single one.
         let (marks, theirs) = (peerMarks(at: now), table.state(donor).report.mark)
-        return surroundings.isAsking || marks.count { $0 == theirs } * 2 <= marks.count
+        let agreeing = marks.count { $0 == theirs }
+        return surroundings.isAsking || agreeing * 2 <= marks.count || (isReady && agreeing < 2)
     }
 
     /// Whether all peers have this node's floor and roster.

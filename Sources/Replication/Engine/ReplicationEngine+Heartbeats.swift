@@ -31,7 +31,8 @@ extension ReplicationEngine {
             configuration, firstUnmerged: merges.firstUnmerged, using: &generator, at: now)
         return .init(
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
-            isSynced: isSynced, isBlank: readiness.isBlank, missesNodes: !proof.holds && missesNodes,
+            isSynced: isSynced, isBlank: readiness.isBlank,
+            missesNodes: !proof.holds && versions.hasCollection && missesNodes,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others,
             mark: collection.state.mark)
     }

@@ -16,7 +16,7 @@ extension World {
             for replica in node.replica.collection.state.roster.replicas where !ids.contains(replica.nodeID) {
                 evict(replica.nodeID, on: node.index)
             }
-            guard !core.awaitedSeeds.isEmpty, gone.contains(where: isSeed) else { continue }
+            guard !core.awaitedSeeds(at: moment(node)).isEmpty, gone.contains(where: isSeed) else { continue }
             removedSeeds = Set(gone)
             crash(node.index, downTime: .milliseconds(100))
         }

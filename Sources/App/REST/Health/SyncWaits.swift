@@ -7,7 +7,9 @@ internal import Store
 
 extension NodeCore {
     /// What keeps this node from a proof that it is synced.
-    var syncWaits: [String] { awaitedSeeds.map(\.sentence) + replication.awaited.map(\.sentence) }
+    func syncWaits(at moment: Moment) -> [String] {
+        awaitedSeeds(at: moment).map(\.sentence) + replication.awaited.map(\.sentence)
+    }
 }
 
 extension Store {
@@ -23,7 +25,7 @@ extension MissingSeed {
             case .joined: "has answered, and is no member now"
             case .refused: "refuses connections"
             case .resolutionFailed: "has no address"
-            case .ownAddress: "leads to this node alone"
+            case .ownAddress: "leads to this node alone: set cluster.bootstrap if there is no other node"
             case .otherKey: "has another key"
             case .otherTransport: "has another transport"
             case .otherVersion: "speaks another version"
