@@ -110,7 +110,9 @@ struct MembershipExchanges: Sendable {
         switch talk {
         case .leading(.pushPull, _):
             close(id, at: now, &out)
-            guard case .pushPull(let remote)? = try? MemberlistCodec.decodeStream(message) else {
+            let answer = try? MemberlistCodec.decodeStream(message)
+            if case .error = answer { return fail(.busy, peer, &engine, at: now, &out) }
+            guard case .pushPull(let remote) = answer else {
                 return fail(.otherTransport, peer, &engine, at: now, &out)
             }
             out.append(.emit(.dialled(peer)))
@@ -131,7 +133,9 @@ struct MembershipExchanges: Sendable {
         switch try? MemberlistCodec.decodeStream(message) {
         case .pushPull(let remote):
             guard !engine.isHeldBack, !engine.turnsAway(remote, from: peer, at: now) else {
-                close(id, at: now, &out)
+                // Without any answer, the caller would take this node for one of another transport.
+                close(
+                    id, sending: [MemberlistCodec.encodeStream(.error("the node takes no members yet"))], at: now, &out)
                 return []
             }
             // This node's list is made before the peer's is merged, so that the peer sees what this node believed about
