@@ -49,8 +49,9 @@ struct ClusterFounding: Sendable {
     /// them all, unless empty nodes have founded it by a timeout, or the database has forgotten its members. An
     /// eviction shows that the operator looks after the roster.
     func dependsOnSeeds(_ roster: Roster) -> Bool {
-        guard cluster?.isFounded == true else { return true }
-        return !hasJoined && !(began.hasData && began.knewOthers) && !roster.hasFormerReplicas
+        let isRestarted = began.hasData && began.knewOthers
+        guard cluster?.isFounded == true else { return !(isRestarted && roster.hasFormerReplicas) }
+        return !hasJoined && !isRestarted && !roster.hasFormerReplicas
     }
 
     /// Whether `cluster` is founded, and another one than this node had so far.

@@ -181,7 +181,7 @@ struct ClusterTests {
         arguments: Transports.all)
     func keys(transport: String) async throws {
         let keys = [Self.key(1), Self.key(2), ""]
-        let cluster = try TestCluster(3, transport: transport, keys: { keys[$0] }, joinTimeout: 2)
+        let cluster = try TestCluster(3, transport: transport, keys: { keys[$0] }, joinTimeout: 2, isBootstrap: true)
         for index in 0..<3 { try cluster.start(index) }
         for index in 0..<3 {
             try await cluster.ready(index, within: .seconds(15))
@@ -200,10 +200,10 @@ struct ClusterTests {
     }
 
     @Test(
-        "a node whose seed speaks another transport goes on alone, and both nodes keep answering",
+        "a node whose seed speaks another transport goes on alone with bootstrap, and both nodes keep answering",
         .enabled(if: Transports.all.count > 1, "there is one transport only"), arguments: Transports.pairs)
     func otherTransport(transports: [String]) async throws {
-        let cluster = try TestCluster(2, transports: transports, seeds: { _ in [0] }, joinTimeout: 2)
+        let cluster = try TestCluster(2, transports: transports, seeds: { _ in [0] }, joinTimeout: 2, isBootstrap: true)
         for index in 0..<2 {
             try cluster.start(index)
             try await cluster.ready(index, within: .seconds(15))

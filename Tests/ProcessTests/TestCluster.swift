@@ -192,7 +192,7 @@ final class TestCluster: Logged {
         try await eventually("nodes agree on \(count.map(String.init) ?? "all") todos", within: time) {
             let infos = try await self.running.asyncMap { try await self[$0].info() }
             return Set(infos.map(\.fingerprint)).count == 1
-                && infos.allSatisfy { count == nil || $0.todo_count == count }
+                && infos.allSatisfy { $0.ready && (count == nil || $0.todo_count == count) }
         }
         var lists: [[String: Todo]] = []
         for index in running {

@@ -70,6 +70,18 @@ struct SyncedTests {
         #expect(world.reach(within: .seconds(5)) { $0.isSynced(0) && $0.isSynced(1) })
     }
 
+    @Test("an eviction excuses a seed also in a cluster that was stopped before its founding")
+    func evictedSeed() {
+        let world = started(3, .udp, rate: ["duplication": 0.01])
+        world.write(.create(text: "x"), key: "old", on: 0)
+        world.run(until: world.now + .seconds(1))
+        world.cut([2])
+        for index in 0..<2 { world.crash(index, downTime: .seconds(1)) }
+        #expect(!world.reach(within: .seconds(20)) { $0.isSynced(0) || $0.nodes[0].replica.cluster.isFounded })
+        world.evict(world.nodes[2].nodeID, on: 0)
+        #expect(world.reach(within: .seconds(5)) { $0.isSynced(0) && $0.isSynced(1) })
+    }
+
     @Test("a cluster that restarts as a whole is synced, also with one new disk", arguments: TransportKind.allCases)
     func oneNewDisk(transport: TransportKind) throws {
         let world = try cluster(3, transport)
@@ -136,6 +148,8 @@ struct SyncedTests {
         if !wasPaused { world.mend([3]) }
         world.run(until: world.now + .seconds(6))
         #expect(!world.reach(within: .seconds(60)) { $0.isServing(3) || $0.isSynced(3) || !$0.isServing(4) })
+        let former = world.nodes[3].nodeID
+        #expect(!world.reach(within: .seconds(10)) { !$0.nodes[0].replica.collection.state.roster.isOut(former) })
     }
 }
 

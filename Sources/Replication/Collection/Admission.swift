@@ -52,8 +52,8 @@ struct Admission: Sendable {
 
     mutating func noteRefusal(by donor: NodeID) { refusers.insert(donor) }
 
-    /// Whether to walk with a peer whose heartbeat has this mark. One such walk runs at a time. `isRetired`: this node is
-    /// out for good.
+    /// Whether to walk with a peer whose heartbeat has this mark. One such walk runs at a time. `isRetired`: this node
+    /// does not try to return to the roster.
     mutating func beginsWalk(with peer: NodeID, mark: UInt32, own: UInt32, isRetired: Bool, at now: EngineInstant)
         -> Bool
     {

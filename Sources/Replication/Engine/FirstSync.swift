@@ -17,6 +17,8 @@ struct FirstSync: Hashable, Sendable {
     private var unsyncedDonors: Set<NodeID> = []
     /// Until then the node does not open without a synced donor, since one may still come.
     private var waitsUntil = EngineInstant.zero
+    /// At the last step, that wait was all that was left to do.
+    private var isWaiting = false
     /// This node has no row, so every peer may have rows that it lacks.
     private var isEmpty: Bool
     /// How often a walk is repeated that has not brought the donor's floor.
@@ -63,11 +65,10 @@ struct FirstSync: Hashable, Sendable {
         using generator: inout SeededGenerator, at now: EngineInstant
     ) -> Step {
         (isEmpty, self.waitsUntil) = (own.count == 0, waitsUntil)
-        if now < waitsUntil, isIdle(table, configuration) {
-            // A donor that comes late gets its full time.
-            lastProgress = now
-            return .wait
-        }
+        // A donor that comes during the wait gets its full time.
+        if isWaiting, !isIdle(table, configuration) { lastProgress = now }
+        isWaiting = now < waitsUntil && isIdle(table, configuration)
+        if isWaiting { return .wait }
         if now >= max(lastProgress + configuration.syncTimeout, waitsUntil) { return .open }
         guard donor == nil else { return .wait }
         if table.isEmpty { return !hasSeenPeers && now >= startedAt + configuration.donorWait ? .open : .wait }

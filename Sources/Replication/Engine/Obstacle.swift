@@ -36,7 +36,8 @@ package enum Obstacle: String, Hashable, Sendable, CaseIterable {
         case .unreadable: "what the peer sends cannot be read"
         case .version: "the peer speaks no version that is spoken here"
         case .store: "this node's store fails"
-        case .disputedFloor: "one of the two keeps todos that the other takes for deleted: the operator has to decide"
+        case .disputedFloor:
+            "one of the two keeps todos that the other takes for deleted: see disputed_floor in the manual"
         case .passedOver: "another program has spoilt rows in this node's database"
         }
     }

@@ -97,7 +97,7 @@ extension ReplicationEngine {
         guard isReady, !isLeaving, heartbeat.isReady, !table.isWalking(node), let peer = table[node],
             collection.admission.beginsWalk(
                 with: node, mark: heartbeat.mark ?? mark, own: mark,
-                isRetired: collection.retirement?.isConfirmed == true, at: now)
+                isRetired: collection.retirement?.isConfirmed == true || surroundings.hasLostName, at: now)
         else { return [] }
         return [beginWalk(with: peer, at: now)]
     }
@@ -112,7 +112,7 @@ extension ReplicationEngine {
             if outSince <= began { collection.retirement?.note(outcome) }
             // The mark of an unproven eviction stays in the roster as long as a peer may have a doubtful floor.
             let mayReturn = !outcome.isBehind && (collection.admission.isShutOut || peersAgree(at: now))
-            if mayReturn, collection.retirement == nil, let local = collection.keeper.local {
+            if mayReturn, collection.retirement == nil, !surroundings.hasLostName, let local = collection.keeper.local {
                 var roster = collection.state.roster
                 roster.admit(local)
                 effects.append(.collect(.amend(roster)))

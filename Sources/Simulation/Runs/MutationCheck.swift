@@ -68,7 +68,7 @@ package struct MutationCheck: Sendable {
         Scene(.heads, "none", .udp, nodes: 90, seconds: 40, writes: 4),
         // A node that a writer does not reach learns of its changes from the heartbeats of others.
         Scene(.heads, "bridges", .udp),
-        Scene(.readiness, "donors", .udp, seconds: 60),
+        Scene(.readiness, "none", .udp, seconds: 60, rates: ["crashes": 8]),
         Scene(.failover, "donors", .udp),
         // One node with few writes. Otherwise the other clocks or the rows would show the time after a restart.
         Scene(.durableClock, "clocks", .udp, nodes: 1, seconds: 120, writes: 1, rates: ["any-clock": 1]),

@@ -93,6 +93,8 @@ package struct PlanningStudy {
     private func run() -> Finding {
         let formed = form()
         let quarter = options.time / 4
+        // The founding makes every node gossip. A small cluster begins with it after 6 s.
+        world.run(until: max(world.now, .zero + .seconds(8)))
         // The first half of the quarter is not measured: it still has traffic from the start.
         world.run(until: world.now + quarter / 2)
         let idle = bytesPerSecond(in: quarter / 2) {}

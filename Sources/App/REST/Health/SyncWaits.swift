@@ -19,11 +19,12 @@ extension Store {
 
 extension MissingSeed {
     fileprivate var sentence: String {
+        let remedy = ": start a node there, or take it out of cluster.seeds"
         let state =
             switch outcome {
-            case nil, .noAnswer: "does not answer"
-            case .joined: "has answered, and is no member now"
-            case .refused: "refuses connections"
+            case nil, .noAnswer: "does not answer\(remedy)"
+            case .joined: "has answered, and is no member now\(remedy)"
+            case .refused: "refuses connections\(remedy)"
             case .resolutionFailed: "has no address"
             case .ownAddress: "leads to this node alone: set cluster.bootstrap if there is no other node"
             case .otherKey: "has another key"
