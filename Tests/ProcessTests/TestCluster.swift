@@ -191,8 +191,9 @@ final class TestCluster: Logged {
     func converged(count: Int? = nil, within time: Duration) async throws {
         try await eventually("nodes agree on \(count.map(String.init) ?? "all") todos", within: time) {
             let infos = try await self.running.asyncMap { try await self[$0].info() }
-            return Set(infos.map(\.fingerprint)).count == 1
-                && infos.allSatisfy { $0.ready && (count == nil || $0.todo_count == count) }
+            // An unreachable node is not ready, and serves all the same.
+            return Set(infos.map(\.fingerprint)).count == 1 && infos.allSatisfy { $0.ready || $0.unreachable != nil }
+                && infos.allSatisfy { count == nil || $0.todo_count == count }
         }
         var lists: [[String: Todo]] = []
         for index in running {

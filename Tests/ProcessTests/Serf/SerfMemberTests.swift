@@ -64,6 +64,7 @@ struct SerfMemberTests {
             // Such an agent announces its IPv4 address in 16 bytes.
             agent.bind = agent.address.replacingOccurrences(of: network.hosts[2], with: "0.0.0.0")
             try await cluster.start()
+            try await cluster.nodes.founded(0..<2)
 
             try network.loseDatagrams(of: 2)
             try await cluster.eventually("the agent falls back on TCP") {
