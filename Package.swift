@@ -16,7 +16,7 @@ let inlined: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .whe
 let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
 /// No library looks up symbols of the program. With packed relocations a start reads 3 MB less. The functions that
-/// a node uses lie side by side, if the build has `--toolset toolset.json`: see docs/scale.md.
+/// a node uses lie side by side, if the build has `--toolset toolset.json`: see CONTRIBUTING.md.
 let compact: LinkerSetting = .unsafeFlags(
     ["-use-ld=lld"]
         + [
@@ -35,7 +35,7 @@ let package = Package(
         .executable(name: "auto-cluster-sync", targets: ["Executable"]),
         // The simulator alone, for scripts.
         .executable(name: "simulator", targets: ["Simulator"]),
-        // For transports that live elsewhere: docs/writing-a-transport.md.
+        // For transports that live elsewhere: docs/internals/writing-a-transport.md.
         .library(name: "AutoClusterSync", targets: ["AutoClusterSync"]),
         .library(name: "Transport", targets: ["Keys", "Transport", "TransportKit"]),
         .library(name: "TransportConformance", targets: ["TransportConformance"]),

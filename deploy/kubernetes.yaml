@@ -129,7 +129,7 @@ spec:
             # Requests arrive until every machine knows that the pod has left the Service.
             preStop:
               exec: { command: [sleep, "5"] }
-          # docs/memory.md helps to choose a limit.
+          # docs/internals/memory.md helps to choose a limit.
           resources:
             requests: { cpu: 100m, memory: 128Mi }
           securityContext:

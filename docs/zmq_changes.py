@@ -5,7 +5,7 @@
 
 The address is the node's bind_addr, and the name that of its cluster, if it has one. A node publishes its own writes only: run one of these for each node to hear the
 whole cluster. What was published before this listened, and what was lost on the way, is not repeated.
-Needs pyzmq (Debian: python3-zmq). zmq-wire.md, beside this file, describes the format.
+Needs pyzmq (Debian: python3-zmq). internals/zmq-wire.md describes the format.
 """
 import json
 import os

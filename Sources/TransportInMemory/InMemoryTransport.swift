@@ -5,7 +5,8 @@ internal import TransportKit
 /// One node of an `InMemoryNetwork`: the simplest plugin that keeps every promise of `Transport`.
 ///
 /// A real plugin does its work on a separate thread. Here there is no wire, so all work happens at once in the caller's
-/// task: `send` puts the message into the other node's queue. `docs/writing-a-transport.md` explains this file.
+/// task: `send` puts the message into the other node's queue. `docs/internals/writing-a-transport.md` explains this
+/// file.
 ///
 /// `@unchecked Sendable`: `lock` guards the mutable state.
 public final class InMemoryTransport: Transport, @unchecked Sendable {

@@ -103,9 +103,10 @@ struct MemoryDocumentTests {
         ]
     }
 
-    @Test("docs/memory.md has each bound with its figure, and their sums")
+    @Test("docs/internals/memory.md has each bound with its figure, and their sums")
     func table() throws {
-        let file = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../docs/memory.md")
+        let file = URL(filePath: #filePath).deletingLastPathComponent().appending(
+            path: "../../docs/internals/memory.md")
         let rows = try String(contentsOf: file.standardized, encoding: .utf8).split(separator: "\n")
             .filter { $0.hasPrefix("| ") }
             .map { $0.split(separator: "|").map { $0.trimmingCharacters(in: [" "]) } }

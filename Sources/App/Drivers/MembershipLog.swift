@@ -202,7 +202,7 @@ struct MembershipLog {
             guard let repeats = repeated.note("too many nodes", at: now) else { return }
             logger.log(
                 .warning,
-                "This transport does not support a cluster of more nodes than this count: see docs/scale.md",
+                "This transport does not support a cluster of more nodes than this count: see docs/transports.md",
                 [.count: limit, .repeats: repeats])
         case .refused(.outOfDescriptors, _):
             guard let repeats = repeated.note("descriptors", at: now) else { return }

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// One section of docs/operations.md, whose commands a test runs in a shell as they are written there. Only the ports and
+/// One section of the manual, whose commands a test runs in a shell as they are written there. Only the ports and
 /// the name `todos.db` are replaced, by those of a node of the test.
 final class Procedure {
     /// The sections that a test follows, by their headings.
@@ -29,6 +29,9 @@ final class Procedure {
 
     static let repository = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../..").standardized
 
+    /// The pages in docs/ that hold procedures.
+    private static let pages = ["operations", "keys", "backup", "import", "repair", "upgrading"]
+
     private let cluster: TestCluster
     private let blocks: [String: [String]]
     private var unused: Set<String>
@@ -39,11 +42,13 @@ final class Procedure {
         unused = Set(blocks["bash"] ?? [])
     }
 
-    /// By heading and language, the lines of the page's blocks of code, without comments.
+    /// By heading and language, the lines of the pages' blocks of code, without comments.
     static func sections() throws -> [String: [String: [String]]] {
-        let page = try String(contentsOf: repository.appendingPathComponent("docs/operations.md"), encoding: .utf8)
+        let text = try pages.map {
+            try String(contentsOf: repository.appendingPathComponent("docs/\($0).md"), encoding: .utf8)
+        }
         var (sections, heading, language) = ([String: [String: [String]]](), "", String?.none)
-        for line in page.split(separator: "\n") {
+        for line in text.joined().split(separator: "\n") {
             if line.hasPrefix("```") {
                 language = language == nil ? String(line.dropFirst(3)) : nil
             } else if let language {
