@@ -25,6 +25,11 @@ final class Procedure {
         case export = "Export and import"
         case damage = "Damage and bad disks"
         case wrongClock = "After a wrong clock"
+        case draining = "Draining"
+        case missedKey = "A node that missed the change"
+        case encrypting = "Turning encryption on"
+        case replacingDatabase = "Replacing a database"
+        case disputed = "Disputed deletes"
     }
 
     static let repository = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../..").standardized
