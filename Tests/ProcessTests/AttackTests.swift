@@ -114,14 +114,12 @@ extension AttackTests {
         Array("POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 16000000\r\n\r\n".utf8)
         + [UInt8](repeating: 0x20, count: 15_999_999)
 
-    /// The first and the last row of docs/internals/memory.md: a node at rest, and the sum. `MemoryDocumentTests` compares the
-    /// table with the constants.
+    /// The first and the last row of docs/internals/memory.md: a node at rest, and the sum. `MemoryDocumentTests`
+    /// compares the table with the constants.
     private static func statedBytes(_ transport: String) throws -> (atRest: Int, sum: Int) {
-        let rows = try String(contentsOfFile: Promtool.file("docs/internals/memory.md"), encoding: .utf8).split(
-            separator: "\n"
-        )
-        .filter { $0.hasPrefix("| ") }
-        .map { $0.split(separator: "|").map { $0.trimmingCharacters(in: [" ", "*"]) } }
+        let page = try String(contentsOfFile: Promtool.file("docs/internals/memory.md"), encoding: .utf8)
+        let rows = page.split(separator: "\n").filter { $0.hasPrefix("| ") }
+            .map { $0.split(separator: "|").map { $0.trimmingCharacters(in: [" ", "*"]) } }
         let column = try #require(rows.first?.firstIndex(of: transport))
         let atRest = try #require(Int(rows[1][column]))
         let sum = try #require(Int(rows[rows.count - 1][column]))

@@ -12,8 +12,8 @@ struct LargeSyncTests {
     /// Most that the memory of either node may grow, besides the index: SQLite's caches (8 MB for the writer, 2 MB for
     /// each reader), pages and messages on their way, and what allocators keep. With 100 MB it grew by 8 and 16 MB.
     private static let maxGrowthBytes = 24 << 20
-    /// Memory of the index for each row: 11 bytes (docs/internals/memory.md), and twice that at worst, since arrays grow by
-    /// doubling.
+    /// Memory of the index for each row: 11 bytes (docs/internals/memory.md), and twice that at worst, since arrays
+    /// grow by doubling.
     private static let indexBytesPerRow = 22
 
     @Test(

@@ -141,7 +141,9 @@ struct SecureNodeTests {
         node.stop()
     }
 
-    @Test("Clients may have every kind of key that docs/security.md names, and an intermediate CA, but no old cipher")
+    @Test(
+        "Clients may have every kind of key that docs/internals/security.md names, and an intermediate CA, but no old cipher"
+    )
     func kinds() async throws {
         func client(_ name: String, _ key: [String], of ca: String, isCA: Bool = false) throws -> [String] {
             try files.openssl(
