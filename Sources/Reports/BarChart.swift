@@ -32,7 +32,7 @@ package struct BarChart: Sendable {
             text += "<text x=\"180\" y=\"\(y + 12)\" text-anchor=\"end\">\(bar.name.escapedForMarkup)</text>"
             text += "<rect x=\"188\" y=\"\(y)\" width=\"\(width)\" height=\"16\" fill=\"\(Palette.colour(bar.kind))\"/>"
             text +=
-                "<text x=\"\((194 + max(0, bar.value) / most * 180).fixed(1))\" y=\"\(y + 12)\">\(bar.value.short)</text>\n"
+                "<text x=\"\((194 + max(0, bar.value) / most * 180).fixed(1))\" y=\"\(y + 12)\">\(bar.value.grouped)</text>\n"
         }
         return text
     }

@@ -1,15 +1,19 @@
-/// A chart of either kind.
+/// A chart of any kind.
 package enum Chart: Sendable {
     case lines(LineChart)
     case bars(BarChart)
+    case ratios(RatioChart)
 
-    /// Width of every chart in SVG's pixels.
-    package static let width = 440
+    /// Width of a column of charts in SVG's pixels.
+    package static let columnWidth = 440
+
+    var width: Int { if case .ratios = self { 2 * Self.columnWidth } else { Self.columnWidth } }
 
     var height: Int {
         switch self {
         case .lines(let chart): chart.height
         case .bars(let chart): chart.height
+        case .ratios(let chart): chart.height
         }
     }
 
@@ -18,32 +22,40 @@ package enum Chart: Sendable {
             switch self {
             case .lines(let chart): chart.body
             case .bars(let chart): chart.body
+            case .ratios(let chart): chart.body
             }
         return "<g transform=\"translate(\(left) \(top))\">\n\(body)</g>\n"
     }
 }
 
-/// Charts side by side, two in a row, as one picture.
+/// Charts in two columns, as one picture.
 package struct ChartSheet: Sendable {
     private let charts: [Chart]
 
     /// Arranges the charts in their order.
     package init(_ charts: [Chart]) { self.charts = charts }
 
-    /// A complete SVG document, readable on white and on dark pages.
+    /// A complete SVG document with its own background, which is light or dark as the reader prefers.
     package var svg: String {
         var body = ""
-        var top = 0
-        for start in stride(from: 0, to: charts.count, by: 2) {
-            let row = charts[start..<min(start + 2, charts.count)]
-            for (column, chart) in row.enumerated() { body += chart.svg(left: column * Chart.width, top: top) }
-            top += row.map(\.height).max() ?? 0
+        var (left, top, width, height) = (0, 0, 0, 0)
+        for chart in charts {
+            if left + chart.width > 2 * Chart.columnWidth { (left, top) = (0, height) }
+            body += chart.svg(left: left, top: top)
+            left += chart.width
+            (width, height) = (max(width, left), max(height, top + chart.height))
         }
-        let width = Chart.width * min(charts.count, 2)
         return """
-            <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 \(width) \(top)" \
-            font-family="sans-serif" font-size="12">
-            <rect width="100%" height="100%" fill="white"/>
+            <svg xmlns="http://www.w3.org/2000/svg" class="charts" viewBox="0 0 \(width) \(height)" \
+            font-family="sans-serif" font-size="12" fill="#1f2328">
+            <style>
+            .charts .grid { stroke: #d8dee4 } .charts .faint { fill: #59636e }
+            @media (prefers-color-scheme: dark) {
+              .charts { fill: #e6edf3 } .charts .paper { fill: #0d1117 }
+              .charts .grid { stroke: #30363d } .charts .faint { fill: #9198a1 }
+            }
+            </style>
+            <rect class="paper" width="100%" height="100%" fill="white"/>
             \(body)</svg>
 
             """
@@ -67,11 +79,12 @@ extension String {
     }
 }
 
-/// Colours that colour-blind people can tell apart too (ColorBrewer's Dark2).
-enum Palette {
-    private static let colours = [
-        "#1b9e77", "#7570b3", "#d95f02", "#666666", "#e7298a", "#66a61e", "#e6ab02", "#a6761d",
-    ]
+/// Colours for light and dark backgrounds. The first ones differ most, also for colour-blind people.
+package enum Palette {
+    private static let colours = ["#2f81d6", "#d9730d", "#1b9e77", "#cc5fa8", "#8c6fe0", "#a6861d"]
 
-    static func colour(_ index: Int) -> String { colours[index % colours.count] }
+    /// The kind of a bar or a line that is only there for comparison. It is grey.
+    package static let baseline = -1
+
+    static func colour(_ index: Int) -> String { index < 0 ? "#8b949e" : colours[index % colours.count] }
 }

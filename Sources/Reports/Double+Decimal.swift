@@ -27,4 +27,23 @@ extension Double {
         let zeros = String(repeating: "0", count: decimals - digits.count)
         return "\(sign)\(whole / Int(scale)).\(zeros)\(digits)"
     }
+
+    /// The number with three significant digits, and commas between thousands: 1,810,000.
+    package var grouped: String {
+        guard (1_000..<1e15).contains(self) else { return short }
+        var step = 1.0
+        while self / step >= 1_000 { step *= 10 }
+        let digits = String(Int((self / step).rounded() * step))
+        return digits.enumerated().map { index, digit in
+            index > 0 && (digits.count - index).isMultiple(of: 3) ? ",\(digit)" : "\(digit)"
+        }.joined()
+    }
+
+    /// The number for an axis, with an SI prefix and without final zeros: 0.1, 16, 2.5k, 10M.
+    package var compact: String {
+        let (scale, prefix) = [(1e9, "G"), (1e6, "M"), (1e3, "k")].first { abs(self) >= $0.0 } ?? (1, "")
+        var digits = (self / scale).short
+        while digits.contains("."), digits.last == "0" || digits.last == "." { digits.removeLast() }
+        return digits + prefix
+    }
 }

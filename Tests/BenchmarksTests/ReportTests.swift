@@ -18,6 +18,15 @@ struct ReportTests {
         #expect((-0.04).fixed(1) == "0.0" && (-1.26).fixed(1) == "-1.3")
     }
 
+    @Test("Large figures have commas in tables, and SI prefixes on axes")
+    func largeFigures() {
+        #expect(
+            [12.34, 999, 1_234, 999_999, 1_812_451].map(\.grouped) == [
+                "12.3", "999", "1,230", "1,000,000", "1,810,000",
+            ])
+        #expect([0.1, 1, 100, 2_500, 1e7].map(\.compact) == ["0.1", "1", "100", "2.5k", "10M"])
+    }
+
     @Test("A sheet of charts is well-formed XML for any names and figures")
     func charts() throws {
         let lines = LineChart(
