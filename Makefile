@@ -1,4 +1,5 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
+# make bench    tells which transport is faster on this machine
 # make test     runs everything that checks this project
 # make test-upgrade   upgrades real nodes from the last release, which it builds once
 # make soak     runs chaos in virtual time until stopped
@@ -12,10 +13,13 @@
 #
 # All but clean first install what is missing.
 
-.PHONY: run test test-upgrade soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
+.PHONY: run bench test test-upgrade soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
+
+bench: build
+	.build/release/auto-cluster-sync bench transports
 
 test: install-for-tests
 	scripts/check

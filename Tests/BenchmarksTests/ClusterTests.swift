@@ -50,6 +50,27 @@ struct ClusterTests {
         #expect(bytes > 0)
     }
 
+    @Test("A plugin without a baseline and without encryption has all other figures of the answer")
+    func otherPlugin() async throws {
+        let network = InMemoryNetwork()
+        let plain = TransportCandidate(kind: "plain") { hasKey in
+            if hasKey { throw TransportError.invalidConfiguration(reason: "no encryption") }
+            return try network.bind()
+        }
+        let candidates = [plain, Self.candidate()]
+        let plan = TransportsPlan(payloads: [], endpoints: [3], secondsPerPoint: 0.02, rounds: 2, detailedRounds: 1)
+        let findings = try await TransportsBenchmark(plan, candidates) { _ in }.measure()
+        let rows = findings.section(of: candidates, plan).rows
+        #expect(rows.count == 6)
+        for row in rows {
+            #expect(
+                row.measured.map(\.rounds.count) == [row.measure == .encryptedThroughput ? 0 : 2, 2], "\(row.name)")
+        }
+        let machine = Machine(directory: "/", version: "1")
+        let report = TransportsReport(plan, Contestant.all(candidates), findings).report(on: machine)
+        #expect(report.text.contains("| plain ") && report.svg.contains(">memory<"))
+    }
+
     @Test("Waiting ends at its time limit")
     func deadline() async {
         await #expect(throws: NotInTime.self) {

@@ -51,14 +51,10 @@ final class ClusterLife {
 
     /// Creates todos on the first node over 64 connections, and waits until all nodes have them.
     func burst(of count: Int) throws(BenchmarkError) {
-        let load = try HTTPLoad(port: cluster.nodes[0].httpPort, connections: 64, expectedStatus: 201)
-        let result = try load.run(until: .requests(count)) { [todoCount] in
-            HTTPRequestText.create("burst-\(todoCount + $0)", "Buy groceries and cook dinner")
-        }
-        guard result.unexpectedCount == 0 else { throw .failed("\(result.unexpectedCount) creates failed") }
+        let burst = try cluster.burst(of: count, after: todoCount)
         todoCount += count
-        note(.burstEqual, try cluster.untilEqual(count: todoCount, within: 60))
-        note(.burstRate, result.perSecond)
+        note(.burstEqual, burst.equalSeconds)
+        note(.burstRate, Double(count) / burst.answeredSeconds)
         samples[.burstMemory] = residentMegabytes.map { [$0] }
     }
 

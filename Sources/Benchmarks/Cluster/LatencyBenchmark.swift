@@ -67,8 +67,8 @@ struct LatencyBenchmark {
                 table.add(
                     "\(transport): \(name)", [percentiles.p50, percentiles.p99, percentiles.p999, percentiles.max])
                 if name == "POST sent" {
-                    bars.append(BarChart.Bar("\(transport), half within", percentiles.p50 ?? 0, kind: index))
-                    bars.append(BarChart.Bar("\(transport), 99 % within", percentiles.p99 ?? 0, kind: index))
+                    bars.append(BarChart.Bar("\(transport), p50", percentiles.p50 ?? 0, kind: index))
+                    bars.append(BarChart.Bar("\(transport), p99", percentiles.p99 ?? 0, kind: index))
                 }
             }
         }

@@ -111,7 +111,7 @@ struct SingleNodeBenchmark {
             let percentiles = sample.percentiles
             table.add(name, [sample.rate, percentiles.p50, percentiles.p99, limit, limit.map { sample.rate / $0 }])
             bars.append(BarChart.Bar(name, sample.rate))
-            if let limit { bars.append(BarChart.Bar("its limit", limit, kind: 3)) }
+            if let limit { bars.append(BarChart.Bar("baseline", limit, kind: Palette.baseline)) }
         }
         for (name, limit) in [
             ("bare handler, 1 connection", bare), ("commits in C", commits), ("the disk alone", syncs),

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Runtime
 
 /// Nodes that have each other as seeds.
 struct TestedCluster {
@@ -63,6 +64,22 @@ struct TestedCluster {
         }
         return (answered * 1_000, stopwatch.seconds * 1_000)
     }
+
+    /// Creates `count` todos on the first node over 64 connections, and waits until all nodes have them. `existing`: the
+    /// todos before. Returns the seconds until the last answer, and from then until the nodes are equal.
+    func burst(of count: Int, after existing: Int) throws(BenchmarkError) -> (
+        answeredSeconds: Double, equalSeconds: Double
+    ) {
+        let load = try HTTPLoad(port: nodes[0].httpPort, connections: 64, expectedStatus: 201)
+        let result = try load.run(until: .requests(count)) {
+            HTTPRequestText.create("burst-\(existing + $0)", "Buy groceries and cook dinner")
+        }
+        guard result.unexpectedCount == 0 else { throw .failed("\(result.unexpectedCount) creates failed") }
+        return (result.seconds, try untilEqual(count: existing + count, within: 60))
+    }
+
+    /// The CPU time of all nodes so far.
+    var processorSeconds: Double { nodes.reduce(0) { $0 + $1.figures.processorSeconds } }
 
     func stop() { for node in nodes { node.stop() } }
 }

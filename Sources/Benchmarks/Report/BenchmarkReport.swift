@@ -53,7 +53,12 @@ package struct BenchmarkReport: Encodable, Sendable {
         }
 
         /// Title, table and note as Markdown.
-        package var text: String { "\n**\(title)**\n\n\(markdown)" + (note.isEmpty ? "" : "\n\(note)\n") }
+        package var text: String { "\n**\(title)**\n\n\(markdown)" + noteText }
+
+        /// `text` without marks around the title.
+        var plainText: String { "\n\(title)\n\n\(markdown)" + noteText }
+
+        private var noteText: String { note.isEmpty ? "" : "\n" + note.wrapped() }
 
         var markdown: String {
             var table = MarkdownTable([subject] + columns)
@@ -62,7 +67,9 @@ package struct BenchmarkReport: Encodable, Sendable {
         }
     }
 
-    private enum CodingKeys: CodingKey { case benchmark, machine, settings, tables }
+    private enum CodingKeys: CodingKey {
+        case benchmark, machine, settings, tables, answer, warnings, otherProcessesShare
+    }
 
     /// `transports`, `cluster` or `compare`.
     package let benchmark: String
@@ -74,60 +81,45 @@ package struct BenchmarkReport: Encodable, Sendable {
     package var tables: [Table] = []
     /// All plots. The JSON form does not contain them.
     package var charts: [Chart] = []
+    /// The comparison with which a report of `transports` begins.
+    package var answer: TransportsAnswer?
+    /// Whether text, page and picture have the tables and their plots. The JSON form always has the tables.
+    package var showsDetails = true
+    /// The share of the processors that other processes took during the run, 0 to 1.
+    package var otherProcessesShare: Double?
 
     /// A report without tables and plots. `benchmark`: `transports`, `cluster` or `compare`.
     package init(_ benchmark: String, machine: Machine, settings: [Setting]) {
         (self.benchmark, self.machine, self.settings) = (benchmark, machine, settings)
     }
 
-    /// The report as Markdown, which is also readable on a terminal.
+    /// Reasons to distrust the figures.
+    package var warnings: [String] {
+        var warnings: [String] = []
+        if let share = otherProcessesShare, share >= MachineLoad.busyShare {
+            warnings.append(
+                "The machine was busy: other processes took \((share * 100).fixed(0)) % of the CPU time. "
+                    + "Measure again when it is idle.")
+        }
+        if let answer, answer.rounds == 1, answer.transports.count > 1 {
+            warnings.append("One round shows no spread, so any difference may be chance.")
+        }
+        return warnings
+    }
+
+    var facts: [(String, String)] { machine.facts + settings.map { ($0.name, $0.value) } }
+
+    /// The report for a terminal: plain text if it has an answer, and Markdown otherwise.
     package var text: String {
-        let facts = machine.facts + settings.map { ($0.name, $0.value) }
-        return facts.map { "- \($0): \($1)\n" }.joined() + tables.map(\.text).joined()
+        let list = facts.map { "- \($0): \($1)\n" }.joined()
+        guard let answer else { return list + tables.map(\.text).joined() }
+        let screen = answer.text(on: machine) + warnings.map { "Warning: \($0)".wrapped() }.joined()
+        guard showsDetails else { return screen + "--details adds more sizes, the baselines in C and the method.\n" }
+        return screen + "\n" + list + "\n" + TransportsAnswer.method.wrapped() + tables.map(\.plainText).joined()
     }
 
     /// All plots as one picture.
-    package var svg: String { ChartSheet(charts).svg }
-
-    /// The report as one self-contained page.
-    package var html: String {
-        func cell(_ text: String, _ tag: String = "td") -> String { "<\(tag)>\(text.escapedForMarkup)</\(tag)>" }
-        let facts = (machine.facts + settings.map { ($0.name, $0.value) }).map {
-            "<tr>\(cell($0, "th"))\(cell($1))</tr>"
-        }
-        let tables = tables.map { table in
-            let head = ([table.subject] + table.columns).map { cell($0, "th") }.joined()
-            let rows = table.rows.map { row in
-                "<tr>\(cell(row.name, "th"))\(row.figures.map { cell($0?.short ?? "-") }.joined())</tr>\n"
-            }
-            return """
-                <h2>\(table.title.escapedForMarkup)</h2>
-                <table><tr>\(head)</tr>
-                \(rows.joined())</table>
-                <p>\(table.note.escapedForMarkup)</p>
-
-                """
-        }
-        return """
-            <!DOCTYPE html>
-            <html lang="en"><head><meta charset="utf-8"><title>auto-cluster-sync bench \(benchmark)</title>
-            <style>
-            body { font: 15px/1.45 system-ui, sans-serif; margin: 2em auto; max-width: 64em; padding: 0 1em; color: #222;
-              background: #fff }
-            table { border-collapse: collapse; display: block; overflow-x: auto }
-            th, td { padding: .25em .7em; border-bottom: 1px solid #ddd; text-align: right; white-space: nowrap }
-            tr > :first-child { text-align: left }
-            .facts td { text-align: left; white-space: normal }
-            svg { width: 100%; height: auto }
-            </style></head><body>
-            <h1>auto-cluster-sync bench \(benchmark)</h1>
-            <table class="facts">\(facts.joined())</table>
-            \(tables.joined())
-            \(charts.isEmpty ? "" : svg)
-            </body></html>
-
-            """
-    }
+    package var svg: String { ChartSheet([answer?.chart].compactMap(\.self) + (showsDetails ? charts : [])).svg }
 
     /// Encodes everything except the plots.
     package func encode(to encoder: any Encoder) throws {
@@ -136,5 +128,8 @@ package struct BenchmarkReport: Encodable, Sendable {
         try container.encode(machine, forKey: .machine)
         try container.encode(settings, forKey: .settings)
         try container.encode(tables, forKey: .tables)
+        try container.encodeIfPresent(answer, forKey: .answer)
+        try container.encode(warnings, forKey: .warnings)
+        try container.encodeIfPresent(otherProcessesShare, forKey: .otherProcessesShare)
     }
 }

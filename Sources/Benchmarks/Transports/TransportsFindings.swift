@@ -12,8 +12,8 @@ struct TransportsFindings: Sendable {
     var messageLimits: [String: Int] = [:]
     /// One result per round. The order of the rounds is the same everywhere.
     var flows: [Point: [FlowResult]] = [:]
-    /// Microseconds of all rounds, by contestant and payload.
-    var roundTrips: [String: [Int: [Double]]] = [:]
+    /// Microseconds, by contestant, payload and round.
+    var roundTrips: [String: [Int: [[Double]]]] = [:]
     /// One result per round, by contestant.
     var streams: [String: [StreamResult]] = [:]
 

@@ -12,6 +12,7 @@ struct TransportsReport: Sendable {
 
     func report(on machine: Machine) -> BenchmarkReport {
         var report = BenchmarkReport("transports", machine: machine, settings: plan.settings)
+        guard plan.detailedRounds > 0 else { return report }
         report.tables = [ratios] + roundTrips + [unicasts] + broadcasts + [processorTime, streams]
         report.charts = charts
         return report
@@ -93,7 +94,7 @@ struct TransportsReport: Sendable {
                 note: share == 0.99 ? note : "")
             for contestant in withStream {
                 let figures = plan.payloads.map {
-                    Percentiles(findings.roundTrips[contestant.name]?[$0] ?? []).at(share)
+                    Percentiles((findings.roundTrips[contestant.name]?[$0] ?? []).joined()).at(share)
                 }
                 if figures.contains(where: { $0 != nil }) { table.add(contestant.name, figures, .less) }
             }
@@ -194,43 +195,47 @@ struct TransportsReport: Sendable {
 
     // MARK: Charts
 
-    /// Transports first, so that they have the same colours in all charts.
-    private func byKind(_ contestants: [Contestant]) -> [Contestant] {
-        contestants.filter { !$0.isLimit } + contestants.filter(\.isLimit)
+    /// The contestants without a key, each with the colour of its transport. With a key too, the lines could not be
+    /// told apart.
+    private var plotted: [(contestant: Contestant, kind: Int)] {
+        let plain = withStream.filter { !$0.hasKey }
+        let names = plain.filter { !$0.isLimit }.map(\.name)
+        return plain.map { contestant in
+            (contestant, names.firstIndex { $0 == contestant.transport?.name } ?? Palette.baseline)
+        }
+    }
+
+    private func lines(over values: [Int], _ figure: (Contestant, Int) -> Double?) -> [LineChart.Series] {
+        plotted.map { contestant, kind in
+            LineChart.Series(
+                name: contestant.isLimit ? "baseline, \(contestant.name)" : contestant.name,
+                points: values.compactMap { x in figure(contestant, x).map { .init(x: Double(x), y: $0) } },
+                kind: kind, isDashed: contestant.isLimit)
+        }.filter { !$0.points.isEmpty }
     }
 
     private var charts: [Chart] {
         let roundTrip = LineChart(
-            title: "Round trip p50, microseconds", horizontal: "payload, bytes",
-            series: byKind(withStream).map { contestant in
-                let points = (findings.roundTrips[contestant.name] ?? [:]).sorted { $0.key < $1.key }
-                    .compactMap { payload, samples in
-                        Percentiles(samples).p50.map { LineChart.Point(x: Double(payload), y: $0) }
-                    }
-                return .init(name: contestant.name, points: points)
-            }.filter { !$0.points.isEmpty })
+            title: "Round trip p50, µs (lower is better)", horizontal: "payload, bytes",
+            series: lines(over: plan.payloads) {
+                Percentiles((findings.roundTrips[$0.name]?[$1] ?? []).joined()).p50
+            })
+        let throughput = LineChart(
+            title: "Throughput, messages/s", horizontal: "payload, bytes",
+            series: lines(over: messagePayloads) { findings.median(point($0, .unicast, 2, $1), of: \.rate) })
         let payload = TransportsPlan.comparedPayloadBytes
         let broadcast = LineChart(
-            title: "Broadcasts a second that all got, \(payload) bytes", horizontal: "endpoints",
-            series: byKind(contestants).map { contestant in
-                let points = plan.endpoints.compactMap { endpoints in
-                    findings.median(point(contestant, .broadcast, endpoints, payload), of: \.rate)
-                        .map { LineChart.Point(x: Double(endpoints), y: $0) }
-                }
-                return .init(name: contestant.name, points: points)
-            })
+            title: "Broadcasts of \(payload) bytes, messages/s", horizontal: "endpoints",
+            series: lines(over: plan.endpoints) { findings.median(point($0, .broadcast, $1, payload), of: \.rate) })
         let stream = BarChart(
-            title: "One exchange, MB/s",
-            bars: byKind(withStream).compactMap { contestant in
+            title: "Bulk transfer, MB/s",
+            bars: plotted.compactMap { contestant, kind in
                 findings.median(contestant.name, of: \.megabytesPerSecond).map {
-                    BarChart.Bar(contestant.name, $0, kind: contestant.isLimit ? 3 : 0)
+                    contestant.isLimit
+                        ? BarChart.Bar("baseline, \(contestant.name)", $0, kind: Palette.baseline)
+                        : BarChart.Bar(contestant.name, $0, kind: kind)
                 }
             })
-        let ratio = BarChart(
-            title: "Messages a second over those of C, \(payload) bytes",
-            bars: ratios.rows.enumerated().compactMap { index, row in
-                row.figures[3].map { BarChart.Bar(row.name, $0, kind: index / pairs.count) }
-            })
-        return [.lines(roundTrip), .lines(broadcast), .bars(stream), .bars(ratio)]
+        return [.lines(roundTrip), .lines(throughput), .lines(broadcast), .bars(stream)]
     }
 }

@@ -6,8 +6,8 @@ struct BenchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bench", abstract: "Measures transports and clusters, and compares builds of this program.",
         discussion: """
-            Figures are only worth something from a release build on a machine that does nothing else. Those of --quick show \
-            that it works: they move by half from run to run.
+            'bench transports' tells which transport is faster on this machine. Measure with a release build on an idle \
+            machine. The figures of --quick are rough, and can move by half from run to run.
             """,
         subcommands: [
             BenchTransportsCommand.self, BenchClusterCommand.self, BenchStoreCommand.self, BenchEventsCommand.self,

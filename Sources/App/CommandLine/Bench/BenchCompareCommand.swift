@@ -18,7 +18,7 @@ struct BenchCompareCommand: AsyncParsableCommand {
     @Option(
         help: "Also runs this many clusters of each program from start to failure. 16 take 20 minutes.")
     var lives = 0
-    @Option(help: "Where the databases are put.") var directory: String?
+    @OptionGroup var databases: BenchDirectory
     @OptionGroup var output: BenchOutput
 
     func run() async throws {
@@ -27,7 +27,7 @@ struct BenchCompareCommand: AsyncParsableCommand {
         }
         guard (1...10_000).contains(rounds) else { throw ValidationError("--rounds must be 1 to 10000") }
         guard (0...100).contains(lives) else { throw ValidationError("--lives must be 0 to 100") }
-        let directory = try BenchDirectory.checked(directory)
+        let directory = try databases.checked()
         let machine = Machine(directory: directory, version: BuildInfo.version)
         // Nodes start in another directory, so the path must not be relative.
         let path = URL(fileURLWithPath: program).path

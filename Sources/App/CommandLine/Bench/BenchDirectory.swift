@@ -2,10 +2,12 @@ internal import ArgumentParser
 internal import Foundation
 
 /// The directory for the databases of benchmarks.
-enum BenchDirectory {
-    /// `path`, or the system's directory for temporary files. Throws if no file can be created in it.
-    static func checked(_ path: String?) throws -> String {
-        let directory = path ?? FileManager.default.temporaryDirectory.path
+struct BenchDirectory: ParsableArguments {
+    @Option(help: "Where the databases are put. (default: the directory for temporary files)") var directory: String?
+
+    /// The absolute path. Throws if no file can be created there.
+    func checked() throws -> String {
+        let directory = directory ?? FileManager.default.temporaryDirectory.path
         var isDirectory: ObjCBool = false
         guard FileManager.default.fileExists(atPath: directory, isDirectory: &isDirectory), isDirectory.boolValue,
             FileManager.default.isWritableFile(atPath: directory)

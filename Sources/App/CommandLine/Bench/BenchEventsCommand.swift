@@ -12,13 +12,13 @@ struct BenchEventsCommand: AsyncParsableCommand {
 
     @Option(parsing: .upToNextOption, help: "The numbers of readers.") var readers = [0, 100, 1_000]
     @Option(help: "The length of the steady writes.") var seconds = 10
-    @Option(help: "Where the databases are put.") var directory: String?
+    @OptionGroup var databases: BenchDirectory
     @OptionGroup var output: BenchOutput
 
     func run() async throws {
         guard readers.allSatisfy((0...1_000).contains) else { throw ValidationError("--readers must be 0 to 1000") }
         guard (1...600).contains(seconds) else { throw ValidationError("--seconds must be 1 to 600") }
-        let directory = try BenchDirectory.checked(directory)
+        let directory = try databases.checked()
         let machine = Machine(directory: directory, version: BuildInfo.version)
         OpenFiles.setLimit()
         try await output.report("events") { [readers, seconds] progress in

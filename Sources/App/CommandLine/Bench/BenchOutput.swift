@@ -6,11 +6,16 @@ internal import UnixSignals
 
 /// The files for the findings, which the terminal shows too.
 struct BenchOutput: ParsableArguments {
-    @Option(help: "A file for the figures as JSON.") var json: String?
-    @Option(help: "A file for the plots.") var svg: String?
-    @Option(help: "A file for a page with all of it.") var html: String?
-    @Option(help: "The JSON of an earlier run. The exit status is 1 if a figure has become worse.") var against: String?
-    @Option(help: "The share by which a figure's ratio to that run may be below 1.") var tolerance = 0.25
+    @Option(help: ArgumentHelp("Writes all figures to this file as JSON.", valueName: "file")) var json: String?
+    @Option(help: ArgumentHelp("Writes the plots to this file.", valueName: "file")) var svg: String?
+    @Option(help: ArgumentHelp("Writes a page with figures and plots to this file.", valueName: "file"))
+    var html: String?
+    @Option(
+        help: ArgumentHelp(
+            "The JSON of an earlier run. The exit status is 1 if a figure has become worse.", valueName: "file"))
+    var against: String?
+    @Option(help: ArgumentHelp("The share by which a figure's ratio to that run may be below 1.", valueName: "share"))
+    var tolerance = 0.25
 
     /// Runs `body`, shows its progress, and writes its report. SIGINT, SIGTERM and SIGHUP cancel `body`, so it can
     /// remove its files and end its processes.
@@ -47,8 +52,13 @@ struct BenchOutput: ParsableArguments {
         let svg = try OutputFile(svg, option: "svg")
         let html = try OutputFile(html, option: "html")
         warnOfDebugBuild()
-        let report = try await make()
+        let load = MachineLoad.now
+        var report = try await make()
+        report.otherProcessesShare = MachineLoad.now.otherProcessesShare(since: load)
         print(report.text, terminator: "")
+        fflush(nil)
+        // The text of an answer has the warnings. The other reports are Markdown, which programs may read.
+        if report.answer == nil { for warning in report.warnings { TerminalProgress.warn("Warning: " + warning) } }
         try json?.write(report)
         try svg?.write(report.svg)
         try html?.write(report.html)

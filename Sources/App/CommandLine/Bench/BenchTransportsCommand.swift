@@ -3,38 +3,55 @@ internal import Commands
 internal import Benchmarks
 internal import Keys
 internal import Membership
-internal import Reports
+internal import Runtime
 internal import Transport
 internal import TransportKit
 
-/// Compares the transports with each other, and with the limits that C gives.
+/// Tells which transport is faster on this machine.
 struct BenchTransportsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "transports",
-        abstract: "Messages and exchanges over every transport, in clear and with a key, beside the limits in C.",
+        commandName: "transports", abstract: "Tells which transport is faster on this machine, and by how much.",
         discussion: """
-            Takes 3 to 4 minutes, with --quick less than one. Two endpoints and 200 bytes are always measured: they are \
-            what is held against the limits.
+            Measures three real nodes of each transport on free ports of 127.0.0.1, and then each transport alone. \
+            Takes about 40 s, and half of that with --quick.
+
+            --details adds more sizes of messages and clusters, and baselines in C. That takes about 4 minutes, and \
+            one with --quick. --payloads and --endpoints imply --details. --json and --against measure the details too.
             """,
         helpNames: CommandLineNames.help)
 
-    @Option(help: ArgumentHelp("Bytes of a message. (default: 64,200,1024,16384,65536)", valueName: "bytes,bytes,…"))
+    @Flag(help: "Also shows all tables, the baselines and the method.") var details = false
+    @Flag(help: "Fewer and shorter rounds.") var quick = false
+    @OptionGroup var choice: BenchTransportChoice
+    @Option(
+        help: ArgumentHelp(
+            "Bytes of a message, besides 200. (default: 64,200,1024,16384,65536)", valueName: "bytes,bytes,…"))
     var payloads: String?
     @Option(
         help: ArgumentHelp(
             "Endpoints of broadcasts, the sender included. (default: 2,4,8,16)", valueName: "number,number,…"))
     var endpoints: String?
     @Option(help: "Seconds for each figure in each round. (default: 0.2, with --quick 0.1)") var seconds: Double?
-    @Option(help: "How often all is measured, in turn; figures are medians. (default: 3)") var rounds: Int?
-    @Flag(help: "Less of everything.") var quick = false
+    @Option(help: "How often all is measured, in turn. (default: 7, with --quick 5; the details 3)") var rounds: Int?
+    @OptionGroup var databases: BenchDirectory
     @OptionGroup var output: BenchOutput
+
+    private var showsDetails: Bool { details || payloads != nil || endpoints != nil }
 
     func run() async throws {
         let plan = try makePlan()
-        let candidates = try Self.candidates
-        try await output.report("transports") { progress in
-            try await TransportsBenchmark(plan, candidates, progress: progress)
-                .report(on: Machine(directory: ".", version: BuildInfo.version))
+        let candidates = try Self.candidates(choice.plugins())
+        let directory = try databases.checked()
+        let machine = Machine(directory: directory, version: BuildInfo.version)
+        let standard = TransportRegistry.current.standard.kind
+        OpenFiles.setLimit()
+        try await output.report("transports") { [showsDetails] progress in
+            let kinds = candidates.map(\.kind).joined(separator: ", ")
+            TerminalProgress.warn("Measuring \(kinds). This takes \(plan.duration(transportCount: candidates.count)).")
+            var report = try await TransportsBenchmark(plan, candidates, progress: progress)
+                .report(on: machine, fleet: Fleet(in: directory), standard: standard)
+            report.showsDetails = showsDetails
+            return report
         }
     }
 
@@ -45,9 +62,12 @@ struct BenchTransportsCommand: AsyncParsableCommand {
             endpoints ?? (quick ? "2,8" : "2,4,8,16"), "endpoints", TransportsPlan.endpointLimits)
         let seconds = seconds ?? (quick ? 0.1 : 0.2)
         guard (0.02...60).contains(seconds) else { throw ValidationError("--seconds must be 0.02 to 60") }
-        let rounds = rounds ?? 3
-        guard (1...100).contains(rounds) else { throw ValidationError("--rounds must be 1 to 100") }
-        return TransportsPlan(payloads: payloads, endpoints: endpoints, secondsPerPoint: seconds, rounds: rounds)
+        guard rounds.map((1...100).contains) ?? true else { throw ValidationError("--rounds must be 1 to 100") }
+        // Programs read the detailed tables from the JSON.
+        let needsDetails = showsDetails || output.json != nil || output.against != nil
+        return TransportsPlan(
+            payloads: payloads, endpoints: endpoints, secondsPerPoint: seconds, rounds: rounds ?? (quick ? 5 : 7),
+            detailedRounds: needsDetails ? rounds ?? 3 : 0)
     }
 
     private static func numbers(_ text: String, _ option: String, _ range: ClosedRange<Int>) throws -> [Int] {
@@ -61,17 +81,15 @@ struct BenchTransportsCommand: AsyncParsableCommand {
         }
     }
 
-    /// All transports of this program, on loopback. Those with a key share one key.
-    private static var candidates: [TransportCandidate] {
-        get throws {
-            let key = try ClusterKey.random()
-            return TransportRegistry.current.plugins.map { plugin in
-                TransportCandidate(kind: plugin.kind) { hasKey in
-                    try plugin.make(
-                        TransportSettings(
-                            bindAddress: PeerAddress(host: .v4(0x7f00_0001), port: 0), key: hasKey ? key : nil,
-                            membershipStreamEnd: MemberlistCodec.streamEnd))
-                }
+    /// The transports on loopback. Those with a key share one key.
+    private static func candidates(_ plugins: [TransportPlugin]) throws -> [TransportCandidate] {
+        let key = try ClusterKey.random()
+        return plugins.map { plugin in
+            TransportCandidate(kind: plugin.kind) { hasKey in
+                try plugin.make(
+                    TransportSettings(
+                        bindAddress: PeerAddress(host: .v4(0x7f00_0001), port: 0), key: hasKey ? key : nil,
+                        membershipStreamEnd: MemberlistCodec.streamEnd))
             }
         }
     }

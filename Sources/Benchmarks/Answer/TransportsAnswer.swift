@@ -1,0 +1,92 @@
+/// The few measures that decide between transports, the best transport in each, and the advice that follows.
+package struct TransportsAnswer: Encodable, Sendable {
+    /// The measures in the order of the table. The raw values are in the JSON form.
+    enum Measure: String, Encodable, Sendable {
+        case writeP50, writeP99, burst, burstCPU
+        case roundTrip, throughput, encryptedThroughput, broadcast, messageCPU, bulk
+
+        var goal: BenchmarkReport.Goal {
+            switch self {
+            case .writeP50, .writeP99, .burstCPU, .roundTrip, .messageCPU: .less
+            case .burst, .throughput, .encryptedThroughput, .broadcast, .bulk: .more
+            }
+        }
+    }
+
+    /// One measure of all transports.
+    struct Row: Sendable {
+        let measure: Measure
+        let name: String
+        let unit: String
+        /// One for each transport.
+        let measured: [Measured]
+
+        init(_ measure: Measure, _ name: String, unit: String, _ measured: [Measured]) {
+            (self.measure, self.name, self.unit, self.measured) = (measure, name, unit, measured)
+        }
+
+        var figures: [Double?] { measured.map(\.figure) }
+        var lead: Lead { Lead(measured, goal: measure.goal) }
+    }
+
+    /// Rows under one heading.
+    struct Section: Sendable {
+        let title: String
+        let rows: [Row]
+    }
+
+    static let method = """
+        Real nodes are three processes for each transport, without a key, which sync every commit to the disk. A write \
+        is timed from its POST until a GET finds it on both other nodes; the client polls without a pause. A burst goes \
+        to one node over 64 connections, and ends when all three have it. Its CPU time is that of all three nodes. A \
+        first burst warms the nodes up, and does not count. The transport alone has all its endpoints in one process. \
+        All traffic is on the loopback interface, which has no delay and no loss. The transports take turns in each \
+        round. Percentiles cover all rounds, and the other figures are medians of the rounds. A transport is better if \
+        it leads by at least 5 %, and the ratios of the rounds confirm that (paired t-test, 95 % confidence). Otherwise \
+        the transports are about equal. Noisy means that their figures differ by 25 % or more, but the rounds disagree.
+        """
+
+    /// The kinds, in the order of the columns.
+    let transports: [String]
+    /// The kind that a node takes by default. It need not be among `transports`.
+    let standard: String
+    let rounds: Int
+    let sections: [Section]
+
+    subscript(measure: Measure) -> Row? { sections.flatMap(\.rows).first { $0.measure == measure } }
+
+    private struct EncodedRow: Encodable {
+        let measure: Measure
+        let section: String
+        let name: String
+        let unit: String
+        let goal: BenchmarkReport.Goal
+        let figures: [Double?]
+        let rounds: [[Double]]
+        let verdict: String
+        var better: [String] = []
+        var factor: Double?
+    }
+
+    private enum CodingKeys: CodingKey { case transports, rows, advice }
+
+    /// Encodes the transports, the rows with their rounds and verdicts, and the advice.
+    package func encode(to encoder: any Encoder) throws {
+        let rows = sections.flatMap { section in
+            section.rows.map { row in
+                var encoded = EncodedRow(
+                    measure: row.measure, section: section.title, name: row.name, unit: row.unit,
+                    goal: row.measure.goal, figures: row.figures, rounds: row.measured.map(\.rounds),
+                    verdict: row.lead.text(transports))
+                if case .ahead(let best, let factor) = row.lead {
+                    (encoded.better, encoded.factor) = (best.map { transports[$0] }, factor)
+                }
+                return encoded
+            }
+        }
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(transports, forKey: .transports)
+        try container.encode(rows, forKey: .rows)
+        try container.encode(advice, forKey: .advice)
+    }
+}
