@@ -5,7 +5,7 @@ internal import Transport
 /// Different roots prove nothing, since every write makes them differ for a moment. Equal roots prove that all data of
 /// the peer is here. A whole walk proves it for the data that the peer had when the walk began. Without such a proof
 /// for 10 s, the peer counts as obstructed if for as long it was silent, its stream had a
-/// hole, or walks with it failed.
+/// hole, or walks with it failed. If this node's store makes walks fail, two of them are enough.
 ///
 /// For a peer that this node does not hear, a witness gives the proof: a peer that hears all
 /// others, and whose data is all here.
@@ -89,7 +89,8 @@ struct PeerStanding: Hashable, Sendable {
     ) -> Obstacle? {
         guard let knownUntil, now - knownUntil > patience else { return nil }
         if failures >= Self.failuresThatCount, now - failingSince > patience { return lastFailure }
-        if isStoreFailing, isFailing { return .store }
+        // A store that hangs has kept data out for seconds before its first failure.
+        if blamesStore || (isStoreFailing && isFailing) { return .store }
         let isOpen = gapSince.map { now - $0 > patience } == true
         // Only proof ends an obstacle.
         guard isOpen || isSilent else { return obstacle }

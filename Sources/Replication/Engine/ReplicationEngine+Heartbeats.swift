@@ -72,9 +72,11 @@ extension ReplicationEngine {
             own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
         }
         let isUpToDate = streams[node]?.window.head == heartbeat.head && merges.isEmpty
+        // A heartbeat that has waited behind a merge, or through a pause, says nothing about the peer's present data.
+        let isEqualNow = isFresh && heartbeat.summary == summary
         table.update(node) {
             $0.report.note(heartbeat, own: summary, isUpToDate: isUpToDate, at: now)
-            if heartbeat.summary == summary { $0.standing.noteCovered(until: now) }
+            if isEqualNow { $0.standing.noteCovered(until: now) }
         }
         if isOfMembers(heartbeat.witness) { hear(witness: node) }
         let state = table.state(node)
@@ -86,7 +88,7 @@ extension ReplicationEngine {
         }
         if heartbeat.isSynced { readiness.update { $0.donorRecovered(node) } }
         effects += lookAgain(at: node, at: now)
-        if isReady, heartbeat.isSynced, heartbeat.summary == summary { effects += takeWord(since: now, summary) }
+        if isReady, heartbeat.isSynced, isEqualNow { effects += takeWord(since: now, summary) }
         effects += judgeProof()
         // The first sync may have waited for this heartbeat.
         effects += advanceSync(summary, at: now) + reconcile(with: heartbeat, at: now)
