@@ -17,8 +17,9 @@ struct Graveyard {
     /// rescued a write to them, or the only floor over them was thrown away. They still have to be equal everywhere.
     /// A create or a delete after the stamp ends the contest.
     private(set) var contested: [ByteString: Stamp] = [:]
-    /// Each round: its floor, and the databases that took part and have not been damaged or replaced since.
-    var rounds: [(floor: Floor, databases: Set<NodeID>)] = []
+    /// Each round: its floor, the keys of its tombstones, and the databases that took part and have not been damaged or
+    /// replaced since.
+    var rounds: [(floor: Floor, keys: Set<ByteString>, databases: Set<NodeID>)] = []
     /// An operator or a fault has given some node a reason to be a guest with old rows.
     var expectsGuests = false
 

@@ -255,10 +255,15 @@ extension World {
             guard !node.isCopy, !node.disk.isFull, node.disk.slowUntil <= since, node.disk.wellSince <= since else {
                 continue
             }
-            // A node does not open while a copy of its database runs.
-            guard !isHeldBack(node) else { continue }
+            // A node does not open while a copy of its database runs, so its time counts from the copy's last sign.
+            guard !isHeldBack(node), node.heldBackAt.map({ $0 <= since }) ?? true else { continue }
+            // Without a synced donor the node asks its other peers too, for up to `syncTimeout`.
+            let reachesPeers = (node.process?.core.replication.peers ?? []).allSatisfy { peer in
+                SimulatedNode.index(peer.address).map { network.hasConnected(node.index, $0, since: since) } ?? true
+            }
             let donor = nodes.first { donor in
                 donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
+                    && (reachesPeers || donor.process?.core.replication.isSynced == true)
                     && donor.process?.openSince.map { $0 <= since } == true
                     && network.hasConnected(node.index, donor.index, since: since)
                     && (isSeed(donor.index) || node.process?.core.membership.member(named: donor.name) != nil)

@@ -54,7 +54,7 @@ extension World {
         let whole = replicas.filter {
             !$0.disk.isDamaged && !$0.isCopy && $0.discardedAt ?? .zero < leader.roundBeganAt
         }
-        graveyard.rounds.append((proposal.floor, Set(whole.map(\.nodeID))))
+        graveyard.rounds.append((proposal.floor, Set(proposal.tombstones.map(\.key)), Set(whole.map(\.nodeID))))
         for tombstone in proposal.tombstones {
             let creates = (ledger.todos[tombstone.key]?.presence ?? []).map {
                 Graveyard.Create(key: tombstone.key, stamp: $0.stamp)
@@ -107,8 +107,13 @@ extension World {
         guard !row.isDeleted || !isEnded else { return }
         if node.rescued.insert(row.key).inserted { stats.rescued += 1 }
         say("\(node.name) gives up \(row.key), which \(isEnded ? "was" : "was not") deleted")
+        // A round without the node may have collected the delete, and the floor of another round covers the row.
         let wasAwaited =
-            !node.isCopy && graveyard.rounds.allSatisfy { $0.databases.contains(node.nodeID) || !$0.floor.covers(row) }
+            !node.isCopy
+            && graveyard.rounds.allSatisfy { round in
+                round.databases.contains(node.nodeID)
+                    || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key)))
+            }
         let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted
         if wasAwaited || isRobbed || !(graveyard.expectsGuests || hasShortRetention) {
             violate(.guest, "\(node.name) gives up \(row.key)")
