@@ -1,0 +1,97 @@
+import Foundation
+import TestSupport
+import Testing
+
+/// The procedures that the manual gives in words and tables.
+@Suite("The manual's repairs", .serialized, .timeLimit(.minutes(2)))
+struct ManualRepairTests {
+    /// node-1 runs on a snapshot, and has collected a delete apart from node-2, which keeps the forgotten todo.
+    private func disputing() async throws -> TestCluster {
+        let cluster = try await TestCluster.serving(["old"], count: 2)
+        try cluster.stop(0)
+        try cluster.copyFile("node-1.db", to: "snapshot.db")
+        try await cluster.start([0])
+        try await cluster[0].create("forgotten", "x")
+        try await cluster.have(["forgotten", "old"])
+        try cluster.stop(0...1)
+        try cluster.removeDatabase(0)
+        try cluster.copyFile("snapshot.db", to: "node-1.db")
+        try await cluster.start([0])
+        try cluster.directory.command("evict node-2 \(cluster[0].client.urlOption)")
+        for key in ["new", "short"] { try await cluster[0].create(key, "x") }
+        try await cluster.deleteAndCollect(["short"])
+        try await cluster.start([1])
+        try await cluster.eventually("node-2 keeps its todo, and says so", within: .seconds(30)) {
+            try await cluster.keys(of: 1) == ["forgotten", "new", "old"]
+                && cluster.process(1).hasLogged("A peer takes living todos of this node for deleted")
+        }
+        return cluster
+    }
+
+    @Test("a disputed floor ends when the node from the snapshot starts empty, and no todo is lost")
+    func peerFromSnapshot() async throws {
+        let cluster = try await disputing()
+        try cluster.stop(0)
+        try cluster.removeDatabase(0)
+        try await cluster.start([0])
+        try await cluster.have(["forgotten", "new", "old"])
+    }
+
+    @Test("a disputed floor ends when the peer evicts the node that logs, which rescues its todo")
+    func reallyDeleted() async throws {
+        let cluster = try await disputing()
+        try cluster.directory.command("evict --force node-2 \(cluster[0].client.urlOption)")
+        try await cluster.have(["new", "old"])
+        #expect(try await cluster[1].info().collection.rescued == 1)
+    }
+
+    @Test("a node whose log was emptied gets its latest writes back after a restart")
+    func emptiedLog() async throws {
+        let cluster = try await TestCluster.serving(["a", "b"], count: 2)
+        try #require(truncate(cluster.directory.path + "/node-1.db-wal", 0) == 0)
+        try cluster.stop(0)
+        try await cluster.start([0])
+        try await cluster.have(["a", "b"])
+    }
+
+    @Test("a node that was down during a forced change of the key gets the new one by its own URL")
+    func forcedKey() async throws {
+        let cluster = try await TestCluster.serving(["a"], count: 2, key: Data(1...32).base64EncodedString())
+        try Data(101...132).base64EncodedString()
+            .write(to: cluster.directory.appendingPathComponent("new.key"), atomically: true, encoding: .utf8)
+        func changeKey(on index: Int) throws {
+            for words in ["add new.key", "use 252f7ea6 --force", "remove 5d76a676 --force"] {
+                let line = "keys \(words) \(cluster[index].client.urlOption)".split(separator: " ").map(String.init)
+                let command = try NodeProcess(line, in: cluster.directory, log: "\(UUID()).log")
+                try #require([0, 3].contains(command.waitForExit(seconds: 30)?.status), "\(command.output)")
+            }
+        }
+        try cluster.stop(1)
+        try changeKey(on: 0)
+        try await cluster[0].create("b", "x")
+        try await cluster.start([1])
+        #expect(try await !cluster[1].info().synced)
+        try changeKey(on: 1)
+        try await cluster.have(["a", "b"])
+    }
+
+    @Test("the files of 0.1.0 start as one cluster after a stop of all nodes")
+    func firstRelease() async throws {
+        let cluster = try TestCluster(2, transport: "udp", seeds: { _ in [0, 1] }, joinTimeout: 1)
+        let files = Procedure.repository.appendingPathComponent("Tests/Releases/0.1.0")
+        for (name, target) in [
+            ("stopped.db", "node-1.db"), ("killed.db", "node-2.db"), ("killed.db-wal", "node-2.db-wal"),
+        ] {
+            try FileManager.default.copyItem(
+                at: files.appendingPathComponent(name), to: cluster.directory.appendingPathComponent(target))
+        }
+        struct Expected: Decodable { var todos: [Todo] }
+        let data = try Data(contentsOf: files.appendingPathComponent("expected.json"))
+        // Both files are of one node.
+        try cluster.directory.command("adopt node-2.db")
+        try await cluster.start(0...1)
+        let page = try Procedure(.newVersion, in: cluster)
+        for index in 0...1 { try page.run("probe", on: index) }
+        try await cluster.have(JSONDecoder().decode(Expected.self, from: data).todos.map(\.extern_id))
+    }
+}
