@@ -86,8 +86,10 @@ package final class Store: ReplicaStore, Sendable {
 
     /// `externID` is compared byte for byte. Only `Row.maxKeyBytes` and `Row.maxTextBytes` are checked here: REST
     /// checks its own limits.
-    package func create(externID: String, text: String) async throws(StoreError) -> CreateOutcome {
-        try await write(.create(externID: externID, text: text))
+    package func create(externID: String, text: String, isCompleted: Bool = false) async throws(StoreError)
+        -> CreateOutcome
+    {
+        try await write(.create(externID: externID, text: text, isCompleted: isCompleted))
     }
 
     /// Writes the given registers, even if their values stay the same. Without any register it only reads the todo.

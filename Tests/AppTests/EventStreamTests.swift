@@ -1,3 +1,5 @@
+import HTTPTypes
+import NIOConcurrencyHelpers
 import NIOCore
 import ServiceLifecycle
 import TestSupport
@@ -47,6 +49,18 @@ struct EventStreamTests {
                 #expect(ring.position(of: id.prefix { $0 != "-" } + "-" + end) == nil)
             }
         }
+    }
+
+    @Test("A node that is not ready tells an EventSource to come back, and gives other clients 503")
+    func notReady() async throws {
+        let api = RESTFixture(further: [EventFeed(nodeName: "a", limits: EventLimits(HTTPLimits())).endpoint])
+        api.isReady.withLockedValue { $0 = false }
+        let headers: HTTPFields = [.accept: "text/event-stream"]
+        let answer = try await api.send(.get, "/events", headers: headers)
+        #expect(answer.status == 200 && answer.headers[.contentType] == "text/event-stream")
+        #expect(answer.text == "retry: 1000\n: the node is not ready; /health/ready says why\n")
+        #expect(try await api.get("/events").isProblem(503))
+        #expect(try await api.send(.get, "/todos", headers: headers).isProblem(503))
     }
 
     @Test("Comments come before the server takes a silent stream for a stalled one")

@@ -35,7 +35,7 @@ struct HTTP1RulesTests {
                 let head = answer.components(separatedBy: "\r\n\r\n")[0].lowercased()
                 #expect(answer.hasPrefix(version) && head.contains("connection: close"), "\(answer.prefix(300))")
                 #expect(!(request.contains("HTTP/1.0") && head.contains("transfer-encoding")))
-                if request.hasPrefix("GET /todos") { #expect(answer.hasSuffix("}]")) }
+                if request.hasPrefix("GET /todos") { #expect(answer.hasSuffix("}]\n")) }
             }
         }
     }
@@ -80,11 +80,11 @@ struct HTTP1RulesTests {
                     let head = "POST /todos HTTP/1.1\r\nHost: x\r\nExpect: 100-Continue\r\n\(fields)\r\n\r\n"
                     try await connection.send("\(Self.path)\r\n" + head)
                     let answer = try #require(try await connection.receive(until: "100 Continue\r\n\r\n"))
-                    #expect(answer.hasPrefix("HTTP/1.1 200") && answer.hasSuffix("}HTTP/1.1 100 Continue\r\n\r\n"))
+                    #expect(answer.hasPrefix("HTTP/1.1 200") && answer.hasSuffix("}\nHTTP/1.1 100 Continue\r\n\r\n"))
                     let isChunked = fields.hasPrefix("T")
                     let size = String(body.utf8.count, radix: 16)
                     try await connection.send(isChunked ? "\(size)\r\n\(body)\r\n0\r\n\r\n" : body)
-                    let end = try #require(try await connection.receive(until: "}"))
+                    let end = try #require(try await connection.receive(until: "}\n"))
                     #expect(end.hasPrefix(isChunked ? "HTTP/1.1 409" : "HTTP/1.1 201"), "\(end)")
                 }
             }
@@ -98,7 +98,7 @@ struct HTTP1RulesTests {
             ("POST /todos HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 0\r\n\r\n", "400"),
             ("POST /nope HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n", "404"),
             (
-                "POST /todos HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Type: text/plain\r\n"
+                "POST /todos HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Type: text/html\r\n"
                     + "Content-Length: 2\r\n\r\n", "415"
             ),
             ("\(path)Expect: 100-continue\r\n\r\n", "200"), ("\(path)Expect: something\r\n\r\n", "200"),
@@ -108,7 +108,7 @@ struct HTTP1RulesTests {
         try await withServer { port, _ in
             try await RawConnection.with(port: port) { connection in
                 try await connection.send(request)
-                let answer = try #require(try await connection.receive(until: "}"))
+                let answer = try #require(try await connection.receive(until: "}\n"))
                 #expect(answer.dropFirst("HTTP/1.1 ".count).hasPrefix(status), "\(answer)")
             }
         }
@@ -134,7 +134,7 @@ struct HTTP1RulesTests {
                 #expect(answers.dropFirst().map { String($0.prefix(3)) } == ["200", status], "\(answers)")
                 #expect(answers.last?.contains("Date: ") == true)
                 let isHead = request.hasPrefix("HEAD")
-                #expect(answers.last?.hasSuffix("\"}") == !isHead && answers.last?.hasSuffix("\r\n\r\n") == isHead)
+                #expect(answers.last?.hasSuffix("\"}\n") == !isHead && answers.last?.hasSuffix("\r\n\r\n") == isHead)
             }
         }
     }
@@ -186,7 +186,7 @@ struct HTTP1RulesTests {
             for request in ["GET /health/ready HTTP/1.1\r\nHost:\r\n\r\n", "GET /health/ready HTTP/1.0\r\n\r\n"] {
                 try await RawConnection.with(port: port) { connection in
                     try await connection.send(request)
-                    #expect(try await connection.receive(until: "}")?.contains(" 200 OK") == true)
+                    #expect(try await connection.receive(until: "}\n")?.contains(" 200 OK") == true)
                 }
             }
         }

@@ -33,7 +33,7 @@ struct HTTPApplicationTests {
                 try await connection.send("GET /health/ready HTTP/1.1\r\nHost: x\r\nConnection: \(wish)\r\n\r\n")
                 return try await connection.receiveAll()
             }
-            #expect(answer.hasSuffix("ready\"}"))
+            #expect(answer.hasSuffix("ready\"}\n"))
         }
     }
 
@@ -220,7 +220,7 @@ struct HTTPApplicationTests {
             let text = try await Blocking.run {
                 try SlowReader.read("/todos?limit=1000", port: UInt16(port), bytes: 10 << 10, every: .milliseconds(20))
             }
-            #expect(text.hasPrefix("HTTP/1.1 200") && text.hasSuffix("]\r\n0\r\n\r\n"))
+            #expect(text.hasPrefix("HTTP/1.1 200") && text.hasSuffix("]\n\r\n0\r\n\r\n"))
             #expect(text.utf8.count > 3_000_000)
         }
     }

@@ -30,13 +30,14 @@ struct MemoryTodoService: TodoService {
 
     func todo(externID: String) throws -> Todo? { try locked { $0.todos.first { $0.externID.isSame(as: externID) } } }
 
-    func create(externID: String, text: String) throws -> CreateOutcome {
+    func create(externID: String, text: String, isCompleted: Bool = false) throws -> CreateOutcome {
         try locked { state in
             if let todo = state.todos.first(where: { $0.externID.isSame(as: externID) }) { return .exists(todo) }
             state.lastID += 1
             state.clock += 1
             let todo = Todo(
-                id: state.lastID, externID: externID, text: text, isCompleted: false, createdAtMilliseconds: state.clock
+                id: state.lastID, externID: externID, text: text, isCompleted: isCompleted,
+                createdAtMilliseconds: state.clock
             )
             state.todos.append(todo)
             return .created(todo)

@@ -109,7 +109,7 @@ struct RawConnection: Sendable {
         _ = takeText()
         // A server that has closed meanwhile answers nothing.
         try? await send(request)
-        _ = try await receive { _ in text.contains("\r\n\r\n") && (text.hasSuffix("}") || text.hasSuffix("]")) }
+        _ = try await receive { _ in text.contains("\r\n\r\n") && (text.hasSuffix("}\n") || text.hasSuffix("]\n")) }
         return text
     }
 

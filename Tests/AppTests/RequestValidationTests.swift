@@ -49,7 +49,7 @@ struct RequestValidationTests {
             #""\u12""#,
             #""\u12G4""#, #""\ud800""#, #""\udc00""#, #""\ud800\ud800""#, #""\ud800x""#, #""\ud800\n""#, "\"a\nb\"",
             "\"\u{0}\"",
-            #"{"a":1,"a":2}"#, #"{"a":1,"\u0061":2}"#, "\u{feff}{}", "/**/{}", "[", #"{"a":"#, "\"\\",
+            #"{"a":1,"a":2}"#, #"{"a":1,"\u0061":2}"#, "\u{feff}\u{feff}{}", "/**/{}", "[", #"{"a":"#, "\"\\",
             String(repeating: "[", count: 65) + String(repeating: "]", count: 65),
             String(repeating: "[", count: 60_000),
             String(repeating: #"{"a":"#, count: 10_000), "[" + String(repeating: "0,", count: 20_000) + "0]",

@@ -63,5 +63,5 @@ func stops(_ count: () -> Int) async throws -> Int {
 
 extension String {
     /// Whether an answer with a list came to its end: to the last chunk, or with HTTP/1.0 to the end of the list itself.
-    var isWholeList: Bool { hasSuffix(hasPrefix("HTTP/1.1") ? "}]\r\n0\r\n\r\n" : "}]") }
+    var isWholeList: Bool { hasSuffix(hasPrefix("HTTP/1.1") ? "}]\n\r\n0\r\n\r\n" : "}]\n") }
 }

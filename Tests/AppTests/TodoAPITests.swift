@@ -60,7 +60,7 @@ struct TodoAPITests {
         let text = String(String.UnicodeScalarView((0..<0x80).compactMap(Unicode.Scalar.init)))
         let created = try await api.create("\u{0}\"\\/", text)
         #expect(created.object["todo"] as? String == text && created.object["extern_id"] as? String == "\u{0}\"\\/")
-        #expect(!created.bytes.contains { $0 < 0x20 })
+        #expect(!created.bytes.dropLast().contains { $0 < 0x20 })
         #expect(try await api.get("/todos/by-extern-id/%00%22%5C%2F").text == created.text)
     }
 

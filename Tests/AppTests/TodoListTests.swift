@@ -62,7 +62,7 @@ struct TodoListTests {
         arguments: [
             "limit=1001", "limit", "limit=%2B1", "limit=%", "limit=1&limit=1", "cursor=",
             "cursor=0000000000000000000000000000000G", "cursor=0000000000000000000000000000000A",
-            "cursor=-000000000000000+000000000000001", "completed=True", "completed",
+            "cursor=-000000000000000+000000000000001", "completed=truth", "completed",
         ])
     func refused(query: String) async throws {
         let answer = try await api.get("/todos?\(query)")

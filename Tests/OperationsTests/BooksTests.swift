@@ -38,7 +38,7 @@ struct BooksTests {
     @Test("Operations answer, and a write shows in the next read")
     func works() async throws {
         let book = try await send(.get, "/books/9780141439518")
-        #expect(book.status == 200 && book.body == #"{"isbn":"9780141439518","title":"Pride and Prejudice"}"#)
+        #expect(book.status == 200 && book.body == #"{"isbn":"9780141439518","title":"Pride and Prejudice"}\#n"#)
         #expect(try await send(.put, "/books/9780141439587", #"{"title":"Emma"}"#).status == 200)
         #expect(try await send(.get, "/books/9780141439587").body.contains("Emma"))
         #expect(try await send(.get, "/books/0000000000000").status == 404)

@@ -104,7 +104,7 @@ final class LifeTests: SingleNode {
                     return answer.isProblem(503) && answer.json?["detail"] == .text(reading)
                 }
                 let live = try await client.get("/health/live")
-                #expect(live.status == 200 && live.text == #"{"live":true}"#)
+                #expect(live.status == 200 && live.text == #"{"live":true}\#n"#)
                 let info = try #require(try await client.get("/health/info").json)
                 #expect(info["ready"] == .boolean(false) && info["synced"] == .boolean(false))
                 #expect(info["activity"] == .text(reading) && info["cluster_mode"] == .boolean(isMember))

@@ -34,7 +34,7 @@ struct SecureNodeTests {
         let head = try await Curl.get("\(url)/todos/1", options + ["--head"])
         let get = try await Curl.get("\(url)/todos/1", options)
         #expect(head.status == 200 && head.body.isEmpty && head.headers["content-length"] == "\(get.body.utf8.count)")
-        #expect(try await Curl.get("\(url)/todos", options).body == "[\(get.body)]")
+        #expect(try await Curl.get("\(url)/todos", options).body == "[\(get.body.dropLast())]\n")
         let long = try files.write(String(repeating: " ", count: 3 << 20), to: "long")
         let tooLong = try await Curl.get("\(url)/todos", options + ["--data-binary", "@\(long)", "--header", json[1]])
         #expect(tooLong.status == 413 && tooLong.exit == 0)

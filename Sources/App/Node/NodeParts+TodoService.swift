@@ -23,8 +23,8 @@ extension NodeParts: TodoService {
 
     func todo(externID: String) async throws -> Todo? { try await opened.todo(externID: externID) }
 
-    func create(externID: String, text: String) async throws -> CreateOutcome {
-        try await writable.create(externID: externID, text: text)
+    func create(externID: String, text: String, isCompleted: Bool) async throws -> CreateOutcome {
+        try await writable.create(externID: externID, text: text, isCompleted: isCompleted)
     }
 
     func update(

@@ -64,7 +64,7 @@ package struct Problem: Error, Equatable, Sendable {
             body.writeStaticString(":")
             body.writeJSON(member.value)
         }
-        body.writeStaticString("}")
+        body.writeStaticString("}\n")
         return body
     }
 }

@@ -3,11 +3,12 @@ package import Hummingbird
 package import NIOCore
 
 extension Response {
-    /// An answer whose body is JSON already.
+    /// An answer whose body is JSON already. A line break is added, so that a shell's prompt starts a new line.
     package static func json(
-        _ status: HTTPResponse.Status, _ buffer: ByteBuffer,
+        _ status: HTTPResponse.Status, _ buffer: consuming ByteBuffer,
         _ headers: consuming HTTPFields = [.contentType: "application/json"]
     ) -> Response {
+        buffer.writeStaticString("\n")
         // The library would copy the fields to add this one.
         headers.append(HTTPField(name: .contentLength, value: String(buffer.readableBytes)))
         return Response(status: status, headers: headers, body: ResponseBody(byteBuffer: buffer))

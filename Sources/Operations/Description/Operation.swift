@@ -58,6 +58,8 @@ package struct Operation: Sendable {
     package var note: String
     /// The parameters of the path come first, in the order of the path.
     package var parameters: [Parameter]
+    /// Only for an operation with parameters in the query.
+    package var unsupportedParameters: [UnsupportedParameter]
     /// The request's JSON body, an object; `nil`: the operation reads no body.
     package var body: Schema?
     /// The answer to a successful request.
@@ -77,7 +79,8 @@ package struct Operation: Sendable {
     /// See the properties.
     package init(
         id: String, method: HTTPRequest.Method, path: String, tag: String? = nil, summary: String, note: String = "",
-        parameters: [Parameter] = [], body: Schema? = nil, answer: Answer, errors: [Problem] = [],
+        parameters: [Parameter] = [], unsupportedParameters: [UnsupportedParameter] = [], body: Schema? = nil,
+        answer: Answer, errors: [Problem] = [],
         isAlwaysServed: Bool = false, reportsHealth: Bool = false, isOpen: Bool = false, isAdmin: Bool = false
     ) {
         self.id = id
@@ -87,6 +90,7 @@ package struct Operation: Sendable {
         self.summary = summary
         self.note = note
         self.parameters = parameters
+        self.unsupportedParameters = unsupportedParameters
         self.body = body
         self.answer = answer
         self.errors = errors

@@ -38,11 +38,14 @@ extension Schema {
             check(integer, range, at: location, .number(String(integer)), &faults)
             return faults.list.count == faultCount ? .integer(integer) : nil
         case .boolean:
-            guard let value = ["true": true, "false": false].first(where: { $0.key.isSame(as: text) })?.value else {
+            // Python writes `True`, and PHP `1`.
+            switch text.lowercased() {
+            case "true", "1": return .boolean(true)
+            case "false", "0": return .boolean(false)
+            default:
                 faults.add("expected true or false", at: location, .string(text))
                 return nil
             }
-            return .boolean(value)
         case .string, .number, .array, .object, .any:
             checkText(text, at: location, &faults)
             return faults.list.count == faultCount ? .text(text) : nil

@@ -29,6 +29,10 @@ struct OpenAPIDocument {
         if let license = api.license {
             info.append("license", ["name": .string(license), "identifier": .string(license)])
         }
+        // This extension and `x-admin` are for the reference page.
+        if api.endpoints.contains(where: { $0.operation.path == "/" }) {
+            info.append("x-home", .string(api.basePath + "/"))
+        }
         json = [
             "openapi": "3.1.0", "info": .object(info),
             "servers": [["url": .string(api.basePath.isEmpty ? "/" : api.basePath), "description": "This server."]],
@@ -52,6 +56,7 @@ struct OpenAPIDocument {
             object.append("tags", .array([operation.tag].compactMap { $0.map { .string($0) } }))
             object.append("summary", .string(operation.summary))
             object.append("description", ifAny: operation.note)
+            if operation.isAdmin { object.append("x-admin", true) }
             if api.needsToken(operation, wantsToken: wantsToken) {
                 object.append("security", [.object(JSONObject([(Self.tokenScheme, .array([]))]))])
             }

@@ -24,6 +24,7 @@ actor OpenAPIEndpoints {
     private lazy var json: ByteBuffer = {
         var json = ByteBuffer()
         json.writeJSON(document)
+        json.writeStaticString("\n")
         return json
     }()
 

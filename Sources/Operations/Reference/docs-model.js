@@ -248,6 +248,7 @@ export function operationsOf(root) {
                 id: own.operationId ?? `${method}-${path.replace(/[^A-Za-z0-9]+/g, "-").replace(/^-|-$/g, "")}`,
                 method: method.toUpperCase(), path, tag: listOf(own.tags)[0] ?? "other", summary: own.summary ?? path,
                 note: own.description, isDeprecated: own.deprecated === true, parameters: [...parameters.values()],
+                isAdmin: own["x-admin"] === true,
                 body: body && {
                     note: body.description, isRequired: body.required === true, content: contentOf(root, body.content),
                 },

@@ -5,6 +5,16 @@ import { bearerSchemes, groupsOf, operationsOf, resolve } from "./docs-model.js"
 import { DocumentView, methodBadge, pathNodes, prose } from "./docs-view.js";
 import { Session, TryPanel } from "./docs-try.js";
 
+function isForAdmins(group) {
+    return group.operations.every((operation) => operation.isAdmin);
+}
+
+/** Keeps parts that few readers need behind one line. */
+function folded(parts, noun) {
+    return make("details", { class: "folded" },
+        make("summary", {}, `${parts.length} ${noun}${parts.length === 1 ? "" : "s"}`), parts);
+}
+
 class Page {
     constructor(root) {
         this.root = root;
@@ -16,15 +26,16 @@ class Page {
     }
 
     show() {
-        const { title = "API", version = "" } = this.root.info ?? {};
+        const { title = "API", version = "", "x-home": home } = this.root.info ?? {};
         document.title = title;
         byID("title").textContent = title;
         byID("version").textContent = version;
+        if (home) Object.assign(byID("home"), { href: `${this.session.base}/`, hidden: false });
         const main = byID("main");
         main.append(this.intro(title), ...this.groups.map((group) => this.group(group)));
         if (this.schemas.length) {
             main.append(make("h2", { id: "page-schemas" }, "Schemas"),
-                ...this.schemas.map(([name, schema]) => this.view.schema(name, schema)));
+                folded(this.schemas.map(([name, schema]) => this.view.schema(name, schema)), "schema"));
         }
         byID("list").append(...this.navigation());
         this.connect();
@@ -38,7 +49,7 @@ class Page {
             make("dl", { class: "headers" },
                 make("dt", {}, "Requests go to"), make("dd", {}, this.session.base),
                 make("dt", {}, "Described by"), make("dd", {},
-                    make("a", { href: "openapi.json" }, "/openapi.json"), `, OpenAPI ${this.root.openapi ?? ""}`),
+                    make("a", { href: `${this.session.base}/openapi.json` }, "/openapi.json"), `, OpenAPI ${this.root.openapi ?? ""}`),
                 info.license && [make("dt", {}, "Licence"), make("dd", {}, info.license.name)]),
             this.tokenField());
     }
@@ -60,9 +71,10 @@ class Page {
     }
 
     group(group) {
+        const operations = group.operations.map((operation) => this.operation(operation));
         return make("section", { "aria-label": group.name },
             make("h2", {}, group.name), prose(group.description),
-            group.operations.map((operation) => this.operation(operation)));
+            isForAdmins(group) ? folded(operations, "operation") : operations);
     }
 
     operation(operation) {
@@ -78,18 +90,18 @@ class Page {
 
     navigation() {
         const link = (id, words, ...children) => {
-            const anchor = make("a", { href: `#${id}`, onclick: () => this.openMenu(false) }, children);
+            const anchor = make("a", { href: `#${id}`, onclick: () => this.choose(id) }, children);
             const item = make("li", {}, anchor);
             this.links.push({ id, item, anchor, words: words.join(" ").toLowerCase() });
             return item;
         };
-        const list = (title, items) => (
-            make("div", { class: "group" }, make("h2", {}, title), make("ul", {}, items)));
-        const lists = this.groups.map((group) => list(group.name, group.operations.map((operation) => link(
+        const list = (title, isOpen, items) => make("details", { class: "group", open: isOpen },
+            make("summary", {}, make("h2", {}, title)), make("ul", {}, items));
+        const lists = this.groups.map((group) => list(group.name, !isForAdmins(group), group.operations.map((operation) => link(
             operation.id, [operation.id, operation.method, operation.path, operation.summary, group.name],
-            methodBadge(operation.method), make("span", { class: "name" }, operation.id)))));
+            methodBadge(operation.method), make("span", { class: "name", title: operation.summary }, operation.path)))));
         if (this.schemas.length) {
-            lists.push(list("Schemas", this.schemas.map(([name]) => (
+            lists.push(list("Schemas", false, this.schemas.map(([name]) => (
                 link(`schema-${name}`, [name, "schema"], make("span", { class: "name" }, name))))));
         }
         this.nothing = make("p", { class: "note", hidden: true }, "Nothing has these words.");
@@ -122,8 +134,23 @@ class Page {
         for (const link of this.links) link.item.hidden = !words.every((word) => link.words.includes(word));
         for (const group of byID("list").querySelectorAll(".group")) {
             group.hidden = !group.querySelector("li:not([hidden])");
+            if (words.length) group.open = true;
         }
         this.nothing.hidden = this.links.some(({ item }) => !item.hidden);
+    }
+
+    /** The URL does not change if it names the place already, so no `hashchange` would unfold it. */
+    choose(id) {
+        this.openMenu(false);
+        this.reveal(id);
+    }
+
+    reveal(id) {
+        const target = document.getElementById(id);
+        for (const element of [target, this.links.find((link) => link.id === id)?.item]) {
+            element?.closest("details")?.setAttribute("open", "");
+        }
+        target?.scrollIntoView();
     }
 
     openMenu(isOpen) {
@@ -145,7 +172,7 @@ class Page {
         try {
             id = decodeURIComponent(id);
         } catch {}
-        document.getElementById(id)?.scrollIntoView();
+        this.reveal(id);
     }
 }
 

@@ -32,6 +32,22 @@ struct ParameterReader {
         }
     }
 
+    /// Adds a fault for each of these parameters in the query. The caller must have read a parameter of the query.
+    func refuse(_ unsupported: [Operation.UnsupportedParameter], _ faults: inout RequestFaults) {
+        guard let queryItems else { return }
+        for (name, value) in queryItems where !value.isEmpty {
+            for parameter in unsupported {
+                guard
+                    let known = parameter.names.first(where: {
+                        $0.utf8.count == name.count && name.elementsEqual($0.utf8)
+                    }),
+                    !parameter.harmlessValues.contains(where: { value.elementsEqual($0.utf8) })
+                else { continue }
+                faults.add("unsupported parameter; \(parameter.advice)", at: "query.\(known)", nil)
+            }
+        }
+    }
+
     private func decode(
         _ raw: Substring.UTF8View, _ parameter: Operation.Parameter, _ faults: inout RequestFaults
     ) -> Arguments.Value? {
@@ -42,7 +58,6 @@ struct ParameterReader {
         return parameter.schema.read(text, at: parameter.location, &faults)
     }
 
-    /// Unknown parameters are no faults: some clients add one to bypass caches.
     private mutating func queryValues(_ name: String) -> [Substring.UTF8View] {
         let items = queryItems ?? Self.items(request.queryBytes)
         queryItems = items

@@ -82,7 +82,7 @@ final class Responder: Sendable {
         do {
             response = try await answer(call)
         } catch let problem as Problem {
-            response = problem.response()
+            response = (call.match.isStream ? problem.emptyStream(for: call.request) : nil) ?? problem.response()
         }
         // The answer to a successful write is always sent, so the client learns of the change.
         if response.body.contentLength ?? 0 >= SharedRoom.minimumBytes, !call.match.reportsHealth,
@@ -112,11 +112,14 @@ final class Responder: Sendable {
         }
         var reader = ParameterReader(request: call.request, pathSegments: segments)
         arguments.parameters = endpoint.operation.parameters.map { ($0.name, reader.read($0, &faults)) }
+        reader.refuse(endpoint.operation.unsupportedParameters, &faults)
         if let schema = endpoint.operation.body {
-            try call.request.checkBodyIsJSON(maximumBytes: limits.maximumBodyBytes)
+            try call.request.checkBodyMayBeJSON(maximumBytes: limits.maximumBodyBytes)
             call.isBodyRead = true
             if call.request.headerFields.contains(.expect) { call.client.askForBody() }
-            arguments.body = try Self.read(try await collect(call.body), schema, &faults)
+            let value = try call.request.json(in: try await collect(call.body))
+            schema.check(value, at: "body", &faults)
+            if case .object(let object) = value { arguments.body = object }
         }
         guard faults.list.isEmpty else { throw Problem.invalid(faults) }
         do {
@@ -162,38 +165,5 @@ final class Responder: Sendable {
             }
         }
         return body
-    }
-
-    private static func read(
-        _ bytes: ByteBuffer, _ schema: Schema, _ faults: inout RequestFaults
-    ) throws(Problem) -> JSONObject {
-        guard bytes.readableBytes > 0 else { throw .bodyRequired }
-        let value: JSONValue
-        do throws(JSONSyntaxError) {
-            value = try JSONParser.parse(bytes.readableBytesView)
-        } catch {
-            throw .malformed(error)
-        }
-        schema.check(value, at: "body", &faults)
-        guard case .object(let object) = value else { return JSONObject() }
-        return object
-    }
-}
-
-extension HTTPRequest {
-    /// Whether an unread body may be so long that closing the connection costs less than reading to its end.
-    fileprivate var hasLongBody: Bool {
-        if headerFields.contains(.transferEncoding) { return true }
-        guard let length = headerFields.value(of: .contentLength) else { return false }
-        // After an early answer, a client with `Expect: 100-continue` may leave out the body and send its next request.
-        return (Int(length) ?? .max) > (headerFields.contains(.expect) ? 0 : 64 << 10)
-    }
-
-    /// Checks the headers that concern the body, before any of the body is read.
-    fileprivate func checkBodyIsJSON(maximumBytes: Int) throws(Problem) {
-        let length = headerFields.value(of: .contentLength).map { Int($0) ?? .max }
-        guard headerFields.contains(.transferEncoding) || (length ?? 0) > 0 else { throw .bodyRequired }
-        if let type = headerFields.value(of: .contentType), !type.isJSONMediaType { throw .unsupportedMediaType }
-        if let length, length > maximumBytes { throw .tooLarge(limit: maximumBytes) }
     }
 }

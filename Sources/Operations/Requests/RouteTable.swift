@@ -3,7 +3,7 @@ internal import HTTPTypes
 /// Finds the endpoint for a method and a path.
 ///
 /// The table compares paths segment by segment after percent-decoding, so an encoded slash stays inside its segment. A
-/// parameter cannot be empty, so `/books/` and `//books` match nothing.
+/// parameter cannot be empty, so `//books` matches nothing. A path may end with one slash more than its route.
 struct RouteTable: Sendable {
     enum Match {
         /// `parameters` are the segments of the path that stand for parameters, still percent-encoded.
@@ -28,6 +28,11 @@ struct RouteTable: Sendable {
         /// Whether the operation is for operators alone.
         var isAdmin: Bool {
             if case .endpoint(let endpoint, _) = self { endpoint.operation.isAdmin } else { false }
+        }
+
+        /// Whether the operation answers with a stream of events.
+        var isStream: Bool {
+            if case .endpoint(let endpoint, _) = self { !endpoint.operation.answer.events.isEmpty } else { false }
         }
 
         /// Whether the operation reports the state of the service.
@@ -112,6 +117,17 @@ struct RouteTable: Sendable {
             }
             allowed = allowed ?? route.allow
         }
-        return allowed.map { .methodNotAllowed(allow: $0) } ?? .nothing
+        if let allowed { return .methodNotAllowed(allow: allowed) }
+        return withoutFinalSlash(parts).map { match(method, $0) } ?? .nothing
+    }
+
+    /// `nil` for a path without a final slash, and for one that lacks its last parameter: `/books/by-title/` does not
+    /// ask for the book `by-title`.
+    private func withoutFinalSlash(_ parts: [Substring.UTF8View]) -> [Substring.UTF8View]? {
+        let stem = Array(parts.dropLast())
+        guard parts.last?.isEmpty == true, stem.last?.isEmpty == false else { return nil }
+        let isLiteral = routes.contains { $0.parameters(in: stem)?.isEmpty == true }
+        let lacksParameter = routes.contains { $0.parameters(in: stem + ["{}"[...].utf8]) != nil }
+        return isLiteral || !lacksParameter ? stem : nil
     }
 }

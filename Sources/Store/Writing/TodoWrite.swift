@@ -17,12 +17,12 @@ struct TodoWrite<Value: Sendable>: Sendable {
 }
 
 extension TodoWrite<CreateOutcome> {
-    static func create(externID: String, text: String) throws(StoreError) -> Self {
+    static func create(externID: String, text: String, isCompleted: Bool = false) throws(StoreError) -> Self {
         try check(externID.utf8.count, Row.maxKeyBytes)
         try check(text.utf8.count, Row.maxTextBytes)
         let (key, text) = (ByteString(externID), ByteString(text))
         return Self(bytes: key.utf8.count + text.utf8.count) { (core) throws(StoreError) in
-            try core.rows.create(key, text)
+            try core.rows.create(key, text, isCompleted: isCompleted)
         }
     }
 }

@@ -12,7 +12,7 @@ extension RESTContract {
         func ready() async throws {
             let answer = try await client.get("/health/ready")
             #expect(answer.status == 200 && answer["content-type"] == "application/json")
-            #expect(answer.text == #"{"ready":true,"message":"Node is ready"}"#)
+            #expect(answer.text == #"{"ready":true,"message":"Node is ready"}\#n"#)
         }
 
         @Test("while the first sync runs GET /health/ready is 503 with problem details, and afterwards 200")

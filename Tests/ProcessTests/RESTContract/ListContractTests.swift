@@ -8,7 +8,7 @@ extension RESTContract {
         func empty() async throws {
             let node = try await StandaloneNode()
             let answer = try await node.client.get("/todos")
-            #expect(answer.status == 200 && answer["content-type"] == "application/json" && answer.text == "[]")
+            #expect(answer.status == 200 && answer["content-type"] == "application/json" && answer.text == "[]\n")
         }
 
         @Test("GET /todos is 200 with a JSON array of all todos")

@@ -48,7 +48,7 @@ extension RESTContract {
         @Test("schemas of request bodies have the limits of extern_id and todo, and allow no other property")
         func limits() throws {
             for (method, path, names, required) in [
-                ("POST", "/todos", ["extern_id", "todo"], ["extern_id", "todo"]),
+                ("POST", "/todos", ["completed", "extern_id", "todo"], ["extern_id", "todo"]),
                 ("PUT", "/todos/{id}", ["completed", "created_at", "extern_id", "id", "todo"], []),
             ] {
                 let body = operation(method, path)?["requestBody"]

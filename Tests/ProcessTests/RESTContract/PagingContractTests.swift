@@ -55,7 +55,7 @@ extension RESTContract {
             "an invalid query is 422 at query.<parameter>",
             arguments: [
                 ("limit=0", "limit"), ("limit=-1", "limit"), ("limit=x", "limit"), ("limit=", "limit"),
-                ("limit=99999999999999999999", "limit"), ("completed=maybe", "completed"), ("completed=1", "completed"),
+                ("limit=99999999999999999999", "limit"), ("completed=maybe", "completed"), ("completed=2", "completed"),
                 ("cursor=nonsense", "cursor"), ("cursor=%ff", "cursor"), ("limit=%zz", "limit"),
             ])
         func badQuery(query: String, parameter: String) async throws {

@@ -37,7 +37,7 @@ extension RESTContract {
         @Test(
             "an unknown path is 404 with problem details",
             arguments: [
-                "//", "/nope", "/todos/", "//todos", "/todos/1/x", "/todos/by-extern-id/", "/TODOS", "/health",
+                "//", "/nope", "/todos//", "//todos", "/todos/1/x", "/todos/by-extern-id/", "/TODOS", "/health",
             ])
         func unknownPath(path: String) async throws {
             for method in ["GET", "POST", "DELETE"] {

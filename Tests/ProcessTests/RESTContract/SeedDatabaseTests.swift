@@ -53,6 +53,7 @@ extension RESTContract {
                 answer.text == """
                     [{"id":5,"extern_id":"e\u{301}","todo":" E ","completed":true,"created_at":"2025-11-09T09:10:11.000Z"},\
                     {"id":1,"extern_id":"a","todo":"A","completed":false,"created_at":"2025-11-08T09:10:11.000Z"}]
+
                     """)
             #expect(try await node.client.create("new").id == 21)
             #expect(try await node.client.send("PUT", "/todos/1", #"{"completed":true}"#).status == 200)

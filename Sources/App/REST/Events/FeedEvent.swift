@@ -50,7 +50,8 @@ extension Operation {
         note:
             "Server-sent events. The first one is `ready`, or `reset` if the node cannot resume after `Last-Event-ID`. "
             + "After a `reset`, list the todos again. `created`, `updated` and `deleted` have the todo. `member` has the "
-            + "new state of a member. The node cuts off a reader that falls too far behind.",
+            + "new state of a member. The node cuts off a reader that falls too far behind. With `Accept: text/event-stream`, "
+            + "an empty stream stands for each 503, so that an `EventSource` tries again.",
         parameters: [.lastEventID],
         answer: .events(
             note: "Events, until the node stops.",

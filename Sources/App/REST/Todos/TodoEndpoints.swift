@@ -48,7 +48,8 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
 
     private func create(_ body: JSONObject) async throws -> Response {
         guard let externID = body.string("extern_id"), let text = body.string("todo") else { throw Problem.unexpected }
-        switch try await service.create(externID: externID, text: text) {
+        let isCompleted = body.boolean("completed") ?? false
+        switch try await service.create(externID: externID, text: text, isCompleted: isCompleted) {
         case .exists(let todo): throw Problem.duplicate(of: todo, at: todo.map(path))
         case .created(let todo):
             var headers = HTTPFields.json(EntityTag(todo.version))

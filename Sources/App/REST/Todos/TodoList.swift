@@ -41,7 +41,8 @@ extension Operation.Parameter {
     static let limit = pageLimit(upTo: TodoList.maximumLimit, items: "todos")
     static let cursor = pageCursor(TodoCursor.pattern)
     static let completed = Operation.Parameter(
-        "completed", in: .query, .boolean, "Only completed todos, or only open ones.")
+        "completed", in: .query, .boolean,
+        "Only completed todos, or only open ones. Any letter case is read, and so are 1 and 0.")
 }
 
 extension TodoCursor {

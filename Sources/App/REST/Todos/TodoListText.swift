@@ -131,7 +131,7 @@ final class TodoListText<Service: TodoService>: AsyncSequence, AsyncIteratorProt
     private func makePiece() throws -> ByteBuffer {
         guard isWanted() else { throw CancellationError() }
         var piece = ByteBuffer()
-        piece.reserveCapacity(Swift.min(TodoList.pieceBytes, 2 + (todos.count - index) * 200))
+        piece.reserveCapacity(Swift.min(TodoList.pieceBytes, 3 + (todos.count - index) * 200))
         if state == .atStart { piece.writeStaticString("[") }
         state = .inside
         // Local variables: access to the properties for each todo would cost a tenth of the text.
@@ -147,7 +147,7 @@ final class TodoListText<Service: TodoService>: AsyncSequence, AsyncIteratorProt
         if index == todos.count {
             drop()
             if cursor == nil {
-                piece.writeStaticString("]")
+                piece.writeStaticString("]\n")
                 state = .atEnd
             }
         }

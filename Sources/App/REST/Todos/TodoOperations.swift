@@ -34,7 +34,8 @@ extension Schema {
         ])
 
     static let createTodo = closedObject(
-        named: "CreateTodo", [.required("extern_id", newExternID), .required("todo", todoText)])
+        named: "CreateTodo",
+        [.required("extern_id", newExternID), .required("todo", todoText), .optional("completed", completed)])
 
     /// Accepts a whole todo as the client read it, with the changes.
     static let updateTodo = closedObject(
@@ -52,9 +53,18 @@ extension Operation {
         summary: "List todos, newest first",
         note:
             "Without `limit` the answer has all todos, and is sent while they are read. Todos that are created meanwhile are "
-            + "missing, and no todo is there twice.",
+            + "missing, and no todo is there twice. Unknown parameters are ignored. Parameters that ask for other todos, such as "
+            + "`offset`, `page` and `done`, are refused.",
         parameters: [.limit, .cursor, .completed, .ifMatch, .ifNoneMatch],
+        unsupportedParameters: [
+            .init("offset", "skip", harmlessValues: ["0"], advice: pagingAdvice),
+            .init("page", harmlessValues: ["0", "1"], advice: pagingAdvice),
+            .init("complete", "Completed", "is_completed", "isCompleted", "done", advice: "use completed"),
+            .init("extern_id", advice: "use /todos/by-extern-id/{extern_id}"),
+        ],
         answer: Answer(status: .ok, note: "The todos.", schema: .array(of: .todo), headers: [.listTag, .nextPage]))
+
+    private static let pagingAdvice = "use limit, and follow the Link header to the next page"
 
     static let createTodo = Operation(
         id: "create-todo", method: .post, path: "/todos", tag: todosTag, summary: "Create a todo", body: .createTodo,

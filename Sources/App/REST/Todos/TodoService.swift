@@ -10,7 +10,7 @@ protocol TodoService: Sendable {
     func todo(id: Int64) async throws -> Todo?
     func todo(externID: String) async throws -> Todo?
     /// Both texts must be within the limits of the API.
-    func create(externID: String, text: String) async throws -> CreateOutcome
+    func create(externID: String, text: String, isCompleted: Bool) async throws -> CreateOutcome
     /// Changes the values that are not `nil`. Returns `nil` if there is no such todo. Throws `refused` if the todo does
     /// not meet `condition` at that moment, and `unlike` if `condition` has other fixed members.
     func update(
