@@ -1,10 +1,14 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
+#if canImport(Glibc)
+import Glibc
+#endif
+
 let strict: [SwiftSetting] = [
     .swiftLanguageMode(.v6), .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"), .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("NonisolatedNonsendingByDefault"), .treatAllWarnings(as: .error),
+    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
 ]
 
 let deques: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -15,14 +19,26 @@ let inlined: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .whe
 /// For the engines, the store and the simulator. Without optimisation, simulated clusters take seven times as long.
 let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
-/// No library looks up symbols of the program. With packed relocations a start reads 3 MB less. The functions that
-/// a node uses lie side by side, if the build has `--toolset toolset.json`: see CONTRIBUTING.md.
+/// With packed relocations a start reads 3 MB less. The loader of a glibc before 2.36 refuses a program that has them,
+/// and the linker does not check for that.
+func packedRelocations() -> [String] {
+    #if canImport(Glibc)
+    var text = [CChar](repeating: 0, count: 64)
+    confstr(Int32(_CS_GNU_LIBC_VERSION), &text, text.count)
+    let version = text.split { isdigit(Int32($0)) == 0 }.map { atoi(Array($0) + [0]) }
+    if !version.lexicographicallyPrecedes([2, 36]) { return ["-zpack-relative-relocs"] }
+    #endif
+    return []
+}
+
+/// No library looks up symbols of the program. The functions that a node uses lie side by side, if the build has
+/// `--toolset toolset.json`: see CONTRIBUTING.md.
 let compact: LinkerSetting = .unsafeFlags(
     ["-use-ld=lld"]
-        + [
-            "--no-export-dynamic", "--icf=safe", "-zpack-relative-relocs", "--no-warn-symbol-ordering",
+        + (packedRelocations() + [
+            "--no-export-dynamic", "--icf=safe", "--no-warn-symbol-ordering",
             "--symbol-ordering-file=\(Context.packageDirectory)/Sources/Executable/symbol-order.txt",
-        ].flatMap { ["-Xlinker", $0] }, .when(configuration: .release))
+        ]).flatMap { ["-Xlinker", $0] }, .when(configuration: .release))
 
 let livePage: [Resource] = [
     "live.html", "live.css", "live-view.js", "live-node.js", "live-cluster.js", "live-rates.js", "live-range.js",
@@ -303,9 +319,11 @@ let package = Package(
 )
 
 // For `scripts/build-tests`. The tests need internal declarations, and need no optimisation themselves.
+// Warnings are errors only here: a later compiler or dependency must not break the build of a user.
 if Context.environment["AUTO_CLUSTER_SYNC_TESTABLE"] != nil {
     for target in package.targets {
         let isTest = target.isTest || ["TestSupport", "TransportConformance"].contains(target.name)
         target.swiftSettings?.append(.unsafeFlags(["-enable-testing"] + (isTest ? ["-Onone"] : [])))
+        target.swiftSettings?.append(.treatAllWarnings(as: .error))
     }
 }
