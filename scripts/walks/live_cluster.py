@@ -1,10 +1,11 @@
 """Steps of scripts/walk-page: loading, the members, a kill, and a node with a token."""
-import contextlib, datetime, re, sqlite3
+import contextlib, datetime, json, re, sqlite3
+from typing import Any
 
 from .browser import PATIENCE_SECONDS
 from .checks import MARKUP, check, expect
-from .live_page import LivePage
-from .nodes import Node
+from .live_page import DESK, TELEPHONE, LivePage
+from .nodes import Node, free_port
 
 TOKEN = "a-token-for-the-walk"
 
@@ -53,8 +54,13 @@ def members(walk):
     expect("the others have round trip, lag and clock offset",
            lambda: [figure for node in nodes[1:] for figure in page.members()[node.name]["figures"]],
            lambda figures: all(re.fullmatch(r"[-+]?[\d.]+\sm?s", figure) for figure in figures))
-    expect("nothing waits", lambda: page.shown("#page-waits .good"),
-           ["No member lags.", "No rows are held back.", "No deleted todos wait for collection."])
+    expect("nothing waits", lambda: page.shown("#page-waits li"), ["Nothing pending."])
+    page.size(*TELEPHONE)
+    check("a telephone shows the members in one line, and the first todo without scrolling", page.run("""
+        document.getElementById("page-brief").offsetHeight < 40
+        && document.querySelector(".todo").getBoundingClientRect().bottom < innerHeight / 2""")
+          and len(page.shown("#page-brief .pill")) == 3)
+    page.size(*DESK)
 
 
 def expect_agreement(page, nodes):
@@ -108,7 +114,7 @@ def difference(walk):
     walk.second.expect("the node with the spoilt row lags", "#page-waits", f"Changes of {page.node.name} are missing")
     page.audit("differing")
     run("UPDATE todos SET created_at = substr(created_at, 2)")
-    walk.second.expect("the repair frees the row", "#page-waits", "No rows are held back.")
+    walk.second.expect("the repair frees the row", "#page-waits", "Nothing pending.")
     expect_agreement(page, walk.nodes)
 
 
@@ -144,14 +150,36 @@ def recovery(walk):
     expect("the page has caught up without a reload", orphan.todos,
            lambda todos: "Missed by the dead node" in todos and "Water the plants" not in todos)
     check("its banner is gone", orphan.text("#page-banner") == "", orphan.text("#page-banner"))
+    check("the failed write offers a retry", orphan.shown("#page-trouble button") == ["Retry", "Dismiss"])
     orphan.click("#page-trouble button")
-    orphan.press("Enter")
-    watcher.expect("the kept text can be sent again", ".todo", "Typed at a dead node")
+    watcher.expect("the retry adds the todo", ".todo", "Typed at a dead node")
+    check("and clears the message and the field", orphan.text("#page-trouble") + orphan.value("#page-new") == "")
     for page in [watcher, orphan]:
         expect_agreement(page, walk.nodes)
-    expect("nothing waits any more", lambda: len(watcher.shown("#page-waits .good")), 3)
+    expect("nothing waits any more", lambda: watcher.shown("#page-waits li"), ["Nothing pending."])
     watcher.check_quiet()
     orphan.check_quiet("net::ERR_", "status of 503")
+
+
+def event_source(walk: Any) -> None:
+    """The node comes back with an empty database, and is not ready while it waits for a seed."""
+    with Node(walk.stage.directory, "restarted", seeds=[]) as node:
+        page = LivePage(walk.stage, node)
+        page.expect("a node without todos has no fingerprint to show", "#page-members code", "empty")
+        page.audit("empty")
+        page.run("""window.names = [], window.source = new EventSource("/events"),
+            ["ready", "reset", "created"].forEach((name) => source.addEventListener(name, () => names.push(name)))""")
+        expect("an EventSource connects", lambda: page.run("names"), ["ready"])
+        node.kill()
+        settings = json.loads(node.configuration.read_text())
+        settings["node"]["database"]["path"] += ".new"
+        settings["cluster"] = {"seeds": [f"127.0.0.1:{free_port()}"], "join_timeout": 2.5}
+        node.configuration.write_text(json.dumps(settings))
+        node.start()
+        expect("it outlasts a slow restart, and learns of the gap", lambda: page.run("names"), ["ready", "reset"])
+        node.add("After the restart")
+        expect("it gets events again", lambda: page.run("names.at(-1)"), "created")
+        page.close()
 
 
 def token(walk):

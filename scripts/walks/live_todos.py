@@ -21,6 +21,12 @@ def unanswered(page):
 
 def writes(walk):
     page, other = walk.first, walk.second
+    page.fill("#page-new", "🛒" * 500)
+    page.expect("a long text has a counter", ".length", "500 of 500 characters")
+    page.add("x" * 540)
+    page.expect("a text beyond the limit is told so", ".length", "At most 500 characters; this has 540.")
+    check("it is not sent, and stays", page.text("#page-trouble") == "" and len(page.value("#page-new")) == 540)
+    page.audit("long")
     page.add("Buy milk")
     expect("an added todo is at the top", lambda: page.todos()[0], "Buy milk")
     check("its own page does not mark it", not page.says(".todo.remote", "Buy milk"))

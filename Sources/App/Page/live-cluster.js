@@ -1,16 +1,21 @@
 // Shows /health/info: this node, the members, and the work that waits.
 
 import { byID, make, makeShape } from "../../Operations/Page/page.js";
-import { counted, durationText, momentText, numberText, patch, pill } from "./live-view.js";
+import { counted, durationText, momentText, numberText, patch, pill, shortened } from "./live-view.js";
 
-const statusTones = { alive: "good", suspect: "warn", failed: "bad" };
+const statusTones = { alive: "good", suspect: "warn", failed: "bad", down: "bad" };
 /** A smaller lag is normal under steady writes. */
 const notableLagSeconds = 1;
 /** The clocks of a cluster should agree within this time. */
 const notableOffsetSeconds = 2;
 
-export function showCluster(info, isStale) {
-    const members = [...info.members].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+export function showCluster(answer, isStale) {
+    const members = membersOf(answer).sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    const info = { ...answer, members };
+    // The line may be cut, so the members in trouble come first.
+    patch(byID("brief"), [...members].sort((a, b) => isAlive(a) - isAlive(b)).map((member) => (
+        pill(statusTones[member.status] ?? "calm",
+            shortened(member.name, 20) + (isAlive(member) ? "" : `: ${member.status}`)))));
     patch(byID("node"), overview(info));
     patch(byID("verdict"), isStale ? pill("calm", "Last known state") : verdict(info));
     patch(byID("members"), members.map((member) => memberRow(member, info)));
@@ -21,6 +26,13 @@ export function showCluster(info, isStale) {
 export function memberLink(member, info) {
     const hasPage = member.name !== info.node_name && isAlive(member) && /^https?:\/\//.test(member.http);
     return hasPage ? make("a", { href: member.http }, member.name) : undefined;
+}
+
+/** After a restart, a node knows a member that is down only from its roster. */
+function membersOf({ members, collection }) {
+    const met = new Set(members.map(({ name }) => name));
+    const absent = [...new Set(collection?.roster)].filter((name) => !met.has(name));
+    return [...members, ...absent.map((name) => ({ name, status: "down" }))];
 }
 
 function isAlive(member) {
@@ -40,7 +52,7 @@ function overview(info) {
 
 function verdict(info) {
     const others = info.members.filter(({ name, status }) => name !== info.node_name && status !== "left");
-    const failed = others.filter(({ status }) => status === "failed");
+    const failed = others.filter(({ status }) => statusTones[status] === "bad");
     const differing = others.filter((member) => member.differs_since);
     const prints = others.map((member) => member.fingerprint).filter(Boolean);
     if (!others.length) return pill("calm", "This node is alone");
@@ -71,8 +83,10 @@ function fingerprintView(member, info) {
     const print = member.name === info.node_name ? info.fingerprint : member.fingerprint;
     const remark = make("small", {}, fingerprintRemark(member, info));
     if (!print) return remark;
+    const isEmpty = /^0+$/.test(print);
+    const text = isEmpty ? "empty" : `${print.slice(0, 4)} ${print.slice(4, 8)}`;
     return make("div", { class: member.differs_since ? "print warn" : "print", title: print },
-        emblem(print), make("div", {}, make("code", {}, `${print.slice(0, 4)} ${print.slice(4, 8)}`), remark));
+        !isEmpty && emblem(print), make("div", {}, make("code", {}, text), remark));
 }
 
 function fingerprintRemark(member, info) {
@@ -98,24 +112,21 @@ function emblem(print) {
         makeShape("path", { d: squares, fill: "white" }));
 }
 
-/** A tone and a sentence for each kind of work, also for a kind that does not wait. */
+/** A tone and a sentence for each kind of pending work. */
 function waits(info) {
     const { tombstones = 0, held_up_by: holdups = [], rescued = 0 } = info.collection ?? {};
     const lagging = info.members.filter((member) => member.lag >= notableLagSeconds);
-    return [
+    const pending = [
         info.unreachable && ["bad", `No other node reaches this node at ${info.unreachable}.`],
         !info.synced && ["warn", "The first synchronisation is not finished."],
-        !lagging.length && ["good", "No member lags."],
         ...lagging.map(({ name, lag, obstacle }) => ["warn",
             `Changes of ${name} are missing here for ${durationText(lag)}${obstacle ? `: ${obstacle}` : ""}.`]),
         info.held_back
-            ? ["warn", `${counted(info.held_back, "row is", "rows are")} held back: another program spoilt the data.`]
-            : ["good", "No rows are held back."],
-        tombstones
-            ? ["plain", `${counted(tombstones, "deleted todo waits", "deleted todos wait")} for collection.`]
-            : !holdups.length && ["good", "No deleted todos wait for collection."],
+            && ["warn", `${counted(info.held_back, "row is", "rows are")} held back: another program spoilt the data.`],
+        tombstones && ["plain", `${counted(tombstones, "deleted todo waits", "deleted todos wait")} for collection.`],
         ...holdups.map(({ name, cause, since }) => (
             ["warn", `${name} holds up the collection: ${cause} since ${momentText(since)}.`])),
         rescued && ["warn", `${counted(rescued, "rescued todo waits", "rescued todos wait")} for an operator.`],
     ].filter(Boolean);
+    return pending.length ? pending : [["good", "Nothing pending."]];
 }

@@ -2,7 +2,7 @@
 
 import { byID, make } from "../../Operations/Page/page.js";
 import { todoPath } from "./live-node.js";
-import { notice, originText, patch, speak } from "./live-view.js";
+import { notice, originText, patch, showLength, speak } from "./live-view.js";
 
 export class TodoEditor {
     /** The `todo` at the opening, and `theirs`: the text that the node has now, or `null` after a delete. */
@@ -18,6 +18,7 @@ export class TodoEditor {
         byID("save").addEventListener("click", () => this.#save());
         byID("force").addEventListener("click", () => this.#save());
         byID("cancel").addEventListener("click", () => byID("editor").close());
+        byID("draft").addEventListener("input", () => showLength("draft", byID("draft").value));
         byID("draft").addEventListener("keydown", (event) => {
             if (event.key !== "Enter" || event.shiftKey || event.isComposing) return;
             event.preventDefault();
@@ -29,6 +30,7 @@ export class TodoEditor {
     open(todo) {
         this.#edit = { todo };
         byID("draft").value = todo.todo;
+        showLength("draft", todo.todo);
         this.#meet(todo.todo);
         byID("editor").showModal();
     }
@@ -50,7 +52,7 @@ export class TodoEditor {
 
     async #save() {
         const edit = this.#edit;
-        if (edit.saving !== undefined) return;
+        if (edit.saving !== undefined || !showLength("draft", byID("draft").value)) return;
         const text = edit.saving = byID("draft").value;
         try {
             const stored = await this.#replace(edit.todo, edit.theirs, text);

@@ -7,7 +7,7 @@ import { TodoList } from "./live-list.js";
 import { apiRoot, NodeLink } from "./live-node.js";
 import { TodoSource } from "./live-range.js";
 import { showRates } from "./live-rates.js";
-import { momentText, notice, patch, pill, speak } from "./live-view.js";
+import { momentText, notice, patch, pill, showLength, speak } from "./live-view.js";
 import { TodoWrites } from "./live-writes.js";
 
 function showHealth(node) {
@@ -61,13 +61,16 @@ function connectTodos(node, state) {
     });
     byID("kinds").addEventListener("change", filter);
     byID("filter").addEventListener("input", filter);
-    onSubmit("add", async () => {
-        const text = byID("new").value.trim();
-        if (!text) return;
-        byID("new").value = "";
-        if (await writes.add(text)) list.showNewest();
+    const typed = () => byID("new").value.trim();
+    const add = async (text) => {
+        if (typed() === text) byID("new").value = "";
+        showLength("new", typed());
+        if (await writes.add(text, () => add(text))) list.showNewest();
         else byID("new").value ||= text;
-    });
+        showLength("new", typed());
+    };
+    byID("new").addEventListener("input", () => showLength("new", typed()));
+    onSubmit("add", () => typed() && showLength("new", typed()) && add(typed()));
     onShortcut("/", () => byID("filter").focus());
     onShortcut("n", () => byID("new").focus());
     list.draw();

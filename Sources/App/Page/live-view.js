@@ -26,6 +26,31 @@ export function notice(tone, title, ...children) {
     return make("div", { class: `notice ${tone}` }, make("span", {}, make("strong", {}, title), " "), children);
 }
 
+/** The limit of the API, in Unicode scalars. */
+const maximumTextLength = 500;
+
+/** Shows a counter below the field `name` while `text` is near the limit. Returns whether the text fits. */
+export function showLength(name, text) {
+    const { length } = [...text];
+    const fits = length <= maximumTextLength;
+    const counter = byID(`${name}-length`);
+    counter.className = `length ${fits ? "calm" : "bad"}`;
+    byID(name).ariaInvalid = fits ? null : "true";
+    patch(counter, fits ? length > 0.8 * maximumTextLength && `${length} of ${maximumTextLength} characters`
+        : `At most ${maximumTextLength} characters; this has ${length}.`);
+    return fits;
+}
+
+export function shortened(text, length) {
+    const characters = [...text];
+    return characters.length > length ? `${characters.slice(0, length - 1).join("")}…` : text;
+}
+
+/** The beginning of a text in quotes, for a message. */
+export function quoted(text) {
+    return `“${shortened(text, 60)}”`;
+}
+
 /** Tells a screen reader. */
 export function speak(text) {
     byID("spoken").textContent = text;

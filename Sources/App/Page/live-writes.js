@@ -2,7 +2,7 @@
 
 import { button, byID } from "../../Operations/Page/page.js";
 import { randomID, todoPath } from "./live-node.js";
-import { notice, originText, speak } from "./live-view.js";
+import { notice, originText, quoted, speak } from "./live-view.js";
 
 const undoSeconds = 6;
 const maximumTroubles = 3;
@@ -11,8 +11,8 @@ export class TodoWrites {
     onChange = () => {};
     /** The deletes that are not sent yet, by `extern_id`. So an undo leaves the todo exactly as it was. */
     #deletes = new Map();
-    /** The last todo whose creation failed. A second attempt has the same `extern_id`, and so makes no twin. */
-    #unconfirmed;
+    /** The todos whose creation failed, by text. A second attempt has the same `extern_id`, and so makes no twin. */
+    #unconfirmed = new Map();
 
     constructor(node) {
         this.node = node;
@@ -29,18 +29,20 @@ export class TodoWrites {
         });
     }
 
-    /** Returns whether the node has the todo. */
-    async add(text) {
-        const todo = this.#unconfirmed?.todo === text ? this.#unconfirmed : { extern_id: randomID(), todo: text };
-        const isAdded = await this.#write("Adding", todo, this.node.request("POST", "/todos", todo), 409);
-        this.#unconfirmed = isAdded ? undefined : todo;
+    /** Returns whether the node has the todo. If not, the reader is offered `retry`. */
+    async add(text, retry) {
+        const todo = this.#unconfirmed.get(text) ?? { extern_id: randomID(), todo: text };
+        const isAdded = await this.#write("Adding", todo, this.node.request("POST", "/todos", todo), retry, 409);
+        if (isAdded) this.#unconfirmed.delete(text);
+        else this.#unconfirmed.set(text, todo);
         if (isAdded) speak(`Added: ${text}`);
         return isAdded;
     }
 
     /** Returns whether the node has the mark. */
     tick(todo, completed) {
-        return this.#write("Ticking", todo, this.node.request("PUT", todoPath(todo), { completed }));
+        return this.#write("Ticking", todo, this.node.request("PUT", todoPath(todo), { completed }),
+            () => this.tick(todo, completed));
     }
 
     /** The seconds until the delete of the todo is sent; `undefined` if no delete waits. */
@@ -78,7 +80,7 @@ export class TodoWrites {
 
     #spare(todo, reason) {
         this.#forget(todo);
-        showTrouble(`“${todo.todo}” was ${reason}, and so was not deleted.`);
+        showTrouble(`${quoted(todo.todo)} was ${reason}, and so was not deleted.`);
     }
 
     async #sendDelete(todo) {
@@ -89,7 +91,8 @@ export class TodoWrites {
             if (fault.status !== 412) throw fault;
             this.#spare(todo, "changed meanwhile");
         });
-        await this.#write("Deleting", todo, request, 404);
+        await this.#write("Deleting", todo, request, () => this.#deletes.has(todo.extern_id) || this.deleteOrUndo(todo),
+            404);
         this.#forget(todo);
     }
 
@@ -100,24 +103,32 @@ export class TodoWrites {
     }
 
     /** `doneStatus` is the error that shows that the write has taken place before. */
-    async #write(action, todo, request, doneStatus) {
+    async #write(action, todo, request, retry, doneStatus) {
+        const subject = `${action} ${todo.extern_id}`;
+        [...byID("trouble").children].find((message) => message.dataset.subject === subject)?.remove();
         try {
             await request;
             return true;
         } catch (fault) {
             if (fault.status && fault.status === doneStatus) return true;
-            showTrouble(`${action} “${todo.todo}” ${fault.status ? "failed" : "is not confirmed"}. ${fault.message}`);
+            const text = `${action} ${quoted(todo.todo)} ${fault.status ? "failed" : "is not confirmed"}.`;
+            const isTemporary = !fault.status || fault.status >= 500;
+            showTrouble(text, fault.message, isTemporary && retry).dataset.subject = subject;
             return false;
         }
     }
 }
 
-/** The message stays until the reader dismisses it, or until later messages displace it. */
-function showTrouble(text) {
-    const message = notice("warn", text, button("Dismiss", () => {
+/** The message stays until the reader dismisses it or tries again, or until later messages displace it. */
+function showTrouble(text, reason, retry) {
+    const choice = (title, action) => button(title, () => {
         message.remove();
         byID("new").focus();
-    }));
+        action?.();
+    });
+    const message = notice("warn", text, retry && choice("Retry", retry), choice("Dismiss"));
+    message.firstChild.append(reason ?? "");
     byID("trouble").append(message);
     if (byID("trouble").childElementCount > maximumTroubles) byID("trouble").firstChild.remove();
+    return message;
 }
