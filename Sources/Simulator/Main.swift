@@ -5,6 +5,6 @@ internal import Commands
 @main
 struct Main {
     static func main() async {
-        await SimulateCommand.main(CommandLineNames.withHelp(Array(CommandLine.arguments.dropFirst())))
+        await SimulateCommand.main(CommandLineNames.normalized(Array(CommandLine.arguments.dropFirst())))
     }
 }

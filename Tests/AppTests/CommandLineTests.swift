@@ -51,6 +51,7 @@ struct CommandLineTests {
         let exit = await RootCommand.runHere([flag])
         #expect(exit.status == 0)
         #expect(exit.text.contains("configs/local_1.yaml"), "\(exit.text)")
+        #expect(exit.text.contains("\nMEASURING SUBCOMMANDS:\n  bench "), "\(exit.text)")
     }
 
     @Test(

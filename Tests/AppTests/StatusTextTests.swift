@@ -23,7 +23,10 @@ struct StatusTextTests {
             ("members", members),
             (
                 "collection",
-                ["tombstones": 1, "rescued": 0, "held_up_by": [["name": "c", "cause": "down", "since": time]]]
+                [
+                    "tombstones": 1, "rescued": 0, "roster": ["a", "b", "d"],
+                    "held_up_by": [["name": "c", "cause": "down", "since": time]],
+                ]
             ),
         ]
         let info = JSONObject(fields)
@@ -34,6 +37,7 @@ struct StatusTextTests {
             a       a:1      alive   -      0.0ms  -      11111111 this node
             b       b:1      alive   0.4ms  12.0s  -2.0s  11111111 differs since 2026-01-02T03:04:05Z
             c\u{fffd}      c:1      failed  -      -      -      -
+            d       -        down    -      -      -      -
 
             Waiting:
               changes of b, for 12.0s: the peer refuses

@@ -131,6 +131,7 @@ struct TLSContextTests {
         settings.tls = files("a.pem", "a.key")
         let recorder = LogRecorder()
         let credentials = try HTTPCredentials(settings, logger: recorder.logger)
+        credentials.warnOfExposure()
         let end = try #require(credentials.certificateEnd)
         credentials.noteCertificateEnd(now: end - 86_400)
         #expect(recorder.warningCount == 0)
@@ -154,7 +155,7 @@ struct TLSContextTests {
             var settings = Settings.HTTP()
             (settings.host, settings.tls, settings.tokens) = (host, tls, tokens)
             let recorder = LogRecorder()
-            _ = try HTTPCredentials(settings, logger: recorder.logger)
+            try HTTPCredentials(settings, logger: recorder.logger).warnOfExposure()
             #expect(recorder.warningCount == (isOpen ? 1 : 0), "\(host) \(recorder.events)")
         }
     }

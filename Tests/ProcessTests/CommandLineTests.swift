@@ -28,13 +28,13 @@ final class CommandLineTests: SingleNode {
         #expect(try await client.create("k").status == 201)
         let shown = try execute(["clock", "node.db"])
         #expect(shown.exit.status == 0)
-        #expect(shown.output.contains("clock bound") && shown.output.contains("0 of 1 rows are stamped ahead"))
+        #expect(shown.output.contains("clock bound") && shown.output.contains("0 of 1 row is stamped ahead"))
         let restamp = ["clock", "node.db", "--restamp", "--at", "2026-01-01T00:00:00Z"]
         let refused = try execute(restamp)
         #expect(refused.exit.status == 1 && refused.output.contains("in use by another node"))
         node.stop()
         let done = try execute(restamp)
-        #expect(done.exit.status == 0 && done.output.contains("Restamped 1 rows"))
+        #expect(done.exit.status == 0 && done.output.contains("Restamped 1 row of"))
         let copy = directory.path + "/node.db.before-restamp"
         #expect(try SQLiteFile(copy).rows("SELECT todo FROM todos") == ["text"])
         #expect(try FileManager.default.attributesOfItem(atPath: copy)[.posixPermissions] as? Int == 0o600)

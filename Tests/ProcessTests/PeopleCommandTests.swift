@@ -23,6 +23,56 @@ final class PeopleCommandTests: SingleNode {
         node.stop()
     }
 
+    @Test("A node is named in many ways, options take one dash or two, and a text may begin with a dash")
+    func spellings() async throws {
+        let node = try await run(http())
+        func shell(_ line: String, url: String = "") throws -> String {
+            let program = "AUTO_CLUSTER_SYNC_URL=\(url) '\(NodeProcess.executable.path)'"
+            return try Companion.run(["sh", "-c", "\(program) \(line) 2>&1; true"])
+        }
+        let address = "127.0.0.1:\(port)"
+        for line in [
+            "probe --url \(address)", "probe -url=HTTP://\(address)/", "probe --port \(port)", "probe --url :\(port)",
+            "--url \(address) probe", "-timeout=9 -port \(port) probe -synced",
+        ] {
+            #expect(try shell(line, url: "ftp://x").hasPrefix("The node is ready"), "\(line)")
+        }
+        #expect(try shell("probe", url: "ftp://x").contains("AUTO_CLUSTER_SYNC_URL: expected a URL"))
+        #expect(try shell("todos add --id -1 '- buy milk' -5 '-> now'", url: address) == "Added -1\n")
+        #expect(try shell("--json todos --url \(address) list").contains(#""todo":"- buy milk -5 -> now""#))
+        #expect(try shell("todos add rm -rf", url: address).contains("must follow '--'"))
+        #expect(try shell("todos edit -1 -- rm -rf", url: address) == "Edited -1\n")
+        #expect(try await client.get("/todos/by-extern-id/-1").json?["todo"] == .text("rm -rf"))
+        #expect(try shell("todos edit none x", url: address) == "no such todo: none\n")
+        #expect(try shell("evict -force nobody", url: address).contains("answered"))
+        #expect(try shell("--url \(address) stauts").contains("Unknown command 'stauts'"))
+        #expect(try directory.command("backup one.db \(client.urlOption)").contains("1 todo as of"))
+        #expect(try shell("-version") == shell("--version"))
+        node.stop()
+    }
+
+    @Test("On a terminal the log has the message first, and an address that a browser opens")
+    func logOnTerminal() throws {
+        let program = "'\(NodeProcess.executable.path)' -port \(port)"
+        let line = """
+            \(program) -db '\(database.path)' &
+            for try in $(seq 300); do \(program) probe >/dev/null 2>&1 && break; sleep 0.05; done; kill $!; wait
+            """
+        let lines = try Companion.run(["script", "-qec", line, "/dev/null"]).split(whereSeparator: \.isNewline)
+        #expect(lines.first?.hasSuffix(" info    Listening for HTTP  url=http://localhost:\(port)") == true, "\(lines)")
+        #expect(lines.contains { $0.contains(" warning Neither tokens") }, "\(lines)")
+    }
+
+    @Test("make run ends at once on another system, and points to the container")
+    func otherSystem() throws {
+        let uname = directory.appendingPathComponent("uname")
+        try "#!/bin/sh\necho Darwin\n".write(to: uname, atomically: true, encoding: .utf8)
+        try FileManager.default.setAttributes([.posixPermissions: 0o700], ofItemAtPath: uname.path)
+        let script = URL(fileURLWithPath: "../../scripts/install-missing", relativeTo: URL(fileURLWithPath: #filePath))
+        let text = try Companion.run(["sh", "-c", "PATH='\(directory.path)':$PATH '\(script.path)' 2>&1; echo $?"])
+        #expect(text.contains("Darwin") && text.contains("deploy/Dockerfile") && text.hasSuffix("\n1\n"), "\(text)")
+    }
+
     @Test("status has colours only on a terminal and without NO_COLOR, and --watch outlives the node")
     func status() async throws {
         try directory.command("probe \(client.urlOption)", status: 1)
@@ -34,7 +84,7 @@ final class PeopleCommandTests: SingleNode {
         #expect(!watch.output.contains("\u{1b}"))
         try directory.command("probe \(client.urlOption)")
         #expect(
-            try await client.get("/health/info").text + "\n" == directory.command("status --json \(client.urlOption)"))
+            try await client.get("/health/info").text == directory.command("status --json \(client.urlOption)"))
         let piped = "'\(NodeProcess.executable.path)' status --watch \(client.urlOption) | head -c 4"
         #expect(try Companion.run(["sh", "-c", "(\(piped)) 2>&1"]) == "http")
         for (value, hasColours) in [("", true), ("1", false)] {

@@ -26,7 +26,7 @@ struct CheckConfigCommand: AsyncParsableCommand {
         let logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
         logger.noteExposedFile(of: settings)
         try await Blocking.run {
-            _ = try HTTPCredentials(settings.http, logger: logger)
+            try HTTPCredentials(settings.http, logger: logger).warnOfExposure()
             _ = try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
         }
         let role = settings.cluster.map { "is a member over \($0.transport.kind)" } ?? "stands alone"

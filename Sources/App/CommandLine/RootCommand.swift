@@ -8,13 +8,25 @@ struct RootCommand: AsyncParsableCommand {
         commandName: "auto-cluster-sync",
         abstract: "A todo service whose instances keep the same data, each in its own SQLite file.",
         version: BuildInfo.version,
-        subcommands: [
-            ServeCommand.self, StatusCommand.self, TodosCommand.self, ProbeCommand.self, CheckConfigCommand.self,
-            BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self,
-            ImportCommand.self, LeaveCommand.self, EvictCommand.self, RescuedCommand.self, KeysCommand.self,
-            CheckCommand.self,
-            AdoptCommand.self, DetachCommand.self, ClockCommand.self,
-            SimulateCommand.self, BenchCommand.self, CompletionsCommand.self, ManualCommand.self,
+        subcommands: [ServeCommand.self],
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Everyday", subcommands: [StatusCommand.self, TodosCommand.self, CheckConfigCommand.self]),
+            CommandGroup(name: "Measuring", subcommands: [BenchCommand.self, SimulateCommand.self]),
+            CommandGroup(
+                name: "Data",
+                subcommands: [
+                    BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self, ImportCommand.self,
+                ]),
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [ProbeCommand.self, KeysCommand.self, LeaveCommand.self, EvictCommand.self]),
+            CommandGroup(
+                name: "Repair",
+                subcommands: [
+                    CheckCommand.self, RescuedCommand.self, AdoptCommand.self, DetachCommand.self, ClockCommand.self,
+                ]),
+            CommandGroup(name: "Shell", subcommands: [CompletionsCommand.self, ManualCommand.self]),
         ],
         defaultSubcommand: ServeCommand.self,
         helpNames: CommandLineNames.help)
@@ -48,8 +60,9 @@ extension RootCommand {
     ///
     /// - Parameter arguments: without the program's name; `nil`: the arguments of the process.
     static func run(_ arguments: [String]?) async -> Exit {
-        let arguments = CommandLineNames.withHelp(arguments ?? Array(CommandLine.arguments.dropFirst()))
-        if let only = arguments.first, arguments.count == 1, ["-help", "--help", "help"].contains(only) {
+        let arguments = TodoWord.marked(
+            commandFirst(CommandLineNames.normalized(arguments ?? Array(CommandLine.arguments.dropFirst()))))
+        if let only = arguments.first, arguments.count == 1, ["--help", "help"].contains(only) {
             return Exit(status: 0, text: help.endingInNewline)
         }
         if let flags = ServeCommand.usualFlags(arguments) {
@@ -72,16 +85,46 @@ extension RootCommand {
             }
             return Exit(status: 0)
         } catch {
-            return Self.exit(for: error)
+            var exit = Self.exit(for: error)
+            if exit.status == Exit.usageStatus, TodoWord.areTaken(by: arguments) { exit.text += TodoWord.hint + "\n" }
+            return exit
         }
+    }
+
+    /// Moves the options that name a node behind the names of the commands, where the parser expects them:
+    /// `--url U todos list` becomes `todos list --url U`.
+    private static func commandFirst(_ arguments: [String]) -> [String] {
+        var (names, options, rest) = ([String](), [String](), arguments[...])
+        // The usual start of a node does not pay for the descriptions of all commands.
+        guard ServeCommand.usualFlags(arguments) == nil else { return arguments }
+        var commands = configuration.subcommands
+        while let first = rest.first, !commands.isEmpty {
+            if let command = commands.first(where: { name(of: $0) == first }) {
+                names.append(rest.removeFirst())
+                commands = command.configuration.subcommands
+                continue
+            }
+            guard let option = CommandLineNames.optionName(in: first),
+                option == "json" || NodeOptions.names.contains(option)
+            else { break }
+            let count = option == "json" || first.contains("=") ? 1 : 2
+            options += rest.prefix(count)
+            rest = rest.dropFirst(count)
+        }
+        // A word behind the options may be a misspelt command, which deserves its own message.
+        let isMisspelt = names.isEmpty && rest.first?.hasPrefix("-") == false
+        return isMisspelt ? rest + options : names + options + rest
     }
 
     /// The flags of a node, and the other subcommands. The library itself shows the flags only in the help of `serve`.
     private static var help: String {
-        let others = configuration.subcommands.filter { $0 != ServeCommand.self && $0.configuration.shouldDisplay }
-        let lines = others.map { "  \(name(of: $0))".padded(to: 26) + $0.configuration.abstract }
-        let list = lines.isEmpty ? "" : "\nSUBCOMMANDS:\n" + lines.joined(separator: "\n") + "\n"
-        return helpMessage(for: ServeCommand.self).endingInNewline + list
+        let groups = configuration.groupedSubcommands.map { group in
+            let lines = group.subcommands.filter { $0.configuration.shouldDisplay }
+                .map { "  \(name(of: $0))".padded(to: 26) + $0.configuration.abstract + "\n" }
+            return "\n\(group.name.uppercased()) SUBCOMMANDS:\n" + lines.joined()
+        }
+        return helpMessage(for: ServeCommand.self).endingInNewline + groups.joined()
+            + "\nSee 'auto-cluster-sync help <subcommand>'. Every option takes one dash or two.\n"
     }
 
     private static func name(of command: any ParsableCommand.Type) -> String {

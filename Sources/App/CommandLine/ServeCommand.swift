@@ -15,6 +15,10 @@ struct ServeCommand: AsyncParsableCommand {
           auto-cluster-sync -config configs/local_1.yaml
               A node of a cluster; local_2.yaml and local_3.yaml are its peers.
               Beside them are clusters over other transports.
+          auto-cluster-sync -node-name a -bind-addr 127.0.0.1:7946
+          auto-cluster-sync -node-name b -bind-addr 127.0.0.1:7947 \\
+                  -seeds 127.0.0.1:7946 -port 8081 -db b.db
+              A cluster of two without a file.
           auto-cluster-sync -keygen
               A new key for cluster.encrypt_key.
 

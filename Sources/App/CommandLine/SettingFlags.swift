@@ -14,7 +14,7 @@ struct SettingFlags: ParsableArguments {
         init?(intValue: Int) { nil }
     }
 
-    /// The given flags, by name without dashes.
+    /// The given flags, by name without dashes. Commas join the values of a repeated flag for a list.
     private(set) var values: [String: String] = [:]
 
     private static var settings: [(name: String, setting: Setting)] {
@@ -25,8 +25,14 @@ struct SettingFlags: ParsableArguments {
 
     init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: Key.self)
-        for (name, _) in Self.settings {
-            values[name] = try container.decode(Option<String?>.self, forKey: Key(stringValue: name)).wrappedValue
+        for (name, setting) in Self.settings {
+            let key = Key(stringValue: name)
+            if case .list = setting.form {
+                let items = try container.decode(Option<[String]>.self, forKey: key).wrappedValue
+                values[name] = items.isEmpty ? nil : items.joined(separator: ",")
+            } else {
+                values[name] = try container.decode(Option<String?>.self, forKey: key).wrappedValue
+            }
         }
     }
 }
@@ -36,9 +42,12 @@ extension SettingFlags: CustomReflectable {
         Mirror(self, children: Self.settings.map { ($0.name, Self.option($0.name, $0.setting)) })
     }
 
-    private static func option(_ name: String, _ setting: Setting) -> Option<String?> {
-        Option(
-            name: CommandLineNames.both(name),
-            help: ArgumentHelp("\(setting.flagHelp)", valueName: setting.rule.noun))
+    private static func option(_ name: String, _ setting: Setting) -> Any {
+        let names = CommandLineNames.both(name)
+        guard case .list = setting.form else {
+            return Option<String?>(name: names, help: ArgumentHelp("\(setting.flagHelp)", valueName: setting.rule.noun))
+        }
+        let help = "\(setting.flagHelp) Separate them by commas, or repeat the flag."
+        return Option<[String]>(wrappedValue: [], name: names, help: ArgumentHelp(help, valueName: setting.rule.noun))
     }
 }

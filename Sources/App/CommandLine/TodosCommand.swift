@@ -5,9 +5,9 @@ internal import Operations
 /// The todos of a running node, for people without curl.
 struct TodosCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "todos", abstract: "Lists, adds, completes or removes todos.",
+        commandName: "todos", abstract: "Lists, adds, edits, completes or removes todos.",
         discussion: "The id of a todo is its extern_id, which is the same on every node.",
-        subcommands: [List.self, Add.self, Done.self, Remove.self], helpNames: CommandLineNames.help)
+        subcommands: [List.self, Add.self, Edit.self, Done.self, Remove.self], helpNames: CommandLineNames.help)
 
     struct List: AsyncParsableCommand {
         enum Filter: EnumerableFlag {
@@ -56,20 +56,38 @@ struct TodosCommand: ParsableCommand {
 
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration.ofOperator(
-            "add", "Creates a todo.", "Example: auto-cluster-sync todos add Buy groceries",
+            "add", "Creates a todo.",
+            "Prints 'Added' and the id; with --json, the todo.\n\nExample: auto-cluster-sync todos add Buy groceries",
             failure: "the todo was not created")
 
-        @Argument(help: ArgumentHelp("The text of the todo.", valueName: "word")) var words: [String]
-        @Option(name: CommandLineNames.both("id"), help: "The id of the todo. (default: a random one)") var id: String?
+        @Argument(help: ArgumentHelp("The text of the todo.", valueName: "word")) var words: [TodoWord]
+        @Option(name: CommandLineNames.both("id"), help: "The id of the todo. (default: a random one)") var id:
+            TodoWord?
         @OptionGroup var node: NodeOptions
         @OptionGroup var result: ResultOptions
 
         func run() async throws {
             // These numbers have twelve digits in base 36.
-            let id = id ?? String(UInt64.random(in: (1 << 57)..<(1 << 62)), radix: 36)
-            let body: JSONValue = ["extern_id": .string(id), "todo": .string(words.joined(separator: " "))]
+            let id = id?.text ?? String(UInt64.random(in: (1 << 57)..<(1 << 62)), radix: 36)
+            let body: JSONValue = ["extern_id": .string(id), "todo": .string(words.text)]
             let todo = try await NodeClient.with(node) { try await $0.call(.createTodo, body) }
             try result.show("Added \(id)", .object(todo))
+        }
+    }
+
+    struct Edit: AsyncParsableCommand {
+        static let configuration = CommandConfiguration.ofOperator(
+            "edit", "Replaces the text of a todo.", "Example: auto-cluster-sync todos edit d1cc8xti5pne Buy oat milk",
+            failure: "the todo is missing, or the node refuses")
+
+        @Argument(help: "The todo, as 'todos list' names it.") var id: TodoWord
+        @Argument(help: ArgumentHelp("The new text.", valueName: "word")) var words: [TodoWord]
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var result: ResultOptions
+
+        func run() async throws {
+            try await TodosCommand.call(
+                .updateTodoByExternID, ["todo": .string(words.text)], "Edited", on: [id], node, result)
         }
     }
 
@@ -95,7 +113,7 @@ struct TodosCommand: ParsableCommand {
 
     /// Some todos of one node.
     struct Choice: ParsableArguments {
-        @Argument(help: ArgumentHelp("The todos, as 'todos list' names them.", valueName: "id")) var ids: [String]
+        @Argument(help: ArgumentHelp("The todos, as 'todos list' names them.", valueName: "id")) var ids: [TodoWord]
         @OptionGroup var node: NodeOptions
         @OptionGroup var result: ResultOptions
 
@@ -106,18 +124,25 @@ struct TodosCommand: ParsableCommand {
         }
 
         func call(_ operation: Operation, _ body: JSONValue?, _ verb: String) async throws {
-            var missing: [String] = []
-            try await NodeClient.with(node) { client in
-                for id in ids {
-                    var operation = operation
-                    operation.path = operation.path.prefix { $0 != "{" } + PercentEncoding.encode(id)
-                    do {
-                        let todo = try await client.call(operation, body)
-                        try result.show("\(verb) \(id)", body == nil ? ["extern_id": .string(id)] : .object(todo))
-                    } catch let refusal as NodeClient.Refusal where refusal.status == 404 { missing.append(id) }
-                }
-            }
-            guard missing.isEmpty else { throw CommandFailure("no such todo: \(missing.joined(separator: ", "))") }
+            try await TodosCommand.call(operation, body, verb, on: ids, node, result)
         }
+    }
+
+    private static func call(
+        _ operation: Operation, _ body: JSONValue?, _ verb: String, on ids: [TodoWord], _ node: NodeOptions,
+        _ result: ResultOptions
+    ) async throws {
+        var missing: [String] = []
+        try await NodeClient.with(node) { client in
+            for id in ids.map(\.text) {
+                var operation = operation
+                operation.path = operation.path.prefix { $0 != "{" } + PercentEncoding.encode(id)
+                do {
+                    let todo = try await client.call(operation, body)
+                    try result.show("\(verb) \(id)", body == nil ? ["extern_id": .string(id)] : .object(todo))
+                } catch let refusal as NodeClient.Refusal where refusal.status == 404 { missing.append(id) }
+            }
+        }
+        guard missing.isEmpty else { throw CommandFailure("no such todo: \(missing.joined(separator: ", "))") }
     }
 }

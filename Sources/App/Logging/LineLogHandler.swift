@@ -14,18 +14,16 @@ struct LineLogHandler: LogHandler {
         set { metadata[key] = newValue }
     }
 
-    func log(event: LogEvent) { writer.write(text(of: event)) }
+    func log(event: LogEvent) { writer.write(line(of: event).text(for: writer)) }
 
-    /// The line with its line break.
-    func text(of event: LogEvent) -> String {
+    func line(of event: LogEvent) -> LogLine {
         var metadata = metadata
         if let metadataProvider { metadata.merge(metadataProvider.get()) { $1 } }
         if let parent = TraceParent.current { metadata[LogKey.traceParent.rawValue] = .string(parent.text) }
         if let given = event.metadata { metadata.merge(given) { $1 } }
         if let error = event.error { metadata["error"] = "\(error)" }
-        let line = LogLine(
+        return LogLine(
             level: event.level, label: label, source: event.source, message: event.message.description,
             metadata: metadata)
-        return line.text
     }
 }

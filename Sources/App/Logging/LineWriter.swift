@@ -17,6 +17,7 @@ final class LineWriter: @unchecked Sendable {
     /// The usual limit of the lines that wait.
     static let usualBytes = 1 << 20
 
+    let isTerminal: Bool
     private let descriptor: Int32
     private let maximumBytes: Int
     private let condition = NSCondition()
@@ -32,6 +33,7 @@ final class LineWriter: @unchecked Sendable {
     /// - Parameter maximumBytes: the limit of the lines that wait. The thread may be writing as many bytes again.
     init(_ descriptor: Int32, maximumBytes: Int = LineWriter.usualBytes) {
         self.descriptor = descriptor
+        isTerminal = isatty(descriptor) == 1
         self.maximumBytes = maximumBytes
     }
 
@@ -94,7 +96,7 @@ final class LineWriter: @unchecked Sendable {
                 let note = LogLine(
                     level: .warning, message: "Lines of the log were dropped: nobody took them",
                     metadata: [LogKey.count.rawValue: "\(droppedCount)"])
-                lines += note.text.utf8
+                lines += note.text(for: self).utf8
             }
             (isFull, droppedCount, isWriting) = (false, 0, true)
             return lines

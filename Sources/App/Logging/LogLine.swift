@@ -14,11 +14,21 @@ struct LogLine {
 
     /// The line with its line break.
     var text: String {
-        var text = "\(Self.timestamp()) \(level) \(label):"
-        for (key, value) in metadata.sorted(by: { $0.key < $1.key }) {
-            text += " \(Self.value(key))=\(Self.value("\(value)"))"
-        }
-        return text + " [\(source)] \(Self.escaped(message, quotes: false))\n"
+        "\(Self.timestamp("%Y-%m-%dT%H:%M:%S%z")) \(level) \(label):\(fields) [\(source)] \(shownMessage)\n"
+    }
+
+    /// The line for this writer. A person at a terminal gets the time of day, the level, the message and the fields.
+    func text(for writer: LineWriter) -> String {
+        guard writer.isTerminal else { return text }
+        let padding = String(repeating: " ", count: max(0, "warning".count - level.rawValue.count))
+        return
+            "\(Self.timestamp("%H:%M:%S")) \(level)\(padding) \(shownMessage)\(metadata.isEmpty ? "" : " ")\(fields)\n"
+    }
+
+    private var shownMessage: String { Self.escaped(message, quotes: false) }
+
+    private var fields: String {
+        metadata.sorted { $0.key < $1.key }.map { " \(Self.value($0.key))=\(Self.value("\($0.value)"))" }.joined()
     }
 
     private static func value(_ text: String) -> String {
@@ -56,13 +66,13 @@ struct LogLine {
     }
 
     /// The current time in the machine's time zone.
-    private static func timestamp() -> String {
+    private static func timestamp(_ format: String) -> String {
         var seconds = time(nil)
         var local = tm()
         guard localtime_r(&seconds, &local) != nil else { return "-" }
         return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 64) { buffer in
             guard let start = buffer.baseAddress else { return "-" }
-            let count = strftime(start, buffer.count, "%Y-%m-%dT%H:%M:%S%z", &local)
+            let count = strftime(start, buffer.count, format, &local)
             return String(decoding: UnsafeRawBufferPointer(start: start, count: count), as: UTF8.self)
         }
     }

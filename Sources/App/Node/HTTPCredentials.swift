@@ -26,6 +26,10 @@ struct HTTPCredentials: Sendable {
         certificate = LockedBox(loaded.map { ($0.validity, false) })
         tokens = try settings.tokens.map { try AccessTokens(try Self.tokens($0, "tokens", logger)) }
         adminTokens = try settings.adminTokens.map { try AccessTokens(try Self.tokens($0, "admin_tokens", logger)) }
+    }
+
+    /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
+    func warnOfExposure() {
         if tokens != nil || adminTokens != nil, tls == nil, !settings.isLoopback {
             logger.warning(
                 "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")

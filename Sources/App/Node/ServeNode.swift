@@ -19,7 +19,7 @@ extension StopSignals {
     static func ofNode() -> StopSignals {
         StopSignals(exitAfter: shutdownLimit + closingLimit) {
             LineWriter.standardError.write(
-                LogLine(level: .warning, message: "Stopped before all work was finished").text)
+                LogLine(level: .warning, message: "Stopped before all work was finished").text(for: .standardError))
             LineWriter.standardError.flush(within: .milliseconds(200))
             _exit(0)
         }
@@ -88,7 +88,8 @@ private func run(
         observer: observer, logger: logger,
         onListening: { port in
             let address = HostAndPort(host: settings.http.host, port: port)
-            logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address)])
+            logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address.forLocalClient)])
+            credentials.warnOfExposure()
             listening.announce(port)
         })
     // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
@@ -109,7 +110,7 @@ private func run(
             observer: observer, logger: logger
         ) { port in
             let address = HostAndPort(host: address.host, port: port)
-            logger.log(.info, "Listening for probes", [.url: "http://\(address)"])
+            logger.log(.info, "Listening for probes", [.url: "http://\(address.forLocalClient)"])
             listening.announce(port)
         }
         // This service comes before the others, so it ends after them.
@@ -163,6 +164,13 @@ private func run(
             throw error
         }
         logger.warning("Stopped before all requests were finished")
+    }
+}
+
+extension HostAndPort {
+    /// A browser cannot open the address that stands for every interface.
+    fileprivate var forLocalClient: Self {
+        ["::", "0.0.0.0"].contains(host) ? Self(host: "localhost", port: port) : self
     }
 }
 

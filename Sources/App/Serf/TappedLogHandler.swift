@@ -28,8 +28,8 @@ struct TappedLogHandler: LogHandler {
     }
 
     func log(event: LogEvent) {
-        let (text, isWritten) = (base.text(of: event), event.level >= base.logLevel)
-        if isWritten { base.writer.write(text) }
-        tap.add(text, at: event.level, isKept: isWritten)
+        let (line, isWritten) = (base.line(of: event), event.level >= base.logLevel)
+        if isWritten { base.writer.write(line.text(for: base.writer)) }
+        tap.add(line.text, at: event.level, isKept: isWritten)
     }
 }

@@ -23,8 +23,8 @@ struct SimulatePlanCommand: AsyncParsableCommand {
     @Option(help: "The seed from which everything follows.") var seed: UInt64 = 1
     @Option(help: ArgumentHelp("A mechanism to switch off, as in run.", valueName: "mechanism")) var without: [String] =
         []
-    @Option(help: "A file for the figures as JSON.") var json: String?
-    @Option(help: "A file for a plot.") var svg: String?
+    @Option(help: ArgumentHelp("A file for the figures as JSON.", valueName: "file")) var json: String?
+    @Option(help: ArgumentHelp("A file for a plot.", valueName: "file")) var svg: String?
 
     func run() async throws {
         let counts = nodes.split(separator: ",").compactMap { Int($0) }

@@ -194,7 +194,8 @@ struct SimulateRunCommand: AsyncParsableCommand {
 
         var text: String {
             let noticed = checkers.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", ")
-            return "\(count) seeds, \(failed.count) failed\(noticed.isEmpty ? "" : " (\(noticed))"), "
+            return
+                "\(count) seed\(count == 1 ? "" : "s"), \(failed.count) failed\(noticed.isEmpty ? "" : " (\(noticed))"), "
                 + "\(acknowledged) acknowledged writes, slowest healing \(slowest.map { "\($0.inSeconds.short) s" } ?? "never")"
         }
     }

@@ -35,8 +35,8 @@ struct CheckCommand: ParsableCommand {
             let isAhead = WallReading(milliseconds: WallClock.milliseconds()).isAhead(rows.latest)
             let latest = rows.latest == .zero ? "none" : "up to \(Timestamp.format(rows.latest.milliseconds))"
             lines += [
-                "rows       \(rows.todoCount) todos, \(rows.tombstoneCount) tombstones, \(rows.damagedCount) damaged, "
-                    + "\(rows.foreignCount) written by another program",
+                "rows       \(rows.todoCount.counted("todo")), \(rows.tombstoneCount.counted("tombstone")), "
+                    + "\(rows.damagedCount) damaged, \(rows.foreignCount) written by another program",
                 "stamps     \(latest)" + (isAhead ? ", in the future: see 'auto-cluster-sync clock'" : ""),
                 "tree       " + (rows.fingerprint.map { "fingerprint \($0)" } ?? "none before the next start"),
             ]

@@ -44,7 +44,7 @@ struct ClockCommand: ParsableCommand {
         let outcome = try Restamping(after: cut).run(on: file, now: now)
         print(
             """
-            Restamped \(outcome.changedCount) rows of \(file); as it was before: \(outcome.copyPath)
+            Restamped \(outcome.changedCount.counted("row")) of \(file); as it was before: \(outcome.copyPath)
             Before any node starts: all other files of the cluster, with --at \(Timestamp.format(cut))
             A file or an earlier backup stays apart from the cluster until it is restamped with this time
             """)
@@ -94,7 +94,8 @@ struct ClockReport {
         let what =
             cut.map { "later than \(Timestamp.format($0)): --restamp moves these" }
             ?? "ahead of this machine's clock by more than \(WallReading.allowedSkewMilliseconds / 1_000) s"
-        lines += ["", "\(survey.laterCount) of \(survey.rowCount) rows are stamped \(what)"]
+        let verb = survey.laterCount == 1 || survey.rowCount == 1 ? "is" : "are"
+        lines += ["", "\(survey.laterCount) of \(survey.rowCount.counted("row")) \(verb) stamped \(what)"]
         return lines.joined(separator: "\n")
     }
 

@@ -29,7 +29,7 @@ struct ExportCommand: AsyncParsableCommand {
     @OptionGroup var result: ResultOptions
 
     func validate() throws {
-        guard from == nil || node.url == NodeOptions.defaultURL else {
+        guard from == nil || !node.namesAnotherNode else {
             throw ValidationError("--from and --url exclude each other")
         }
     }
@@ -47,7 +47,7 @@ struct ExportCommand: AsyncParsableCommand {
             try target.finish()
             var members: [(String, JSONValue)] = [("file", .string(file)), ("todo_count", .integer(count))]
             if let warning { members.append(warning.member) }
-            try result.show("Exported \(count) todos to \(file)", .object(JSONObject(members)))
+            try result.show("Exported \(count.counted("todo")) to \(file)", .object(JSONObject(members)))
         }
         try warning?.raise()
     }

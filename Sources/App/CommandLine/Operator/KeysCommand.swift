@@ -102,7 +102,7 @@ struct KeysCommand: ParsableCommand {
             var lines = table.takeLines(for: terminal)
             if let heading {
                 let count = members.count { $0.boolean("followed") == true }
-                lines.insert("\(heading) on \(count) of \(members.count) members.", at: 0)
+                lines.insert("\(heading) on \(count) of \(members.count.counted("member")).", at: 0)
             }
             if let name = report.string("lacks") {
                 lines.append(terminal.paint("This node lacks the key \(name).", .bad))

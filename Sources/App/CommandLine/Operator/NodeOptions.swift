@@ -5,9 +5,19 @@ internal import Foundation
 /// How a command reaches a running node.
 struct NodeOptions: ParsableArguments {
     static let defaultURL = "http://localhost:8080"
+    static let variable = "AUTO_CLUSTER_SYNC_URL"
+    /// The options below. Each takes a value, and may stand before the command.
+    static let names: Set<Substring> = ["url", "port", "token-file", "cacert", "cert", "key", "timeout"]
 
-    @Option(name: CommandLineNames.both("url"), help: "The REST API of the node.")
-    var url = Self.defaultURL
+    @Option(
+        name: CommandLineNames.both("url"),
+        help: ArgumentHelp(
+            "The REST API of the node; the scheme may be left out. (default: $\(variable), else \(defaultURL))",
+            valueName: "url"))
+    var givenURL: String?
+
+    @Option(name: CommandLineNames.both("port"), help: "Short for --url localhost:<port>.")
+    var port: UInt16?
 
     @Option(
         name: CommandLineNames.both("token-file"),
@@ -36,14 +46,34 @@ struct NodeOptions: ParsableArguments {
         help: ArgumentHelp("Give up when the node is silent for this long.", valueName: "seconds"))
     var timeoutSeconds: Int64 = 60
 
-    mutating func validate() throws {
+    /// With a scheme, and without a final slash.
+    var url: String {
+        var url = chosenURL
+        if UInt16(url) != nil { url = ":" + url }
+        if url.hasPrefix(":") { url = "localhost" + url }
+        // A user who names certificates wants TLS.
+        if !url.contains("://") { url = (authorities == nil && certificate == nil ? "http://" : "https://") + url }
+        while url.hasSuffix("/") { url.removeLast() }
+        let scheme = url.prefix { $0 != ":" }
+        return scheme.lowercased() + url.dropFirst(scheme.count)
+    }
+
+    /// Whether the command line names a node other than the default one.
+    var namesAnotherNode: Bool { (givenURL != nil || port != nil) && url != Self.defaultURL }
+
+    private var chosenURL: String { givenURL ?? port.map { ":\($0)" } ?? Environment[Self.variable] ?? Self.defaultURL }
+
+    func validate() throws {
+        guard givenURL == nil || port == nil else { throw ValidationError("give --url or --port, not both") }
         guard (1...86_400).contains(timeoutSeconds) else { throw ValidationError("--timeout must be 1 to 86400") }
         guard let parts = URLComponents(string: url), ["http", "https"].contains(parts.scheme),
             parts.host?.isEmpty == false, (1...65_535).contains(parts.port ?? 80), parts.user == nil,
             parts.query == nil,
             parts.fragment == nil
-        else { throw ValidationError("--url: expected a URL such as http://localhost:8080, found \(url)") }
+        else {
+            let source = givenURL != nil ? "--url" : port != nil ? "--port" : Self.variable
+            throw ValidationError("\(source): expected a URL such as http://localhost:8080, found \(chosenURL)")
+        }
         guard (certificate == nil) == (key == nil) else { throw ValidationError("--cert and --key need each other") }
-        while url.hasSuffix("/") { url.removeLast() }
     }
 }

@@ -21,7 +21,7 @@ struct VerifiedBackup {
     var warning: CopyWarning? { CopyWarning("backup", doubt: label.doubt) }
 
     var text: String {
-        "\(todoCount) todos as of \(Timestamp.format(label.madeAtMilliseconds)), fingerprint \(label.fingerprint)"
+        "\(todoCount.counted("todo")) as of \(Timestamp.format(label.madeAtMilliseconds)), fingerprint \(label.fingerprint)"
     }
 
     func json(file: String) -> JSONValue {

@@ -19,13 +19,19 @@ struct StatusText {
             + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
     }
 
-    private var members: [JSONObject] { info.objects("members").sorted { Self.name($0) < Self.name($1) } }
+    /// After a restart, a node knows a member that is down only from its roster.
+    private var members: [JSONObject] {
+        let met = info.objects("members")
+        let absent = Set(info.object("collection").strings("roster")).subtracting(met.map(Self.name))
+        return (met + absent.map { JSONObject([("name", .string($0)), ("status", "down")]) })
+            .sorted { Self.name($0) < Self.name($1) }
+    }
 
     private var heading: String {
         let facts = [
             info.string("activity").map { Cell("not ready: \($0)", .bad) } ?? Cell("ready", .good),
             info.boolean("synced") == true ? Cell("synced", .good) : Cell("not synced", .warning),
-            info.integer("todo_count").map { Cell(Self.count($0, "todo")) },
+            info.integer("todo_count").map { Cell($0.counted("todo")) },
         ]
         return terminal.paint(info.string("node_name") ?? "", .strong)
             + terminal.paint(info.string("transport").map { " over \($0): " } ?? ", standing alone: ")
@@ -34,7 +40,7 @@ struct StatusText {
 
     private func row(_ member: JSONObject) -> [Cell] {
         let state = member.string("status")
-        let styles: [String?: Terminal.Style] = ["alive": .good, "suspect": .warning, "failed": .bad]
+        let styles: [String?: Terminal.Style] = ["alive": .good, "suspect": .warning, "failed": .bad, "down": .bad]
         let times = ["rtt", "lag", "clock_offset"].map(member.number).map { seconds in
             Cell(seconds.map(Self.time), abs(seconds ?? 0) < Self.notableSeconds ? .plain : .warning)
         }
@@ -68,7 +74,7 @@ struct StatusText {
             (collection.integer("tombstones"), "tombstone", "for the next collection"),
         ]
         for case (let count?, let noun, let purpose) in counts where count > 0 {
-            lines.append("\(Self.count(count, noun)), \(purpose)")
+            lines.append("\(count.counted(noun)), \(purpose)")
         }
         for holdup in collection.objects("held_up_by") {
             let (cause, since) = (holdup.string("cause") ?? "", Self.date(holdup.string("since") ?? ""))
@@ -81,8 +87,6 @@ struct StatusText {
     static func date(_ timestamp: String) -> String { timestamp.prefix { $0 != "." && $0 != "Z" } + "Z" }
 
     private static func name(_ object: JSONObject) -> String { object.string("name") ?? "" }
-
-    private static func count(_ count: Int64, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 
     private static func time(_ seconds: Double) -> String {
         abs(seconds) < 1 ? "\((seconds * 1_000).fixed(1))ms" : "\(seconds.fixed(1))s"
