@@ -38,6 +38,8 @@ struct JoinTarget: Sendable {
     /// When the current unbroken series of refusals began.
     private(set) var refusingSince: EngineInstant?
     private var lastRefusal: EngineInstant?
+    /// A try got no answer. A node with data may have run there behind a cut, even if the address refuses now.
+    private(set) var hasBeenSilent = false
 
     /// A target without addresses is a host name.
     init(
@@ -194,6 +196,7 @@ struct JoinTarget: Sendable {
         for address in pending { answers[address] = .noAnswer }
         pending = []
         lastOutcome = outcome
+        if outcome == .noAnswer { hasBeenSilent = true }
         if outcome == .refused {
             refusingSince = refusingSince ?? now
             lastRefusal = now

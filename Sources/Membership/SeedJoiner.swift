@@ -287,7 +287,11 @@ package struct SeedJoiner: Sendable {
     /// node is silent, or it refuses connections and may be about to start.
     func mayMissSomebody(at now: EngineInstant, isLiving: (PeerAddress) -> Bool) -> Bool {
         let mayStart = !start.areRefusalsFinal(at: now)
-        return start.awaitsAddresses || awaited.contains { $0.mayBeMissed(mayStart: mayStart, isLiving: isLiving) }
+        return start.awaitsAddresses
+            || awaited.contains { target in
+                let mayReturn = target.hasBeenSilent && target.known == nil && !configuration.isBootstrap
+                return target.mayBeMissed(mayStart: mayStart || mayReturn, isLiving: isLiving)
+            }
     }
 
     /// Returns `true` once, when no other node is there and this node, which has no data, waits for them.
