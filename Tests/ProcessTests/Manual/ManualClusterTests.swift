@@ -139,6 +139,19 @@ struct ManualClusterTests {
         #expect(try !keys("list").contains(oldName))
     }
 
+    @Test("a draining node serves, and is not ready")
+    func draining() async throws {
+        let cluster = try TestCluster(1, transport: "udp", joinTimeout: 1)
+        try cluster.configure(0, replacing: "http: {", with: "http: { drain: 60,")
+        try await cluster.start([0])
+        let (page, pid) = (try Procedure(.draining, in: cluster), try cluster.process(0).pid)
+        try page.run("kill") { "pid=\(pid); \($0)" }
+        try await cluster.eventually("the node is not ready") { try page.run("ready").contains("HTTP/1.1 503") }
+        #expect(try page.run("todos").contains("HTTP/1.1 200"))
+        page.finish()
+        cluster.crash(0)
+    }
+
     @Test("a node runs with the default ports, in a network of its own", .enabled(if: TestNetwork.isAvailable))
     func running() async throws {
         let network = try KernelNamespace(.network)

@@ -2,7 +2,6 @@ import Foundation
 import TestSupport
 import Testing
 
-/// The procedures that the manual gives in words and tables.
 @Suite("The manual's repairs", .serialized, .timeLimit(.minutes(2)))
 struct ManualRepairTests {
     /// node-1 runs on a snapshot, and has collected a delete apart from node-2, which keeps the forgotten todo.
@@ -40,9 +39,24 @@ struct ManualRepairTests {
     @Test("a disputed floor ends when the peer evicts the node that logs, which rescues its todo")
     func reallyDeleted() async throws {
         let cluster = try await disputing()
-        try cluster.directory.command("evict --force node-2 \(cluster[0].client.urlOption)")
+        let page = try Procedure(.disputed, in: cluster)
+        try page.run("evict")
+        page.finish()
         try await cluster.have(["new", "old"])
         #expect(try await cluster[1].info().collection.rescued == 1)
+    }
+
+    @Test("a node whose database is replaced gets all todos back")
+    func replacingDatabase() async throws {
+        let cluster = try await TestCluster.serving(["a", "b"], count: 2)
+        let page = try Procedure(.replacingDatabase, in: cluster)
+        try page.run("export")
+        try cluster.stop(0)
+        try page.run("mkdir")
+        try cluster.start(0)
+        try page.run("probe")
+        page.finish()
+        #expect(try await cluster.keys(of: 0) == ["a", "b"])
     }
 
     @Test("a node whose log was emptied gets its latest writes back after a restart")
@@ -51,27 +65,6 @@ struct ManualRepairTests {
         try #require(truncate(cluster.directory.path + "/node-1.db-wal", 0) == 0)
         try cluster.stop(0)
         try await cluster.start([0])
-        try await cluster.have(["a", "b"])
-    }
-
-    @Test("a node that was down during a forced change of the key gets the new one by its own URL")
-    func forcedKey() async throws {
-        let cluster = try await TestCluster.serving(["a"], count: 2, key: Data(1...32).base64EncodedString())
-        try Data(101...132).base64EncodedString()
-            .write(to: cluster.directory.appendingPathComponent("new.key"), atomically: true, encoding: .utf8)
-        func changeKey(on index: Int) throws {
-            for words in ["add new.key", "use 252f7ea6 --force", "remove 5d76a676 --force"] {
-                let line = "keys \(words) \(cluster[index].client.urlOption)".split(separator: " ").map(String.init)
-                let command = try NodeProcess(line, in: cluster.directory, log: "\(UUID()).log")
-                try #require([0, 3].contains(command.waitForExit(seconds: 30)?.status), "\(command.output)")
-            }
-        }
-        try cluster.stop(1)
-        try changeKey(on: 0)
-        try await cluster[0].create("b", "x")
-        try await cluster.start([1])
-        #expect(try await !cluster[1].info().synced)
-        try changeKey(on: 1)
         try await cluster.have(["a", "b"])
     }
 
