@@ -44,7 +44,7 @@ struct BackupTests {
         let single = try SingleNode()
         let (directory, url) = (single.directory, single.client.urlOption)
         try directory.command("backup new.db \(url)", status: 1)
-        try directory.command("backup new.db --url localhost", status: 2)
+        try directory.command("backup new.db --url ftp://localhost", status: 2)
         let node = try await single.run(single.http())
         _ = try await single.client.create("a", "the text as it was")
         try directory.command("backup saved.db \(url)")
