@@ -199,7 +199,8 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
                 .product(name: "Yams", package: "Yams"),
-            ], path: "Sources/App", exclude: ["DESIGN.md"], resources: livePage, swiftSettings: strict),
+            ], path: "Sources/App", exclude: ["DESIGN.md", "RecordFiles/DESIGN.md"], resources: livePage,
+            swiftSettings: strict),
         .executableTarget(
             name: "Executable", dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
             exclude: ["symbol-order.txt"], swiftSettings: strict, linkerSettings: [compact]),
@@ -259,6 +260,9 @@ let package = Package(
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ], exclude: ["docs-test.js"], swiftSettings: strict),
+        .testTarget(
+            name: "RecordFilesTests", dependencies: ["AutoClusterSync", "Operations", "Transport"],
+            swiftSettings: strict),
         .testTarget(name: "ArchitectureTests", swiftSettings: strict),
         .testTarget(
             name: "OperationsTests",

@@ -12,7 +12,10 @@ struct FuzzTarget: Sendable, CustomTestStringConvertible {
     let check: @Sendable ([UInt8]) throws -> Void
 
     static let all: [FuzzTarget] =
-        [transport, membership, serf, udp, foreign, zmq, replication, walks, rest, configuration, store, keyring, rpc]
+        [
+            transport, membership, serf, udp, foreign, zmq, replication, walks, rest, configuration, store, keyring,
+            rpc, recordFiles,
+        ]
         .flatMap { $0 }
 
     var testDescription: String { name }

@@ -33,7 +33,7 @@ struct ExportTests {
         let single = try SingleNode()
         let node = try await single.run(single.http())
         let wrong = [
-            "{", "[]", #"{"extern_id":"b"}"#, #"{"extern_id":"b","todo":"x","created_at":"2026-02-30T00:00:00Z"}"#,
+            "{", "[1]", #"{"extern_id":"b"}"#, #"{"extern_id":"b","todo":"x","created_at":"2026-02-30T00:00:00Z"}"#,
             String(repeating: "x", count: 200_000),
         ]
         for (index, line) in wrong.enumerated() {
@@ -43,6 +43,34 @@ struct ExportTests {
             #expect(try single.directory.command("import in \(single.client.urlOption)", status: 1).hasPrefix("line 3"))
             #expect(try await REST(client: single.client).info().todo_count == index + 1)
         }
+        node.stop()
+    }
+
+    @Test("the API's list, the command's list and a spreadsheet's file are imported, and the API takes offsets")
+    func otherForms() async throws {
+        let single = try SingleNode()
+        let node = try await single.run(single.http())
+        func run(_ bytes: Data, _ options: String = "", status: Int32 = 0) throws -> String {
+            try bytes.write(to: single.directory.appendingPathComponent("in"))
+            return try single.directory.command("import in \(options) \(single.client.urlOption)", status: status)
+        }
+        let sheet = "Extern ID;Todo;Completed;Created at\r\na;Tea;1;\r\nb;Käse;WAHR;02.01.2026 03:04\r\n"
+        let saved = try #require(sheet.data(using: .isoLatin1))
+        let refusal = try run(saved, status: 1)
+        #expect(refusal.hasPrefix("line 3: the text is not UTF-8") && refusal.contains("Created 1 todo, skipped 0"))
+        #expect(
+            try run(saved, "--encoding Windows-1252 --date-order dmy")
+                == "Read times without an offset as UTC.\nCreated 1 todo, skipped 1 that existed\n")
+        let body = #"{"todos":[{"extern_id":"c","todo":"Jam","created_at":"2026-01-02T04:04:05+01:00"}]}"#
+        #expect(try await single.client.send("POST", "/admin/import", body).status == 200)
+        let export = try single.directory.command("export \(single.client.urlOption)")
+        #expect(export.contains(#""todo":"Käse","completed":true,"created_at":"2026-01-02T03:04:00.000Z""#))
+        #expect(export.contains(#""todo":"Jam","completed":false,"created_at":"2026-01-02T03:04:05.000Z""#))
+        let lists = [
+            Data(try await single.client.send("GET", "/todos").body),
+            Data(try single.directory.command("todos list --json \(single.client.urlOption)").utf8),
+        ]
+        for list in lists { #expect(try run(list) == "Created 0 todos, skipped 3 that existed\n") }
         node.stop()
     }
 }

@@ -20,6 +20,9 @@ package struct JSONObject: Sendable, Equatable {
         self.members = members.map { Member(name: $0.0, value: $0.1) }
     }
 
+    /// The members in their order.
+    package var pairs: [(name: String, value: JSONValue)] { members.map { ($0.name, $0.value) } }
+
     /// `nil` for a missing member.
     package subscript(name: String) -> JSONValue? { members.first { $0.name.isSame(as: name) }?.value }
 

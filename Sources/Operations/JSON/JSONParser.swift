@@ -1,10 +1,12 @@
 /// The reason why the parser rejects a text.
-struct JSONSyntaxError: Error, Equatable, CustomStringConvertible {
-    var message: String
+package struct JSONSyntaxError: Error, Equatable, CustomStringConvertible {
+    /// The fault without its place.
+    package var message: String
     /// In bytes from the start of the text.
-    var offset: Int
+    package var offset: Int
 
-    var description: String { "\(message) at byte \(offset)" }
+    /// The fault and its place.
+    package var description: String { "\(message) at byte \(offset)" }
 
     /// An example for the OpenAPI document.
     static let sample = Self(message: "expected a value", offset: 0)

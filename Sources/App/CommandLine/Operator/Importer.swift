@@ -2,7 +2,7 @@ internal import Commands
 internal import NIOCore
 internal import Operations
 
-/// Sends the lines of a file to a node, some hundred in each request.
+/// Sends the todos of a file to a node, some hundred in each request.
 struct Importer {
     private let client: NodeClient
     private let progress = TerminalProgress()
@@ -13,24 +13,27 @@ struct Importer {
 
     init(_ client: NodeClient) { self.client = client }
 
-    var summary: String { "Created \(createdCount) todos, skipped \(skippedCount) that existed" }
+    var summary: String {
+        "Created \(createdCount) todo\(createdCount == 1 ? "" : "s"), skipped \(skippedCount) that existed"
+    }
 
-    /// Stops at the first wrong line, after it has sent the lines before.
-    mutating func run(_ input: InputFile) async throws {
+    /// Stops at the first fault, after it has sent the todos before.
+    mutating func run(_ file: inout TodoFile) async throws {
         defer { progress.clear() }
-        var (batch, byteCount) = ([JSONValue](), 0)
+        var (batch, written) = ([JSONValue](), ByteBuffer())
         while true {
-            let next = Result { try Self.nextTodo(input) }
-            guard case .success(let line?) = next else {
+            let next = Result { try file.next() }
+            guard case .success(let todo?) = next else {
                 try await send(batch[...])
                 _ = try next.get()
                 return
             }
-            batch.append(line.todo)
-            byteCount += line.byteCount
-            guard byteCount >= batchBytes else { continue }
+            batch.append(todo)
+            written.writeJSON(todo)
+            guard written.readableBytes >= batchBytes else { continue }
             try await send(batch[...])
-            (batch, byteCount) = ([], 0)
+            batch = []
+            written.clear()
         }
     }
 
@@ -48,24 +51,5 @@ struct Importer {
             try await send(todos.prefix(todos.count / 2))
             try await send(todos.dropFirst(todos.count / 2))
         }
-    }
-
-    /// Skips blank lines. Checks the line by the node's own schema, so that an error names the line.
-    private static func nextTodo(_ input: InputFile) throws -> (todo: JSONValue, byteCount: Int)? {
-        while var line = try input.nextLine()?.readableBytesView {
-            // Some editors begin a file with a byte order mark (RFC 8259 §8.1).
-            if input.lineNumber == 1, line.starts(with: "\u{feff}".utf8) { line = line.dropFirst(3) }
-            if line.allSatisfy(" \t\r\n".utf8.contains) { continue }
-            let todo: JSONValue
-            do { todo = try JSONValue(parsing: line) } catch {
-                throw CommandFailure("line \(input.lineNumber): \(error)")
-            }
-            var faults = RequestFaults()
-            Schema.importedTodo.check(todo, at: "", &faults)
-            guard let fault = faults.list.first else { return (todo, line.count) }
-            let member = fault.location.isEmpty ? "" : ", \(fault.location.dropFirst())"
-            throw CommandFailure("line \(input.lineNumber)\(member): \(fault.message)")
-        }
-        return nil
     }
 }

@@ -14,10 +14,17 @@ extension Schema {
     private static let importedTime = string(
         format: "date-time",
         pattern: Pattern(
-            expression: #"^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-5][0-9](\.[0-9]{1,9})?Z$"#,
-            expectation: "a time in UTC such as 2026-01-02T03:04:05.678Z"
-        ) { $0.hasSuffix("Z") && !$0.contains(" ") && $0.contains("T") && Timestamp.parse($0) != nil }
-    ).noted("UTC. The default is the time of the import.").example("2026-01-02T03:04:05.678Z")
+            // On the first and the last day of the calendar, an offset could lead out of it.
+            expression: #"^(?!(0001-01-01|9999-12-31)T.*[+-])[0-9]{4}-[0-9]{2}-[0-9]{2}"#
+                + #"T[0-9]{2}:[0-9]{2}:[0-5][0-9](\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"#,
+            expectation: "a time such as 2026-01-02T03:04:05.678Z or 2026-01-02T04:04:05+01:00"
+        ) { text in
+            guard Timestamp.parse(text) != nil, text.contains("T"), !text.contains(" ") else { return false }
+            if text.hasSuffix("Z") { return true }
+            return text.suffix(6).contains(where: "+-".contains)
+                && !["0001-01-01", "9999-12-31"].contains(text.prefix(10))
+        }
+    ).noted("With `Z` or an offset. The default is the time of the import.").example("2026-01-02T03:04:05.678Z")
 
     fileprivate static let importRequest = closedObject(named: "Import", [.required("todos", array(of: importedTodo))])
     fileprivate static let importResult = object(

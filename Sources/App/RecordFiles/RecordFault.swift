@@ -1,0 +1,32 @@
+/// The reason why a file cannot be read on. The records before the fault are sound.
+struct RecordFault: Error, Equatable, CustomStringConvertible {
+    /// The place and the cause, for people.
+    let description: String
+
+    /// A fault of the whole file.
+    init(_ cause: String) { description = cause }
+
+    init(line: Int, _ cause: String) { description = "line \(line): \(cause)" }
+
+    /// A fault of a record that its user has found, in the field `field` if that is given.
+    init(_ record: Record, field: String? = nil, _ cause: String) {
+        description = record.place + (field.map { ", \($0)" } ?? "") + ": " + cause
+    }
+
+    /// Text of a file for a message: in quotes, cut to 80 characters, and with escapes for what is invisible or what a
+    /// terminal obeys.
+    static func quote(_ text: String) -> String {
+        let shown = text.unicodeScalars.prefix(80).map { scalar in
+            switch scalar.properties.generalCategory {
+            case .control, .format, .lineSeparator, .paragraphSeparator: scalar.escaped(asASCII: true)
+            default: String(scalar)
+            }
+        }
+        return "'" + shown.joined() + (text.unicodeScalars.dropFirst(80).isEmpty ? "'" : "…'")
+    }
+
+    /// The same for the first line of `bytes`.
+    static func quote(lineOf bytes: ArraySlice<UInt8>) -> String {
+        quote(String(decoding: bytes.prefix(400).prefix { !$0.isLineBreak }, as: UTF8.self))
+    }
+}

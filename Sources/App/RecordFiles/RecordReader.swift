@@ -1,0 +1,53 @@
+/// Reads the records of a CSV, TSV, JSON or JSON Lines file as a stream. The content decides the format.
+struct RecordReader {
+    /// The longest record, in bytes of UTF-8. The reader holds about twice as much of a file.
+    static let maxRecordBytes = 1 << 20
+    /// The same for messages.
+    static let maxRecordSize = "\(maxRecordBytes >> 20) MiB"
+
+    private enum Format {
+        case table(TableReader)
+        case json(JSONReader)
+    }
+
+    private let input: TextInput
+    private var format: Format
+    private var count = 0
+    private var lastLine = 0
+
+    /// Reads the beginning of the file. Throws a `RecordFault`, or the error of `source`.
+    ///
+    /// - Parameters:
+    ///   - encoding: of a file that shows no signs of Unicode.
+    ///   - source: returns the next piece of the file, of any size, and `nil` at the end.
+    init(names: FieldNames, encoding: TextEncoding = .utf8, source: @escaping () throws -> [UInt8]?) throws {
+        input = try TextInput(encoding: encoding, source: source)
+        format =
+            JSONReader.recognizes(try input.window())
+            ? .json(JSONReader(input, names: names)) : .table(try TableReader(input, names: names))
+    }
+
+    /// Whether the file is CSV or TSV, whose values have no types.
+    var isTable: Bool { if case .table = format { true } else { false } }
+
+    /// The number of lines with text above the header of a table. They yield no records.
+    var titleLineCount: Int { if case .table(let table) = format { table.titleLineCount } else { 0 } }
+
+    /// `nil` at the end. Throws a `RecordFault`, or the error of the source; do not read on after that.
+    mutating func next() throws -> Record? {
+        var record: Record?
+        switch format {
+        case .table(var table):
+            record = try table.next()
+            format = .table(table)
+        case .json(var json):
+            record = try json.next()
+            format = .json(json)
+        }
+        guard let line = record?.line else { return nil }
+        count += 1
+        if line == lastLine { record?.number = count }
+        lastLine = line
+        return record
+    }
+}

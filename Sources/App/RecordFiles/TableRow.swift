@@ -1,0 +1,65 @@
+/// One row of CSV by RFC 4180, with any separator and any line end.
+///
+/// Blanks around a cell are dropped, unless they stand inside its quotes. A quote inside an unquoted cell is text.
+/// Every line break inside quotes becomes LF, so a file keeps its values when its line ends are converted.
+struct TableRow {
+    enum Fault: Error {
+        /// Each case has the index of the opening quote.
+        case unclosedQuote(Int)
+        case textAfterQuote(Int)
+    }
+
+    /// Bytes that are not UTF-8 are replaced: the caller checks the encoding.
+    private(set) var cells: [String] = []
+    /// The index behind the row and the first byte of its line end.
+    private(set) var end: Int
+    private(set) var hasLineEnd = false
+
+    /// Reads the first row of `text`.
+    init(_ text: ArraySlice<UInt8>, separator: UInt8) throws(Fault) {
+        var rest = text.withoutByteOrderMark
+        end = text.endIndex
+        while true {
+            rest = rest.drop { $0.isBlank && $0 != separator }
+            if rest.first == .quote {
+                let opening = rest.startIndex
+                cells.append(try Self.quotedCell(&rest))
+                rest = rest.drop { $0.isBlank && $0 != separator }
+                if let next = rest.first, next != separator, !next.isLineBreak { throw .textAfterQuote(opening) }
+            } else {
+                var cell = rest.prefix { $0 != separator && !$0.isLineBreak }
+                rest = rest[cell.endIndex...]
+                while cell.last?.isBlank == true { cell = cell.dropLast() }
+                cells.append(String(decoding: cell, as: UTF8.self))
+            }
+            guard let next = rest.popFirst() else { return }
+            if next.isLineBreak {
+                (end, hasLineEnd) = (rest.startIndex, true)
+                return
+            }
+        }
+    }
+
+    /// The cells without the empty ones at the end, which spreadsheets add to fill a rectangle.
+    var filled: ArraySlice<String> { cells[..<(cells.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0)] }
+
+    private static func quotedCell(_ rest: inout ArraySlice<UInt8>) throws(Fault) -> String {
+        let opening = rest.startIndex
+        var cell: [UInt8] = []
+        rest = rest.dropFirst()
+        while true {
+            let run = rest.prefix { $0 != .quote && $0 != .carriageReturn }
+            cell += run
+            rest = rest[run.endIndex...]
+            guard let stop = rest.popFirst() else { throw .unclosedQuote(opening) }
+            if stop == .carriageReturn {
+                if rest.first != .lineFeed { cell.append(.lineFeed) }
+            } else if rest.first == .quote {
+                cell.append(.quote)
+                rest = rest.dropFirst()
+            } else {
+                return String(decoding: cell, as: UTF8.self)
+            }
+        }
+    }
+}
