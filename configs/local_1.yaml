@@ -11,7 +11,7 @@ log_level: info # debug, info, warn, error
 node:
   name: node-1 # different on every node
   transport:
-    kind: udp # the same on every node
+    kind: udp # or zmq; the same on every node
     bind_addr: "127.0.0.1:7946" # where the other nodes reach this one
   http:
     host: 127.0.0.1 # this machine only; 0.0.0.0 listens on every interface

@@ -11,9 +11,9 @@ log_level: info # debug, info, warn, error
 node:
   name: zmq-3 # different on every node
   transport:
-    kind: zmq # the same on every node
+    kind: zmq # or udp; the same on every node
     bind_addr: "127.0.0.1:7958" # where the other nodes reach this one, TCP
-    publish_addr: "127.0.0.1:7968" # where this node publishes its changes, TCP; any free port when left out
+    publish_addr: "127.0.0.1:7968" # where zmq publishes changes, TCP; any free port when left out; udp ignores it
   http:
     host: 127.0.0.1 # this machine only; 0.0.0.0 listens on every interface
     port: 8092 # try: curl http://localhost:8092/todos

@@ -42,6 +42,8 @@ configs:
   node:
     content: |
       node:
+        transport:
+          kind: udp # or zmq
         database: { path: /data/todos.db }
       cluster:
         name: todos

@@ -13,6 +13,8 @@ data:
   config.yaml: |
     # The name of a node is the name of its pod.
     node:
+      transport:
+        kind: udp # or zmq; the same on all nodes
       http:
         port: 8080
         # With tokens, the node also accepts every name under which clients call the Service.

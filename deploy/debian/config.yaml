@@ -4,6 +4,8 @@
 #   auto-cluster-sync check-config /etc/auto-cluster-sync/config.yaml && systemctl restart auto-cluster-sync
 
 node:
+  transport:
+    kind: udp # or zmq; the same on all nodes
   http:
     # Only this machine reaches the todos. "::" is every interface: set token and tls with it.
     host: 127.0.0.1
@@ -12,7 +14,8 @@ node:
     path: /var/lib/auto-cluster-sync/todos.db
 
 # Without this section the node stands alone. All nodes of a cluster have the same section, and different host names.
-# They reach each other at port 7946, over UDP and TCP. `auto-cluster-sync -keygen` prints a new key.
+# They reach each other at port 7946, over UDP and TCP. zmq needs one more TCP port: behind a firewall, set
+# node.transport.publish_addr to ":7947". `auto-cluster-sync -keygen` prints a new key.
 # Name all machines as seeds, or at least three: an empty node waits only for those.
 #cluster:
 #  name: todos
