@@ -1,5 +1,7 @@
-# Every setting with its default. All are optional; unknown keys are errors. A key without a value, or with null, is not given. The
-# settings that keep others out need an explicit null: there an empty value is an error. Flags override the file.
+# Every setting with its default. All are optional; unknown keys are errors. Flags override the file.
+# A key without a value, or with null, is not given. The settings that keep others out need an explicit null: there an
+# empty value is an error. Seconds may also be written 500ms, 1m30s or 7d. ${NAME} and ${NAME:-default} in a value come
+# from the environment.
 
 # How much is logged: debug, info, warn or error.
 log_level: info
@@ -32,7 +34,7 @@ node:
     # travels in clear.
     rpc_auth: null
 
-  # The same as -bind-addr. The older way to write node.transport with the kind udp; not both at once.
+  # The same as -bind-addr. The older name of node.transport.bind_addr; not both at once.
   # serf:
   #   bind_addr: "127.0.0.1:7946"
 
@@ -72,15 +74,15 @@ node:
     # A token that every request has to show: "Authorization: Bearer TOKEN". Only /health/live and /health/ready need
     # none. A token has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at the end.
     token: null
-    # A file with up to 100 such tokens, one a line, in place of token. Blank lines and lines that begin with # are
-    # ignored. SIGHUP makes the node read the file again.
+    # A file with up to 100 such tokens, one a line, in place of token. Blank lines and comments with # are ignored.
+    # SIGHUP makes the node read the file again.
     tokens_file: null
     # The token for the operations below /admin, such as backups. They accept no other token. Without an admin token
     # they answer only over loopback. Set one if a proxy runs on the machine of the node.
     admin_token: null
     # A file like tokens_file, in place of admin_token.
     admin_tokens_file: null
-    # The most that one client may take. Times are in seconds.
+    # The most that one client may take. Sizes may have a unit: 64KiB.
     limits:
       # All header fields of a request together: 1024 to 1048576 bytes.
       header_bytes: 65536
@@ -123,8 +125,8 @@ cluster:
   # start as another.
   name: default
 
-  # Addresses of nodes to join, host:port, up to 256. One that answers is enough. The node resolves host names again at
-  # every attempt, tries again for ever, and skips its own address.
+  # Addresses of nodes to join, up to 256: a list of host:port, or one text with commas. One that answers is enough. The
+  # node resolves host names again at every attempt, tries again for ever, and skips its own address.
   seeds:
 
   # true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced.
@@ -139,8 +141,8 @@ cluster:
   # Seconds that the first sync may stand still. Then the node opens, and says that it is not synced.
   sync_timeout: 30
 
-  # Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 604800 is a week.
-  # The running members must outnumber the failed ones. null: only the command evict does that.
+  # Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 7d is a week. The
+  # running members must outnumber the failed ones. null: only the command evict does that.
   member_retention: null
 
   # Seconds without a word from any other member after which the node says that it is not ready, so that balancers avoid

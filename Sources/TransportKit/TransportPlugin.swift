@@ -8,6 +8,8 @@ public struct TransportPlugin: Sendable {
     /// The name in `node.transport.kind` and `-transport`: lower-case ASCII letters and digits. It must be the same on
     /// all nodes.
     public let kind: String
+    /// Further names that the configuration may use for `kind`, in lower case.
+    public private(set) var aliases: [String] = []
     /// The settings in addition to those of every transport, in the order of the help texts.
     public let options: [TransportOption]
     /// The name of an older mapping beside `node.transport` that also selects this transport. Its only key is
@@ -30,6 +32,13 @@ public struct TransportPlugin: Sendable {
         self.followsKeyring = followsKeyring
         self.make = make
     }
+
+    /// The same plugin with these `aliases`.
+    public func with(aliases: [String]) -> Self {
+        var plugin = self
+        plugin.aliases = aliases
+        return plugin
+    }
 }
 
 extension TransportPlugin: Hashable {
@@ -41,7 +50,7 @@ extension TransportPlugin: Hashable {
 }
 
 /// A setting of one transport. In the file it is `node.transport.NAME`; as a flag it is `-NAME`, with dashes instead of
-/// underscores. Using it with another transport is an error.
+/// underscores. With another transport the node ignores it, and warns.
 public struct TransportOption: Sendable {
     /// The values that a setting accepts.
     public enum Form: Sendable {

@@ -29,5 +29,5 @@ extension TransportPlugin {
         let transport = try ZMQTransport.bind(configuration)
         settings.keyring.follow { [weak transport] in transport?.setKeyring($0) }
         return transport
-    }
+    }.with(aliases: ["zeromq", "0mq"])
 }

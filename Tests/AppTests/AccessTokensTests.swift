@@ -152,7 +152,7 @@ struct AccessTokensTests {
         for (bytes, part) in [
             (Array("".utf8), "no token"), (Array("# only\n\n".utf8), "no token"), ([0xff], "UTF-8"),
             (Array("abcdefghijklmnop\nsecret word here\n".utf8), "line 2"), (Array(many.utf8), "at most 100"),
-            (Array("abcdefghijklmnop # mine".utf8), "line 1"),
+            (Array("abcdefghijklmnop#mine".utf8), "line 1"),
         ] {
             let error = #expect(throws: AccessTokenFile.Fault.self) { try AccessTokenFile.parse(bytes) }
             #expect(error?.description.contains(part) == true && error?.description.contains("secret") == false)

@@ -38,7 +38,8 @@ struct ConfigurationFaultTests {
                 "cluster.seeds[0] (line 8): expected host:port or [address]:port with a port from 1 to 65535, "
                     + "found \"nowhere\"",
                 "cluster.seeds[1] (line 8): expected host:port or [address]:port with a port from 1 to 65535, found \"a:0\"",
-                "cluster.join_timeout (line 9): expected a number of seconds above 0 and up to 3600, found \"-1\"",
+                "cluster.join_timeout (line 9): expected a duration above 0 and up to 1h, "
+                    + "in seconds or with a unit (ms, s, m, h, d, w), found \"-1\"",
                 "extra (line 10): unknown key; expected one of log_level, node, cluster",
             ])
     }
@@ -46,7 +47,7 @@ struct ConfigurationFaultTests {
     @Test(
         "A wrong value is a fault at its key path",
         arguments: [
-            ("- a", ""), ("just text", ""), ("log_level: INFO", "log_level"), ("log_level: [info]", "log_level"),
+            ("- a", ""), ("just text", ""), ("log_level: [info]", "log_level"),
             ("node: []", "node"), ("node: { name: '' }", "node.name"), ("node: { name: \"a\\nb\" }", "node.name"),
             ("node: { name: \(String(repeating: "x", count: 129)) }", "node.name"),
             ("node: { http: 8080 }", "node.http"),
@@ -55,9 +56,8 @@ struct ConfigurationFaultTests {
             ("node: { http: { admin: 9090 } }", "node.http.admin"),
             ("node: { http: { drain: -1 } }", "node.http.drain"),
             ("node: { http: { drain: 3601 } }", "node.http.drain"),
-            ("node: { http: { port: 8080.0 } }", "node.http.port"),
-            ("node: { http: { port: 0x50 } }", "node.http.port"), ("node: { http: { port: {} } }", "node.http.port"),
-            ("node: { http: { port: 080 } }", "node.http.port"), ("node: { http: { port: +80 } }", "node.http.port"),
+            ("node: { http: { port: 8080.5 } }", "node.http.port"),
+            ("node: { http: { port: {} } }", "node.http.port"),
             ("node: { http: { port: '' } }", "node.http.port"), ("node: { http: { host: 'a b' } }", "node.http.host"),
             ("node: { http: { host: 'a:80' } }", "node.http.host"),
             ("node: { http: { host: '10.0.0.256' } }", "node.http.host"),
@@ -66,7 +66,7 @@ struct ConfigurationFaultTests {
             ("node: { database: { synchronous: off } }", "node.database.synchronous"),
             ("node: { transport: { kind: tcp } }", "node.transport.kind"),
             ("node: { transport: { bind_addr: 7946 } }", "node.transport.bind_addr"),
-            ("node: { transport: { bind_addr: ':7946' } }", "node.transport.bind_addr"),
+            ("node: { transport: { advertise_addr: ':7946' } }", "node.transport.advertise_addr"),
             ("node: { transport: { bind_addr: '::1:7946' } }", "node.transport.bind_addr"),
             ("node: { transport: { bind_addr: '[a]:7946' } }", "node.transport.bind_addr"),
             ("node: { transport: { bind_addr: 'a:70000' } }", "node.transport.bind_addr"),
@@ -77,25 +77,22 @@ struct ConfigurationFaultTests {
                 "node: { transport: { kind: zmq, bind_addr: 'a:1', publish_addr: 'a:1' } }",
                 "node.transport.publish_addr"
             ),
-            ("node: { transport: { kind: udp, publish_addr: 'a:1' } }", "node.transport.publish_addr"),
-            ("node: { transport: { publish_addr: 'a:1' } }", "node.transport.publish_addr"),
             ("node: { transport: { kind: tcp, publish_addr: 'a:1' } }", "node.transport.kind"),
             ("node: { serf: { bind_addr: nope } }", "node.serf.bind_addr"),
             ("node: { serf: { bind_addr: 'a:1' }, transport: { bind_addr: 'a:1' } }", "node.serf.bind_addr"),
-            ("node: { serf: { bind_addr: 'a:1' }, transport: { kind: zmq } }", "node.serf.bind_addr"),
             ("cluster: { seeds: ['a..:1'] }", "cluster.seeds[0]"), ("cluster: { seeds: ['.:1'] }", "cluster.seeds[0]"),
-            ("cluster: { seeds: 'a:1' }", "cluster.seeds"), ("cluster: { seeds: { a: 1 } }", "cluster.seeds"),
+            ("cluster: { seeds: '' }", "cluster.seeds"), ("cluster: { seeds: { a: 1 } }", "cluster.seeds"),
             ("cluster: { seeds: ['a:1', ~] }", "cluster.seeds[1]"),
             ("cluster: { seeds: [['a:1']] }", "cluster.seeds[0]"),
             ("cluster: { seeds: [\(Array(repeating: "'a:1'", count: 257).joined(separator: ","))] }", "cluster.seeds"),
             ("cluster: { join_timeout: 0 }", "cluster.join_timeout"),
-            ("cluster: { join_timeout: 10s }", "cluster.join_timeout"),
+            ("cluster: { join_timeout: 10x }", "cluster.join_timeout"),
             ("cluster: { join_timeout: .inf }", "cluster.join_timeout"),
             ("cluster: { join_timeout: inf }", "cluster.join_timeout"),
             ("cluster: { join_timeout: nan }", "cluster.join_timeout"),
             ("cluster: { join_timeout: 1e9 }", "cluster.join_timeout"),
             ("cluster: { sync_timeout: 3600.1 }", "cluster.sync_timeout"),
-            ("cluster: { sync_timeout: '5' }", "cluster.sync_timeout"),
+            ("cluster: { sync_timeout: '' }", "cluster.sync_timeout"),
             ("cluster: { encrypt_key: 'c2hvcnQ=' }", "cluster.encrypt_key"),
             ("cluster: { encrypt_key: [] }", "cluster.encrypt_key"),
             ("cluster: { \"se\\u0065ds\\u0301\": [] }", "cluster.seeds\u{301}"), ("1: 2", "1"), ("[a]: 1", ""),
@@ -218,7 +215,7 @@ struct ConfigurationFaultTests {
         #expect(throws: ConfigurationError.self) { try Settings.resolve(flagValues(config: path)) }
     }
 
-    @Test("A file that is not there, is a directory, or is not UTF-8 is a fault that names it")
+    @Test("A file that is not there, is a directory, or is no text is a fault that names it")
     func unreadable() throws {
         let binary = temporaryPath()
         try Data([0xff, 0xfe, 0]).write(to: URL(filePath: binary))
@@ -243,8 +240,8 @@ struct ConfigurationFaultTests {
     }
 
     @Test(
-        "Aliases behind the line breaks of Unicode, byte order marks and other characters are counted too",
-        arguments: ["\u{85}", "\u{2028}", "\u{2029}", "\u{85}\u{feff}"])
+        "Aliases behind the line breaks of Unicode are counted too",
+        arguments: ["\u{85}", "\u{2028}", "\u{2029}"])
     func hiddenAliases(separator: String) {
         // Each level is twice as long as the one before, and the key at the end is all of them.
         let levels = 24
@@ -252,6 +249,6 @@ struct ConfigurationFaultTests {
             "a0: &a0 [x,x]\n"
             + (1...levels).map { "a\($0): &a\($0) [\(separator)*a\($0 - 1),\(separator)*a\($0 - 1)]\n" }.joined()
         let messages = settingsFaults(bomb + "? *a\(levels)\n: 1\n").map(\.message)
-        #expect(messages == ["expected at most \(YAMLDocument.maximumAliasCount) aliases, found more"])
+        #expect(messages == ["expected aliases for at most \(YAMLDocument.maximumAliasedCount) values, found more"])
     }
 }

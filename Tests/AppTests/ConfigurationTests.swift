@@ -128,14 +128,15 @@ struct ConfigurationTests {
         #expect(settings.cluster?.seeds.map(\.description) == ["127.0.0.1:7946"])
     }
 
-    @Test("What a transport cannot do with publish_addr is said by key; a -transport flag decides which one it is")
+    @Test("Another transport ignores publish_addr with a warning; a -transport flag decides which one it is")
     func publishAddress() throws {
         let path = temporaryPath()
         let text = "node: {transport: {bind_addr: 'a:1', publish_addr: 'a:2'}}\ncluster: {allow_clear: true}"
         try Data(text.utf8).write(to: URL(filePath: path))
-        let error = #expect(throws: ConfigurationError.self) { try Settings.resolve(flagValues(config: path)) }
-        let message = "node.transport.publish_addr (line 1): expected node.transport.kind zmq with it, found udp"
-        #expect(error?.description == "\(path): \(message)")
+        let ignoring = try Settings.resolve(flagValues(config: path))
+        let message = "node.transport.publish_addr (line 1): ignored, since only zmq has it and the transport is udp"
+        #expect(ignoring.warnings.map(\.description) == [message] && ignoring.cluster?.transportValues == [:])
+        #expect(try Settings.resolve(flagValues(publishAddr: "a:2")).warnings.map(\.location) == ["-publish-addr"])
         let chosen = try Settings.resolve(flagValues(config: path, transport: "zmq"))
         #expect(chosen.cluster?.publishAddress?.description == "a:2")
         let flag = try Settings.resolve(
@@ -143,8 +144,6 @@ struct ConfigurationTests {
         #expect(flag.cluster?.publishAddress?.description == "b:0" && flag.cluster?.bindAddress.description == "a:1")
         #expect(try Settings.resolve(flagValues(bindAddr: "[::1]:1", transport: "zmq")).cluster?.publishAddress == nil)
         for flags in [
-            flagValues(publishAddr: "a:2"),
-            flagValues(transport: "udp", publishAddr: "a:2"),
             flagValues(transport: "zmq", publishAddr: "a"),
             flagValues(bindAddr: "a:2", transport: "zmq", publishAddr: "a:2"),
         ] {
@@ -213,15 +212,10 @@ struct ConfigurationTests {
             "loft": .text("ROOF"), "way_station": .address(HostAndPort(host: "b", port: 2)),
         ]
         #expect(draft.transport == foreign && draft.cluster.transportValues == expected)
-        for (text, message) in [
-            ("{kind: carrier, loft: 'no'}", "node.transport.loft (line 1): expected capitals, found \"no\""),
-            ("{loft: ROOF}", "node.transport.loft (line 1): expected node.transport.kind carrier with it, found udp"),
-        ] {
-            let error = #expect(throws: ConfigurationError.self) {
-                try SettingsDraft(yaml: "node: {transport: \(text)}", transports: transports)
-            }
-            #expect(error?.description == message)
+        let error = #expect(throws: ConfigurationError.self) {
+            try SettingsDraft(yaml: "node: {transport: {kind: carrier, loft: 'no'}}", transports: transports)
         }
+        #expect(error?.description == "node.transport.loft (line 1): expected capitals, found \"no\"")
     }
 }
 

@@ -27,7 +27,7 @@ struct KeyringFileTests {
         let (a, b) = (old.base64, new.base64)
         let ring = try settings("encrypt_keys: [\(b), \(a), clear], allow_clear: true")
         #expect(ring.cluster?.keyring.entries == [.sealed(new), .sealed(old), .clear] && ring.hasSecrets)
-        for value in ["", "[]", "['']", "[null]", a, "[\(a)x]", "[\(a), \(a)]", "[\(a)], encrypt_key: \(b)"] {
+        for value in ["", "[]", "['']", "[null]", ",", "[\(a)x]", "[\(a), \(a)]", "[\(a)], encrypt_key: \(b)"] {
             let error = #expect(throws: ConfigurationError.self) {
                 try settings("allow_clear: true, encrypt_keys: \(value)")
             }

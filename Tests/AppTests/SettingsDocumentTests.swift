@@ -10,8 +10,10 @@ struct SettingsDocumentTests {
     @Test("configs/reference.yaml has every setting with its default and its explanation")
     func reference() throws {
         var text = """
-            # Every setting with its default. All are optional; unknown keys are errors. A key without a value, or with null, is not given. The
-            # settings that keep others out need an explicit null: there an empty value is an error. Flags override the file.
+            # Every setting with its default. All are optional; unknown keys are errors. Flags override the file.
+            # A key without a value, or with null, is not given. The settings that keep others out need an explicit null: there an
+            # empty value is an error. Seconds may also be written 500ms, 1m30s or 7d. ${NAME} and ${NAME:-default} in a value come
+            # from the environment.
 
             """
         var path: [Substring] = []

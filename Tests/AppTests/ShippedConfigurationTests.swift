@@ -70,6 +70,36 @@ struct ShippedConfigurationTests {
         #expect(Set(seen).count == seen.count, "\(seen)")
     }
 
+    @Test("Every shipped file works over every transport with only its kind changed")
+    func changedKind() throws {
+        func content(_ path: String) throws -> String {
+            try String(contentsOf: configs.appending(path: path), encoding: .utf8)
+        }
+        /// The block below `header` in a file for Compose or Kubernetes.
+        func block(_ path: String, _ header: String) throws -> String {
+            let lines = try content(path).split(separator: "\n").drop { !$0.hasSuffix(header) }.dropFirst()
+            return lines.prefix { $0.hasPrefix("    ") }.joined(separator: "\n")
+        }
+        var texts = try FileManager.default.contentsOfDirectory(atPath: configs.path).map(content)
+        texts += [try block("../deploy/compose.yaml", "content: |"), try block("../deploy/kubernetes.yaml", "yaml: |")]
+        texts.append(
+            try content("../deploy/debian/config.yaml").replacing("\n#cluster:", with: "\ncluster:\n  seeds: []"))
+        texts.append(originalText.replacing("node:\n", with: "node:\n  transport:\n    kind: udp\n"))
+        for text in texts {
+            let before = try readSettings(text)
+            let kind = try #require(before.transport, "\(text)").kind
+            for plugin in transports.plugins where plugin.kind != kind {
+                var expected = before
+                expected.transport = plugin
+                expected.cluster.transportValues = [:]
+                var changed = try readSettings(text.replacing("kind: \(kind)", with: "kind: \(plugin.kind)"))
+                #expect(changed.settings.warnings.count == before.cluster.transportValues.count)
+                changed.settings.warnings = []
+                #expect(changed == expected, "\(text)")
+            }
+        }
+    }
+
     /// The file is generated from `SettingsTable`, so this test holds the table's defaults equal to those of `Settings`.
     @Test("The reference file says what the defaults are")
     func referenceFile() throws {

@@ -24,7 +24,8 @@ struct CheckConfigCommand: AsyncParsableCommand {
     func run() async throws {
         let settings = try Settings.resolve(flags.values.merging(["config": file]) { $1 }, transports: .current)
         let logger = Logger(label: "auto-cluster-sync") { LineLogHandler(label: $0, writer: .standardError) }
-        logger.noteExposedFile(of: settings)
+        logger.noteWarnings(of: settings)
+        logger.noteMissingDirectory(of: settings)
         try await Blocking.run {
             try HTTPCredentials(settings.http, logger: logger).warnOfExposure()
             _ = try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }

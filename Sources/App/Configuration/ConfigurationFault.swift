@@ -13,15 +13,18 @@ struct ConfigurationFault: Error, Equatable, CustomStringConvertible {
     }
 
     /// Prepares a text from the configuration for a message: short, on one line, in quotes.
-    static func quoted(_ text: String) -> String {
+    static func quoted(_ text: String) -> String { "\"\(shortened(text))\"" }
+
+    /// The same without the quotes. Characters that cannot be seen are written as escapes.
+    static func shortened(_ text: String) -> String {
         let limit = 60
         var shown = ""
         for scalar in text.unicodeScalars.prefix(limit) {
-            shown +=
-                scalar.properties.generalCategory == .control
-                ? "\\u{\(String(scalar.value, radix: 16))}" : String(scalar)
+            let isHidden =
+                scalar.properties.generalCategory == .control || scalar.isInvisible || scalar == TextDecoder.invalid
+            shown += isHidden ? "\\u{\(String(scalar.value, radix: 16))}" : String(scalar)
         }
-        return "\"\(shown)\(text.unicodeScalars.count > limit ? "…" : "")\""
+        return shown + (text.unicodeScalars.count > limit ? "…" : "")
     }
 }
 
@@ -31,11 +34,15 @@ struct ConfigurationError: Error, Equatable, CustomStringConvertible {
     var path: String?
     var faults: [ConfigurationFault]
 
-    /// One line for each fault.
+    static let maximumShownCount = 20
+
+    /// One line for each of the first faults, and one with the number of all if there are more.
     var description: String {
-        faults.map { fault in
+        var lines = faults.prefix(Self.maximumShownCount).map { fault in
             guard let path, !fault.location.hasPrefix("-") else { return fault.description }
             return "\(path): \(fault)"
-        }.joined(separator: "\n")
+        }
+        if faults.count > lines.count { lines.append("These are the first \(lines.count) of \(faults.count) faults.") }
+        return lines.joined(separator: "\n")
     }
 }

@@ -4,22 +4,15 @@ internal import Glibc
 enum ConfigurationFile {
     static let maximumBytes = 1 << 20
 
-    /// The whole text, and whether every user of the machine may read the file. Throws if the file is not UTF-8. Opens
-    /// nothing else, and creates nothing.
+    /// The whole text, and whether every user of the machine may read the file. Opens nothing else, and creates
+    /// nothing. Blocks.
     static func read(_ path: String) throws(ConfigurationError) -> (text: String, isReadableByAll: Bool) {
-        func fault(_ message: String) -> ConfigurationError {
-            ConfigurationError(path: path, faults: [ConfigurationFault(location: "", message: message)])
-        }
-        let file: SmallFile
         do throws(SmallFile.Failure) {
-            file = try SmallFile(path, maximumBytes: maximumBytes)
+            let file = try SmallFile(path, maximumBytes: maximumBytes)
+            return (file.text, file.isReadableByAll)
         } catch {
-            throw fault(error.description)
+            throw ConfigurationError(path: path, faults: [ConfigurationFault(location: "", message: error.description)])
         }
-        guard let text = String(validating: file.bytes, as: UTF8.self) else {
-            throw fault("expected UTF-8, found other bytes")
-        }
-        return (text, file.isReadableByAll)
     }
 
     /// The host name of this machine, cut to the length of a node name; `node` if the machine has no usable name.

@@ -11,8 +11,24 @@ struct Setting: Sendable {
     /// The file has one text for the setting, or a list of texts.
     enum Form: Sendable {
         case single
-        /// `noun` is the end of the message "a list of up to 256 …". `clear` sets an empty list.
-        case list(maximum: Int, noun: String, clear: @Sendable (inout SettingsDraft) -> Void)
+        case list(List)
+    }
+
+    struct List: Sendable {
+        let maximum: Int
+        /// The end of the message "a list of up to 256 …".
+        let noun: String
+        /// Sets an empty list.
+        let clear: @Sendable (inout SettingsDraft) -> Void
+
+        /// The values in one text, as a flag or a variable has them: between commas or blanks. A text without any is
+        /// its own only item, which the rule refuses.
+        static func items(in text: String) -> [String] {
+            let items = text.split { $0 == "," || $0.isWhitespace }.map(String.init)
+            return items.isEmpty ? [text] : items
+        }
+
+        func refusal(found: String) -> String { "expected a list of up to \(maximum) \(noun), found \(found)" }
     }
 
     /// The place in the file, such as `node.http.port`.
@@ -32,14 +48,16 @@ struct Setting: Sendable {
     struct Rule: Sendable {
         let expectation: String
         let noun: String
-        let isNumber: Bool
+        let isSecret: Bool
+        let isSecretsPath: Bool
         let isEmptyAbsent: Bool
         let isGuard: Bool
         let refusal: @Sendable (String) -> String
 
         init(_ rule: ValueRule<some Sendable>) {
             (expectation, noun) = (rule.expectation, rule.noun)
-            (isNumber, isEmptyAbsent, isGuard) = (rule.isNumber, rule.isEmptyAbsent, rule.isGuard)
+            (isSecret, isEmptyAbsent, isGuard) = (rule.isSecret, rule.isEmptyAbsent, rule.isGuard)
+            isSecretsPath = rule.isSecretsPath
             refusal = rule.refusal
         }
     }
@@ -54,7 +72,7 @@ extension Setting {
         self.init(
             key: key, flag: flag, standard: standard, help: help, form: .single, rule: Rule(rule)
         ) { text, draft in
-            guard let value = rule.parse(text) else { return false }
+            guard let value = rule.read(text) else { return false }
             set(&draft, value)
             return true
         }
@@ -62,14 +80,14 @@ extension Setting {
 
     /// A list of up to `maximum` values.
     static func list<Value: Sendable>(
-        _ key: String, upTo maximum: Int, _ noun: String, _ rule: ValueRule<Value>, _ help: String,
-        _ path: any WritableKeyPath<SettingsDraft, [Value]?> & Sendable
+        _ key: String, flag: String? = nil, upTo maximum: Int, _ noun: String, _ rule: ValueRule<Value>,
+        _ help: String, _ path: any WritableKeyPath<SettingsDraft, [Value]?> & Sendable
     ) -> Self {
         Setting(
-            key: key, flag: nil, standard: rule.isGuard ? "null" : "", help: help,
-            form: .list(maximum: maximum, noun: noun) { $0[keyPath: path] = [] }, rule: Rule(rule)
+            key: key, flag: flag, standard: rule.isGuard ? "null" : "", help: help,
+            form: .list(List(maximum: maximum, noun: noun) { $0[keyPath: path] = [] }), rule: Rule(rule)
         ) { text, draft in
-            guard let value = rule.parse(text) else { return false }
+            guard let value = rule.read(text) else { return false }
             draft[keyPath: path, default: []].append(value)
             return true
         }

@@ -1,4 +1,3 @@
-internal import Operations
 internal import TransportKit
 
 /// Checks settings that depend on each other.
@@ -30,16 +29,8 @@ struct SettingRelations {
         for key in ["cluster.encrypt_key", "cluster.encrypt_keys"] where lines[key] != nil {
             faultInFile(SettingsDraft.keyFileSetting, "expected either this or \(key), found both")
         }
-        guard let plugin = draft.olderTransport, let section = plugin.olderSection else { return }
-        let key = "node.\(section).bind_addr"
-        if draft.bindAddress != nil {
-            faultInFile(key, "expected either this or node.transport.bind_addr, found both")
-        } else if let found = draft.transport, found != plugin {
-            faultInFile(
-                key,
-                "expected node.transport.kind \(plugin.kind) with it, found \(found.kind); use node.transport.bind_addr"
-            )
-        }
+        guard let section = draft.olderTransport?.olderSection, draft.bindAddress != nil else { return }
+        faultInFile("node.\(section).bind_addr", "expected either this or node.transport.bind_addr, found both")
     }
 
     /// Compares the older and the newer flag for the bind address. If both are given, they must agree.
@@ -50,32 +41,31 @@ struct SettingRelations {
         faults.append(ConfigurationFault(location: SettingsTable.bindFlag, message: message))
     }
 
-    /// Checks the settings that only one transport has. They need that transport, and their addresses must differ from
-    /// the bind address.
+    /// Checks the settings that only one transport has. Their addresses must differ from the bind address.
     ///
-    /// - Parameter found: the faults so far. If the kind of the transport could not be read, the settings are not
-    ///   compared with it.
-    mutating func checkTransport(_ draft: SettingsDraft, faults found: [ConfigurationFault]) {
-        let kind = "node.transport.kind"
-        let isKindUnknown = found.contains {
-            $0.location.isEmpty || kind.hasPrefix($0.location) || $0.location.isSame(as: "-transport")
-        }
-        for option in table.transports.options {
-            guard let value = draft.cluster.transportValues[option.name] else { continue }
-            if !isKindUnknown, let refusal = table.transports.refusal(of: option, with: draft.transport) {
-                fault(option, refusal)
-            } else if case .address(let address) = value, address.port != 0, address == draft.bindAddress {
-                fault(option, "expected another address than bind_addr, found \(address)")
+    /// Those of another transport are dropped with a warning, so that `kind` alone changes the transport.
+    mutating func checkTransport(_ draft: inout SettingsDraft) {
+        let chosen = draft.transport ?? table.transports.standard
+        for plugin in table.transports.plugins {
+            for option in plugin.options {
+                guard let value = draft.cluster.transportValues[option.name] else { continue }
+                if plugin != chosen {
+                    draft.cluster.transportValues[option.name] = nil
+                    let message = "ignored, since only \(plugin.kind) has it and the transport is \(chosen.kind)"
+                    draft.settings.warnings.append(fault(option, message))
+                } else if case .address(let address) = value, address.port != 0, address == draft.bindAddress {
+                    faults.append(fault(option, "expected another address than bind_addr, found \(address)"))
+                }
             }
         }
     }
 
-    private mutating func fault(_ option: TransportOption, _ message: String) {
-        if flags[option.flag] != nil {
-            faults.append(ConfigurationFault(location: "-\(option.flag)", message: message))
-        } else {
-            faultInFile("node.transport.\(option.name)", message)
+    private func fault(_ option: TransportOption, _ message: String) -> ConfigurationFault {
+        guard flags[option.flag] == nil else {
+            return ConfigurationFault(location: "-\(option.flag)", message: message)
         }
+        let key = "node.transport.\(option.name)"
+        return ConfigurationFault(location: key, line: lines[key], message: message)
     }
 
     /// Does nothing if the file does not have the setting.

@@ -37,15 +37,14 @@ extension Settings {
 
 extension SettingsDraft {
     /// Reads the text of a file, then the flags, and checks the settings that depend on each other.
-    init(yaml text: String, flags: [String: String] = [:], transports: TransportRegistry) throws(ConfigurationError) {
+    init(
+        yaml text: String, flags: [String: String] = [:], transports: TransportRegistry,
+        variables: @escaping Interpolation.Variables = Environment.content
+    ) throws(ConfigurationError) {
         let table = SettingsTable(transports)
         self.init(transports: transports)
-        var reader = SettingsReader(table)
+        var reader = SettingsReader(table, variables: variables)
         reader.read(text, into: &self)
-        isFileSecret = [
-            "node.http.token", "node.http.admin_token", "node.transport.rpc_auth", "cluster.encrypt_key",
-            "cluster.encrypt_keys",
-        ].contains { reader.lines[$0] != nil }
         var relations = SettingRelations(table: table, lines: reader.lines, flags: flags)
         relations.checkFile(self)
         // The older section of a transport also chooses that transport.
@@ -56,7 +55,7 @@ extension SettingsDraft {
         let flagFaults = read(flags, by: table)
         relations.checkFlags(self)
         bindAddress = bindAddress ?? olderBindAddress ?? bindAddressOfFile
-        relations.checkTransport(self, faults: reader.faults + flagFaults)
+        relations.checkTransport(&self)
 
         let relationFaults = relations.faults
         let faultsOfFile = (reader.faults + relationFaults.filter { $0.line != nil }).enumerated()
@@ -71,8 +70,18 @@ extension SettingsDraft {
             guard let flag = setting.flag, let text = flags[flag], !(text.isEmpty && setting.rule.isEmptyAbsent) else {
                 continue
             }
-            if !setting.accept(text, &self) {
-                faults.append(ConfigurationFault(location: "-\(flag)", message: setting.rule.refusal(text)))
+            var items = [text]
+            if case .list(let list) = setting.form {
+                items = Setting.List.items(in: text)
+                guard items.count <= list.maximum else {
+                    faults.append(
+                        ConfigurationFault(location: "-\(flag)", message: list.refusal(found: "\(items.count)")))
+                    continue
+                }
+                list.clear(&self)
+            }
+            for item in items where !setting.accept(item, &self) {
+                faults.append(ConfigurationFault(location: "-\(flag)", message: setting.rule.refusal(item)))
             }
         }
         return faults

@@ -123,6 +123,8 @@ struct Settings: Sendable, Equatable {
     var logLevel = Logger.Level.info
     /// The path of the configuration or its key file, if it has a secret and every user of this machine may read it.
     var exposedFile: String?
+    /// Settings that are ignored, or that may not mean what their author thinks.
+    var warnings: [ConfigurationFault] = []
     var nodeName: String
     var http = HTTP()
     var database = Database()

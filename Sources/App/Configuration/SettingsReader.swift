@@ -1,18 +1,21 @@
 internal import Operations
-internal import Yams
 
 /// Reads the text of a configuration file by the table of settings, and collects every fault.
 ///
 /// The reader does not visit anything below an unknown key.
 struct SettingsReader {
     private let table: SettingsTable
+    private let variables: Interpolation.Variables
     private(set) var faults: [ConfigurationFault] = []
     /// The settings that the file gives, with their lines from 1. A key that is `null` is not given.
     private(set) var lines: [String: Int] = [:]
     /// Guards that may stand without a value in this file.
     private var placeholders: Set<String> = []
 
-    init(_ table: SettingsTable) { self.table = table }
+    init(_ table: SettingsTable, variables: @escaping Interpolation.Variables) {
+        self.table = table
+        self.variables = variables
+    }
 
     /// An empty file, and one with comments only, gives no settings.
     mutating func read(_ text: String, into draft: inout SettingsDraft) {
@@ -28,88 +31,166 @@ struct SettingsReader {
     /// The reference file of version 0.1 has these guards without values, and so have its copies. Such a file has both
     /// `token` and `tokens_file`, and neither as `null`. A template for later versions cannot: it would fail with its
     /// variables set too, since the two exclude each other.
-    private static func placeholders(in root: Node) -> Set<String> {
+    private static func placeholders(in root: YAMLNode) -> Set<String> {
         let tokens = ["token", "tokens_file"]
         let http = root["node"]?["http"]
-        guard tokens.allSatisfy({ http?[$0].map { $0.isEmpty || !$0.isAbsent } ?? false }) else { return [] }
+        guard tokens.allSatisfy({ http?[$0].map { $0.text == "" || !$0.isAbsent } ?? false }) else { return [] }
         return Set((tokens + ["tls.cert", "tls.key", "tls.client_ca"]).map { "node.http.\($0)" })
     }
 
-    private mutating func read(_ node: Node, at path: String, into draft: inout SettingsDraft) {
-        if let setting = table.settings.first(where: { $0.key.isSame(as: path) }) {
-            switch setting.form {
-            case .single: readValue(node, setting, at: path, into: &draft)
-            case .list(let maximum, let noun, let clear):
-                guard !node.isAbsent || setting.rule.isGuard && node.isEmpty else { return }
-                lines[path] = node.mark?.line ?? 0
-                let expectation = "a list of up to \(maximum) \(noun)"
-                guard case .sequence(let elements) = node else {
-                    return fault(node, path, "expected \(expectation), found \(node.kind)")
-                }
-                guard elements.count <= maximum else {
-                    return fault(node, path, "expected \(expectation), found \(elements.count)")
-                }
-                clear(&draft)
-                for (index, element) in elements.enumerated() {
-                    let path = "\(path)[\(index)]"
-                    if element.isAbsent { fault(element, path, "expected \(setting.rule.expectation), found nothing") }
-                    readValue(element, setting, at: path, into: &draft)
-                }
-            }
-        } else if !node.isAbsent {
-            readSection(node, at: path, into: &draft)
+    private mutating func read(_ node: YAMLNode, at path: String, into draft: inout SettingsDraft) {
+        // `transport: zmq` is short for `transport: {kind: zmq}`.
+        let key = path == "node.transport" && node.text != nil ? "node.transport.kind" : path
+        guard let setting = table.settings.first(where: { $0.key.isSame(as: key) }) else {
+            return readSection(node, at: path, into: &draft)
         }
+        let faultCount = faults.count
+        var isGiven = false
+        switch setting.form {
+        case .single:
+            guard let value = value(of: node, setting, at: path) else { break }
+            accept([value.text], of: value, node, setting, at: path, into: &draft)
+            isGiven = true
+        case .list(let list):
+            isGiven = readList(node, setting, list, at: path, into: &draft)
+        }
+        if isGiven || faults.count > faultCount && !node.isAbsent { lines[key] = node.line }
     }
 
     /// Unknown and repeated keys are faults.
-    private mutating func readSection(_ node: Node, at path: String, into draft: inout SettingsDraft) {
+    private mutating func readSection(_ node: YAMLNode, at path: String, into draft: inout SettingsDraft) {
+        if let flaw = node.flaw { return fault(node, path, flaw) }
+        guard !node.isAbsent else { return }
         let prefix = path.isEmpty ? "" : path + "."
         let names = table.names(below: prefix)
-        guard case .mapping(let mapping) = node else {
-            return fault(node, path, "expected a mapping with \(names.joined(separator: ", ")), found \(node.kind)")
+        let expectation = names.joined(separator: ", ")
+        guard case .mapping(let entries) = node.content else {
+            let hint = node.text?.contains(":") == true ? Self.colonHint : ""
+            return fault(node, path, "expected a mapping with \(expectation), found \(node.kind)\(hint)")
         }
-        for (key, node) in mapping {
-            guard case .scalar(let scalar) = key else {
+        let lastIndices = Dictionary(entries.enumerated().map { ($1.key.text, $0) }) { $1 }
+        for (index, (key, value)) in entries.enumerated() {
+            guard let name = key.text else {
                 fault(key, path, "expected a name as key, found \(key.kind)")
                 continue
             }
-            if scalar.string.unicodeScalars.first == YAMLDocument.duplicateMark {
-                let name = ConfigurationFault.name(YAMLDocument.unmarked(scalar.string))
-                fault(key, prefix + name, "expected once, found again below")
-            } else if let known = names.first(where: { $0.isSame(as: scalar.string) }) {
-                read(node, at: prefix + known, into: &draft)
-            } else {
-                let name = ConfigurationFault.name(scalar.string)
-                fault(key, prefix + name, "unknown key; expected one of \(names.joined(separator: ", "))")
+            // After a colon without a space the value is part of the key, and it may be a secret.
+            let location = prefix + ConfigurationFault.shortened(String(name.prefix { $0 != ":" }))
+            if let flaw = key.flaw {
+                fault(key, location, flaw)
+            } else if lastIndices[name] != index {
+                fault(key, location, "expected once, found again below")
+            } else if let known = names.first(where: { $0.isSame(as: name) }) {
+                read(value, at: prefix + known, into: &draft)
+            } else if !path.isEmpty || !Self.isTemplate(name, value) {
+                fault(key, location, "unknown key; expected one of \(expectation)\(hint(forUnknown: name, value))")
             }
         }
     }
 
-    private mutating func readValue(
-        _ node: Node, _ setting: Setting, at path: String, into draft: inout SettingsDraft
-    ) {
-        let rule = setting.rule
-        if rule.isGuard, node.isEmpty, !(node.isAbsent && placeholders.contains(path)) {
-            if !node.isAbsent { lines[path] = node.mark?.line ?? 0 }
-            return fault(node, path, "expected \(rule.expectation), or null for none, found nothing")
-        }
-        guard !node.isAbsent else { return }
-        guard case .scalar(let scalar) = node else {
-            lines[path] = node.mark?.line ?? 0
-            return fault(node, path, "expected \(rule.expectation), found \(node.kind)")
-        }
-        if scalar.string.isEmpty, rule.isEmptyAbsent { return }
-        lines[path] = node.mark?.line ?? 0
-        if rule.isNumber, scalar.style != .plain {
-            fault(
-                node, path, "expected \(rule.expectation), found the text \(ConfigurationFault.quoted(scalar.string))")
-        } else if !setting.accept(scalar.string, &draft) {
-            fault(node, path, rule.refusal(scalar.string))
-        }
+    /// Whether an unknown key at the top only holds values for aliases. Compose has the same rule for `x-`.
+    private static func isTemplate(_ name: String, _ value: YAMLNode) -> Bool {
+        name.hasPrefix("x-") || value.isAliased && value.text == nil
     }
 
-    private mutating func fault(_ node: Node, _ path: String, _ message: String) {
-        faults.append(ConfigurationFault(location: path, line: node.mark?.line, message: message))
+    private static let colonHint = "; a space must follow the colon of a key"
+
+    private func hint(forUnknown name: String, _ value: YAMLNode) -> String {
+        if name.contains(":") { return Self.colonHint }
+        if name.contains("${") { return "; only values take variables" }
+        return value.isAliased ? "; a key at the top that begins with x- may hold anchors" : ""
+    }
+
+    /// Reads a list, or a single text in its place. Returns whether the file gives the setting.
+    private mutating func readList(
+        _ node: YAMLNode, _ setting: Setting, _ list: Setting.List, at path: String, into draft: inout SettingsDraft
+    ) -> Bool {
+        var elements = [(node: node, path: path)]
+        var isGiven = false
+        if case .list(let nodes) = node.content, node.flaw == nil {
+            elements = nodes.enumerated().map { ($1, "\(path)[\($0)]") }
+            isGiven = true
+        } else if case .mapping = node.content {
+            fault(node, path, list.refusal(found: node.kind))
+            return true
+        }
+        var count = elements.count
+        var values: [(value: Interpolation, items: [String], node: YAMLNode, path: String)] = []
+        for (element, path) in elements where count <= list.maximum {
+            if isGiven, element.isAbsent {
+                fault(element, path, "expected \(setting.rule.expectation), found nothing")
+            } else if let value = value(of: element, setting, at: path) {
+                let items = Setting.List.items(in: value.text)
+                values.append((value, items, element, path))
+                count += items.count - 1
+            }
+        }
+        guard count <= list.maximum else {
+            fault(node, path, list.refusal(found: "\(count)"))
+            return true
+        }
+        guard isGiven || !values.isEmpty else { return false }
+        list.clear(&draft)
+        for (value, items, node, path) in values { accept(items, of: value, node, setting, at: path, into: &draft) }
+        return true
+    }
+
+    /// The text of a scalar with its variables replaced; `nil` if it gives no value, or has a fault.
+    private mutating func value(of node: YAMLNode, _ setting: Setting, at path: String) -> Interpolation? {
+        let rule = setting.rule
+        var message: String?
+        defer { if let message { fault(node, path, message) } }
+        guard node.flaw == nil, case .scalar(let written, let isPlain) = node.content else {
+            message = node.flaw ?? "expected \(rule.expectation), found \(node.kind)"
+            return nil
+        }
+        let value: Interpolation
+        do {
+            value = try Interpolation(written, variables: variables)
+        } catch {
+            message = error.message
+            return nil
+        }
+        // Only the file itself can say null, so no variable switches a guard off.
+        if isPlain, value.names.isEmpty, YAMLNode.nullSpellings.contains(value.text) { return nil }
+        guard value.text.isEmpty else { return value }
+        if let name = value.names.first {
+            // Compose passes an unset variable on as an empty one, and an empty host would be every interface.
+            message = "the environment variable \(name) is empty; set it, or write ${\(name):-default}"
+        } else if rule.isGuard, !(node.isAbsent && placeholders.contains(path)) {
+            message = "expected \(rule.expectation), or null for none, found nothing"
+        } else if written.isEmpty, !isPlain, !rule.isEmptyAbsent {
+            return value
+        }
+        return nil
+    }
+
+    /// Puts the `items` of a value into the draft. No message shows the content of a variable.
+    private mutating func accept(
+        _ items: [String], of value: Interpolation, _ node: YAMLNode, _ setting: Setting, at path: String,
+        into draft: inout SettingsDraft
+    ) {
+        let rule = setting.rule
+        let origin = "the value with \(value.names.prefix(3).map { "${\($0)}" }.joined(separator: ", "))"
+        let hint = "$NAME and $(NAME) are not replaced; write ${NAME} for an environment variable"
+        for item in items {
+            if !setting.accept(item, &draft) {
+                let refusal =
+                    value.names.isEmpty
+                    ? rule.refusal(item) : "expected \(rule.expectation), found \(origin), which is not shown"
+                fault(node, path, value.hasOtherSyntax ? "\(refusal); \(hint)" : refusal)
+            } else if rule.isSecretsPath, !value.names.isEmpty, SmallFile.isMissing(item.trimmed(of: \.isLineEnd)) {
+                // The variable may hold the secret itself, and the message for a missing file would show it.
+                fault(node, path, "expected the path of a file, found \(origin), which names none and is not shown")
+            } else if value.hasOtherSyntax {
+                draft.settings.warnings.append(ConfigurationFault(location: path, line: node.line, message: hint))
+            }
+        }
+        if rule.isSecret, value.names.isEmpty { draft.isFileSecret = true }
+    }
+
+    private mutating func fault(_ node: YAMLNode, _ path: String, _ message: String) {
+        faults.append(ConfigurationFault(location: path, line: node.line, message: message))
     }
 }
 
@@ -124,32 +205,4 @@ extension SettingsTable {
         }
         return names
     }
-}
-
-extension Node {
-    /// Whether the value is empty or a spelling of `null`. Then the key counts as missing.
-    fileprivate var isAbsent: Bool {
-        guard case .scalar(let scalar) = self, scalar.style == .plain else { return false }
-        return ["", "~", "null", "Null", "NULL"].contains(scalar.string)
-    }
-
-    /// Whether there is no text after the key, or none between its quotes.
-    fileprivate var isEmpty: Bool {
-        guard case .scalar(let scalar) = self else { return false }
-        return scalar.string.isEmpty
-    }
-
-    fileprivate var kind: String {
-        switch self {
-        case .scalar(let scalar): scalar.string.isEmpty ? "nothing" : "a single value"
-        case .mapping: "a mapping"
-        case .sequence: "a list"
-        case .alias: "an alias"
-        }
-    }
-}
-
-extension ConfigurationFault {
-    /// Prepares a key for a message: short, and on one line.
-    fileprivate static func name(_ key: String) -> String { String(quoted(key).dropFirst().dropLast()) }
 }

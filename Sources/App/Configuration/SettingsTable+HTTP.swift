@@ -27,7 +27,7 @@ extension SettingsTable {
                     + "with it or without."
             ) { $0.settings.http.basePath = $1 },
             Setting(
-                "node.http.admin", .address(ports: 0...UInt16.max),
+                "node.http.admin", .address(ports: 0...UInt16.max, schemes: ["tcp", "http"]),
                 "host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, "
                     + "without TLS and tokens: bind it where only probes and scrapes reach it. The first listener serves them too."
             ) { $0.settings.http.adminAddress = $1 },
@@ -37,14 +37,14 @@ extension SettingsTable {
                     + "A second signal ends the wait."
             ) { $0.settings.http.drain = $1 },
             Setting(
-                "node.http.tls.cert", .path.asGuard, default: "null",
+                "node.http.tls.cert", .secretsPath, default: "null",
                 "The node's certificate. Certificates that lead from it to a root may follow in the file."
             ) { $0.certificate = $1 },
-            Setting("node.http.tls.key", .path.asGuard, default: "null", "The certificate's key, not encrypted.") {
+            Setting("node.http.tls.key", .secretsPath, default: "null", "The certificate's key, not encrypted.") {
                 $0.certificateKey = $1
             },
             Setting(
-                "node.http.tls.client_ca", .path.asGuard, default: "null",
+                "node.http.tls.client_ca", .secretsPath, default: "null",
                 "With this file, clients need a certificate that one of the file's certificates has signed."
             ) { $0.clientCA = $1 },
             Setting(
@@ -53,8 +53,8 @@ extension SettingsTable {
                     + "has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at the end."
             ) { $0.token = $1 },
             Setting(
-                "node.http.tokens_file", .path.asGuard, default: "null",
-                "A file with up to 100 such tokens, one a line, in place of token. Blank lines and lines that begin with # are ignored. SIGHUP "
+                "node.http.tokens_file", .secretsPath, default: "null",
+                "A file with up to 100 such tokens, one a line, in place of token. Blank lines and comments with # are ignored. SIGHUP "
                     + "makes the node read the file again."
             ) { $0.tokensFile = $1 },
             Setting(
@@ -63,25 +63,25 @@ extension SettingsTable {
                     + "answer only over loopback. Set one if a proxy runs on the machine of the node."
             ) { $0.settings.http.adminTokens = .token($1) },
             Setting(
-                "node.http.admin_tokens_file", .path.asGuard, default: "null",
+                "node.http.admin_tokens_file", .secretsPath, default: "null",
                 "A file like tokens_file, in place of admin_token."
             ) { $0.settings.http.adminTokens = .file($1) },
         ] + limits
 
     private static let limits = [
         Setting(
-            "node.http.limits.header_bytes", .count(1024...1 << 20), default: "65536",
+            "node.http.limits.header_bytes", .bytes(1024...1 << 20), default: "65536",
             "All header fields of a request together: 1024 to 1048576 bytes."
         ) { $0.settings.http.limits.maximumHeaderBytes = $1 },
         Setting(
-            "node.http.limits.header_field_bytes", .count(1024...1 << 20), default: "16384",
+            "node.http.limits.header_field_bytes", .bytes(1024...1 << 20), default: "16384",
             "One header field: 1024 to 1048576 bytes."
         ) { $0.settings.http.limits.maximumHeaderFieldBytes = $1 },
         Setting("node.http.limits.header_count", .count(16...1000), default: "100", "Header fields: 16 to 1000.") {
             $0.settings.http.limits.maximumHeaderCount = $1
         },
         Setting(
-            "node.http.limits.body_bytes", .count(1024...16 << 20), default: "65536",
+            "node.http.limits.body_bytes", .bytes(1024...16 << 20), default: "65536",
             "The body of a request: 1024 to 16777216 bytes. A todo takes 7 KiB at most."
         ) { $0.settings.http.limits.maximumBodyBytes = $1 },
         Setting(

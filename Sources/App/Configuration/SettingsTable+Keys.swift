@@ -5,7 +5,7 @@ extension SettingsTable {
     /// The settings of a keyring.
     static let keys = [
         Setting(
-            SettingsDraft.keyFileSetting, .path.asGuard, default: "null",
+            SettingsDraft.keyFileSetting, .secretsPath, default: "null",
             "A file with the key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at the start."
         ) { $0.keyFile = $1 },
         Setting.list(
@@ -24,31 +24,33 @@ extension SettingsTable {
 extension ValueRule<Keyring.Entry> {
     fileprivate static var keyringEntry: Self {
         Self(expectation: "clear, or \(ValueRule<ClusterKey>.clusterKey.expectation)", isSecret: true, isGuard: true) {
-            $0 == KeyName.clear.description ? .clear : ClusterKey(base64: $0).map(Keyring.Entry.sealed)
+            $0.lowercased() == KeyName.clear.description ? .clear : ClusterKey(base64: $0).map(Keyring.Entry.sealed)
         }
     }
 }
 
 extension SettingsDraft {
     static let keyFileSetting = "cluster.encrypt_key_file"
-    /// A key has 44 characters. The rest is room for blanks around it.
-    static let maxKeyFileBytes = 1_024
+    /// A key has 44 characters. The rest is room for comments.
+    static let maxKeyFileBytes = 64 << 10
 
     /// Takes the cluster key from `keyFile`. Returns the path if every user of the machine may read the file. Blocks.
     mutating func readKeyFile() throws(ConfigurationFault) -> String? {
         guard let path = keyFile else { return nil }
+        func fault(_ message: String) -> ConfigurationFault {
+            ConfigurationFault(location: Self.keyFileSetting, message: "\(path): \(message)")
+        }
         let file: SmallFile
         do throws(SmallFile.Failure) {
             file = try SmallFile(path, maximumBytes: Self.maxKeyFileBytes)
         } catch {
-            throw ConfigurationFault(location: Self.keyFileSetting, message: "\(path): \(error.description)")
+            throw fault(error.description)
         }
         let rule = ValueRule<ClusterKey>.clusterKey
-        let words = String(decoding: file.bytes, as: UTF8.self).split(whereSeparator: { $0.isWhitespace })
-        let text: String = words.joined(separator: " ")
-        guard let key = rule.parse(text) else {
-            throw ConfigurationFault(location: Self.keyFileSetting, message: "\(path): \(rule.refusal(of: text))")
-        }
+        let lines = SecretLine.all(in: file.text)
+        guard let line = lines.first else { throw fault("it holds no key") }
+        guard let key = rule.parse(line.text) else { throw fault(line.refusal(by: rule)) }
+        guard lines.count == 1 else { throw fault("expected one key, found more in line \(lines[1].number)") }
         cluster.encryptKey = key
         return file.isReadableByAll ? path : nil
     }

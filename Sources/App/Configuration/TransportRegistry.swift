@@ -24,13 +24,14 @@ struct TransportRegistry: Sendable {
     /// The options of all transports.
     var options: [TransportOption] { plugins.flatMap(\.options) }
 
-    /// The reason why the transport `plugin` (`nil`: the default) cannot have `option`; `nil`: it can.
-    func refusal(of option: TransportOption, with plugin: TransportPlugin?) -> String? {
-        let plugin = plugin ?? standard
-        guard !plugin.options.contains(where: { $0.name == option.name }) else { return nil }
-        let owner = plugins.first { $0.options.contains { $0.name == option.name } }
-        return "expected node.transport.kind \(owner?.kind ?? "") with it, found \(plugin.kind)"
+    /// The transport with this kind or alias, in any letter case.
+    func plugin(named name: String) -> TransportPlugin? {
+        let name = name.lowercased()
+        return plugins.first { $0.kind == name } ?? plugins.first { $0.aliases.contains(name) }
     }
+
+    /// The schemes that may stand before the address of a node. They do not choose the transport.
+    var schemes: [String] { ["tcp"] + kinds }
 }
 
 // The argument parser makes the commands by itself, and their flags and help texts depend on the registry. So the
@@ -59,10 +60,10 @@ extension TransportOption {
     /// The flag, without its dashes.
     var flag: String { String(name.map { $0 == "_" ? "-" : $0 }) }
 
-    var rule: ValueRule<TransportValue> {
+    func rule(schemes: [String]) -> ValueRule<TransportValue> {
         switch form {
         case .address:
-            let rule = ValueRule<HostAndPort>.address(ports: 0...UInt16.max)
+            let rule = ValueRule<HostAndPort>.address(ports: 0...UInt16.max, schemes: schemes)
             return ValueRule<TransportValue>(
                 expectation: rule.expectation, noun: rule.noun, isEmptyAbsent: rule.isEmptyAbsent
             ) { text in

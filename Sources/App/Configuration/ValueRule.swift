@@ -12,8 +12,6 @@ struct ValueRule<Value: Sendable>: Sendable {
     let expectation: String
     /// The word for the value in help texts, such as `host:port`.
     var noun = "value"
-    /// Whether the value is a number in the file. Then a text in quotes is not accepted.
-    var isNumber = false
     /// Whether messages must not show the value.
     var isSecret = false
     /// Whether an empty text means the same as no value.
@@ -21,7 +19,13 @@ struct ValueRule<Value: Sendable>: Sendable {
     /// Whether an empty value in the file is a fault, with or without quotes. Only `null` means that there is no value.
     /// Settings that keep others out need this: a template with an unset variable must not open the node to everyone.
     var isGuard = false
+    /// Whether the value names a file with credentials.
+    var isSecretsPath = false
     let parse: @Sendable (String) -> Value?
+
+    /// The value of a text. Line ends around it never count, since blocks and variables bring them along. Blanks around
+    /// it count only where they can be part of the value, as in a path.
+    func read(_ text: String) -> Value? { parse(text.trimmed(of: \.isLineEnd)) ?? parse(text.trimmed()) }
 
     /// The message for a `text` that `parse` refused.
     @Sendable func refusal(of text: String) -> String {
@@ -33,19 +37,16 @@ struct ValueRule<Value: Sendable>: Sendable {
 }
 
 extension ValueRule {
-    /// The same rule for a setting that keeps others out: see `isGuard`.
-    var asGuard: Self {
-        var rule = self
-        rule.isGuard = true
-        return rule
+    /// One of some words, in any letter case.
+    fileprivate static func word(_ expectation: String, noun: String = "value", _ words: [String: Value]) -> Self {
+        Self(expectation: expectation, noun: noun) { words[$0.lowercased()] }
     }
 }
 
 extension ValueRule<TransportPlugin> {
-    /// A kind of transport, spelled exactly as the transport spells it.
     static func transport(of transports: TransportRegistry) -> Self {
-        Self(expectation: "one of \(transports.kinds.joined(separator: ", "))", noun: "kind") { text in
-            transports.plugins.first { $0.kind.isSame(as: text) }
+        Self(expectation: "one of \(transports.kinds.joined(separator: ", "))", noun: "kind") {
+            transports.plugin(named: $0)
         }
     }
 }
@@ -64,15 +65,37 @@ extension ValueRule<String> {
         }
     }
 
+    /// `~/` is the home directory.
     static var path: Self {
-        Self(expectation: "the path of a file, 1 to 4096 bytes", noun: "file") { text in
-            (1...4096).contains(text.utf8.count) && !text.utf8.contains(0) ? text : nil
+        Self(expectation: "the path of a file, 1 to 4096 bytes in one line", noun: "file") { text in
+            let isPath = (1...4096).contains(text.utf8.count) && !text.utf8.contains { $0 == 0 || $0 == 10 }
+            return isPath ? Environment.expandingHome(in: text) : nil
         }
     }
 
+    /// The path of a file with credentials.
+    static var secretsPath: Self {
+        var rule = path
+        (rule.isGuard, rule.isSecretsPath) = (true, true)
+        return rule
+    }
+
+    /// Refuses the names that other programs take for more than a file. A node would make a file with such a name.
+    static var databasePath: Self {
+        Self(expectation: "the path of a file on a disk, 1 to 4096 bytes, not :memory: or a URI", noun: "file") {
+            text in
+            let name = text.lowercased()
+            let isSpecial = [":memory:", "file:", "sqlite:", "sqlite3:"].contains { name.hasPrefix($0) }
+            return isSpecial ? nil : path.parse(text)
+        }
+    }
+
+    /// `*` is every interface. An IPv6 address may have brackets.
     static var httpHost: Self {
         Self(expectation: "a host name or an address without a port", isEmptyAbsent: true) { text in
-            text.isHost(allowingIPv6: true) ? text : nil
+            if text.isHost(allowingIPv6: true) { return text }
+            guard text == "*" || text.hasPrefix("[") else { return nil }
+            return ValueRule<HostAndPort>.address(ports: 0...0).parse(text + ":0")?.host
         }
     }
 
@@ -90,7 +113,7 @@ extension ValueRule<String> {
             guard parts.count == 2, parts[1].hasPrefix("//"), let first = parts[0].utf8.first, first.isLetterOrDigit,
                 parts[0].utf8.allSatisfy({ $0.isLetterOrDigit || "+-.".utf8.contains($0) })
             else { return nil }
-            let authority = String(parts[1].dropFirst(2))
+            let authority = String(parts[1].dropFirst(2).dropLast(parts[1].hasSuffix("/") ? 1 : 0))
             guard let (host, port) = PeerAddress.split(authority) ?? PeerAddress.split(authority + ":0") else {
                 return nil
             }
@@ -123,74 +146,73 @@ extension ValueRule<String> {
 
 extension ValueRule<Bool> {
     static var flag: Self {
-        Self(expectation: "true or false") { text in
-            switch text {
-            case "true": true
-            case "false": false
-            default: nil
-            }
-        }
+        word(
+            "true or false",
+            [
+                "true": true, "yes": true, "y": true, "on": true, "1": true,
+                "false": false, "no": false, "n": false, "off": false, "0": false,
+            ])
     }
 }
 
 extension ValueRule<Logger.Level> {
     static var logLevel: Self {
-        let levels: [(String, Logger.Level)] = [
-            ("debug", .debug), ("info", .info), ("warn", .warning), ("error", .error),
-        ]
-        return Self(expectation: "one of debug, info, warn, error") { text in levels.first { $0.0.isSame(as: text) }?.1
-        }
+        word(
+            "one of debug, info, warn, error", noun: "level",
+            ["debug": .debug, "info": .info, "warn": .warning, "warning": .warning, "error": .error])
     }
 }
 
 extension ValueRule<StoreConfiguration.Synchronous> {
-    static var synchronous: Self {
-        Self(expectation: "one of full, normal") { StoreConfiguration.Synchronous(rawValue: $0) }
-    }
+    static var synchronous: Self { word("one of full, normal", ["full": .full, "normal": .normal]) }
 }
 
 extension ValueRule<UInt16> {
     static var port: Self {
-        // A text in quotes is accepted too, since templates put quotes around everything.
         Self(expectation: "a port from 0 to 65535 (0: any free one)", noun: "port") { text in
-            text.isDecimal ? UInt16(text) : nil
+            Quantity.integer(text).flatMap { UInt16(exactly: $0) }
         }
     }
 }
 
 extension ValueRule<Duration> {
     /// From zero to an hour.
-    static var secondsOrNone: Self {
-        Self(expectation: "a number of seconds from 0 to 3600", isNumber: true) { text in
-            text.isSame(as: "0") ? .zero : seconds.parse(text)
-        }
-    }
+    static var secondsOrNone: Self { duration("from 0 to 1h", upTo: 3_600, allowsZero: true) }
 
     /// Above zero, and up to an hour.
-    static var seconds: Self { seconds(upTo: 3_600) }
+    static var seconds: Self { duration("above 0 and up to 1h", upTo: 3_600) }
 
     /// Above zero, and up to a year.
-    static var longSeconds: Self { seconds(upTo: 365 * 86_400) }
+    static var longSeconds: Self { duration("above 0 and up to 365d", upTo: 365 * 86_400) }
 
-    private static func seconds(upTo limit: Int) -> Self {
-        Self(expectation: "a number of seconds above 0 and up to \(limit)", isNumber: true) { text in
-            guard text.utf8.first.map({ $0 != UInt8(ascii: "0") || !text.hasPrefix("0x") }) == true,
-                let seconds = Double(text), seconds > 0, seconds <= Double(limit)
-            else { return nil }
+    private static func duration(_ range: String, upTo limit: Double, allowsZero: Bool = false) -> Self {
+        Self(expectation: "a duration \(range), in seconds or with a unit (ms, s, m, h, d, w)", noun: "duration") {
+            text in
+            guard let seconds = Quantity.seconds(text), seconds <= limit else { return nil }
+            guard seconds > 0 else { return allowsZero ? Duration.zero : nil }
             // No timer waits for less than a millisecond, and an accepted value must stay above zero.
-            return max(.seconds(seconds), .milliseconds(1))
+            return max(.microseconds(Int64((seconds * 1e6).rounded())), .milliseconds(1))
         }
     }
 }
 
 extension ValueRule<HostAndPort> {
-    /// `host:port` or `[v6]:port`.
-    static func address(ports: ClosedRange<UInt16>, isEmptyAbsent: Bool = true) -> Self {
+    /// `host:port` or `[v6]:port`, also after one of `schemes`. An address that may have port 0 is one to bind. There
+    /// `:port`, as in Go, and `*:port`, as in ZeroMQ, are every interface.
+    static func address(ports: ClosedRange<UInt16>, schemes: [String] = ["tcp"], isEmptyAbsent: Bool = true) -> Self {
         Self(
             expectation: "host:port or [address]:port with a port from \(ports.lowerBound) to \(ports.upperBound)",
             noun: "host:port", isEmptyAbsent: isEmptyAbsent
-        ) { text in
-            guard text.utf8.count <= 300, let (host, port) = PeerAddress.split(text), ports.contains(port),
+        ) { written in
+            guard written.utf8.count <= 300 else { return nil }
+            var text = written
+            if let scheme = schemes.first(where: { written.lowercased().hasPrefix("\($0)://") }) {
+                text = String(written.dropFirst(scheme.count + 3).dropLast(written.hasSuffix("/") ? 1 : 0))
+            }
+            if ports.contains(0), text.hasPrefix(":") || text.hasPrefix("*:") {
+                text = "[::]" + text.drop { $0 == "*" }
+            }
+            guard let (host, port) = PeerAddress.split(text), ports.contains(port),
                 host.isHost(allowingIPv6: text.hasPrefix("[")),
                 !text.hasPrefix("[") || host.utf8.contains(UInt8(ascii: ":"))
             else { return nil }
@@ -221,19 +243,19 @@ extension ValueRule<AccessToken> {
 
 extension ValueRule<Int> {
     static func count(_ range: ClosedRange<Int>) -> Self {
-        Self(expectation: "a whole number from \(range.lowerBound) to \(range.upperBound)", isNumber: true) { text in
-            text.isDecimal ? Int(text).flatMap { range.contains($0) ? $0 : nil } : nil
+        Self(expectation: "a whole number from \(range.lowerBound) to \(range.upperBound)") { text in
+            Quantity.integer(text).flatMap { range.contains($0) ? $0 : nil }
+        }
+    }
+
+    static func bytes(_ range: ClosedRange<Int>) -> Self {
+        Self(expectation: "a size from \(range.lowerBound) to \(range.upperBound) bytes, such as 64KiB") { text in
+            Quantity.bytes(text).flatMap { range.contains($0) ? $0 : nil }
         }
     }
 }
 
 extension String {
-    /// Digits without a sign or leading zeros.
-    fileprivate var isDecimal: Bool {
-        !isEmpty && utf8.allSatisfy { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }
-            && (utf8.count == 1 || utf8.first != UInt8(ascii: "0"))
-    }
-
     /// Whether the text is a host name, an IPv4 address or an IPv6 address. Host names follow RFC 1123. They may also
     /// have underscores, which occur in practice, and the final dot of a complete name.
     fileprivate func isHost(allowingIPv6: Bool) -> Bool {
@@ -252,8 +274,8 @@ extension String {
 }
 
 extension UInt8 {
-    fileprivate var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
-    fileprivate var isLetterOrDigit: Bool {
+    var isDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
+    var isLetterOrDigit: Bool {
         isDigit || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(self | 0x20)
     }
 }

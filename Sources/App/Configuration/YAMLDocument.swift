@@ -1,106 +1,164 @@
-internal import Yams
+internal import CYaml
 
-/// Parses the text of a configuration file within bounds. Duplicate keys are marked, so they do not end the parsing.
-enum YAMLDocument {
-    /// The most aliases in a file. The parser expands aliases that are keys, so few of them are allowed. It leaves
-    /// other aliases alone, and limits nesting to 1,000 levels itself.
-    static let maximumAliasCount = 8
-    /// Marks a key that occurs again later in the same mapping.
-    static let duplicateMark: Unicode.Scalar = "\u{E000}"
-    private static let maximumDuplicateCount = 16
+/// Parses the text of a configuration file within bounds.
+///
+/// The nodes are made from the events of libyaml, which comes with Yams. The nodes of Yams would not do: it stops at
+/// the first repeated key, and expands aliases without a limit when it compares keys.
+struct YAMLDocument {
+    /// The most values that all aliases of a file may stand for. A complete configuration has under 1,000.
+    static let maximumAliasedCount = 100_000
+    /// The deepest setting is at level 5.
+    static let maximumDepth = 64
+    private static let standardTags = "tag:yaml.org,2002:"
 
-    /// `nil` for a text without a document (nothing, or only comments).
-    static func compose(_ text: String) throws(ConfigurationFault) -> Node? {
-        guard aliasCount(text) <= maximumAliasCount else {
-            throw ConfigurationFault(location: "", message: "expected at most \(maximumAliasCount) aliases, found more")
+    private struct Event {
+        var type: yaml_event_type_t
+        var line: Int
+        var anchor: String?
+        var tag: String?
+        var text = ""
+        var isPlain = false
+    }
+
+    private let source: YAMLSource
+    private let parser: UnsafeMutablePointer<yaml_parser_t>
+    private var anchors: [String: YAMLNode] = [:]
+    private var aliasedCount = 0
+
+    /// The only document that is not empty; `nil` for a text without one.
+    static func compose(_ text: String) throws(ConfigurationFault) -> YAMLNode? {
+        let source = YAMLSource(text)
+        let bytes = source.bytes
+        // The parser keeps pointers to itself and to its input.
+        let parser = UnsafeMutablePointer<yaml_parser_t>.allocate(capacity: 1)
+        let input = UnsafeMutablePointer<UInt8>.allocate(capacity: bytes.count + 1)
+        defer {
+            parser.deallocate()
+            input.deallocate()
         }
-        var text = text
-        for _ in 0..<maximumDuplicateCount {
-            do {
-                return try Yams.compose(yaml: text, .basic)
-            } catch YamlError.duplicatedKeysInMapping(let names, let context) {
-                // The parser stops at the first mapping with a duplicate key. A mark before the first occurrence lets
-                // the parser read the rest of the file, and shows the whole path of the key.
-                guard let marked = text.inserting(duplicateMark, line: context.mark.line, column: context.mark.column)
-                else { throw duplicateFault(names, context) }
-                text = marked
-            } catch {
-                throw fault(error)
+        input.initialize(from: bytes, count: bytes.count)
+        guard yaml_parser_initialize(parser) == 1 else { throw ConfigurationFault(location: "", message: noMemory) }
+        defer { yaml_parser_delete(parser) }
+        yaml_parser_set_input_string(parser, input, bytes.count)
+        var document = Self(source: source, parser: parser)
+        return try document.root()
+    }
+
+    private static let noMemory = "there is no memory to read the file"
+
+    private init(source: YAMLSource, parser: UnsafeMutablePointer<yaml_parser_t>) {
+        self.source = source
+        self.parser = parser
+    }
+
+    private mutating func root() throws(ConfigurationFault) -> YAMLNode? {
+        var root: YAMLNode?
+        while true {
+            let event = try next()
+            if event.type == YAML_STREAM_END_EVENT { return root }
+            guard event.type == YAML_DOCUMENT_START_EVENT else { continue }
+            let node = try node(from: try next(), depth: 1)
+            if node.isAbsent, node.flaw == nil { continue }
+            guard root == nil else { throw fault(event.line, "expected one document, found another after ---") }
+            root = node
+        }
+    }
+
+    private mutating func node(from event: Event, depth: Int) throws(ConfigurationFault) -> YAMLNode {
+        guard depth <= Self.maximumDepth else {
+            throw fault(event.line, "expected at most \(Self.maximumDepth) levels of nesting, found more")
+        }
+        if event.type == YAML_ALIAS_EVENT { return try alias(event) }
+        let content: YAMLNode.Content
+        var flaw: String?
+        if event.type == YAML_SCALAR_EVENT {
+            content = .scalar(event.text, isPlain: event.isPlain && event.tag != Self.standardTags + "str")
+            flaw = YAMLSource.flaw(of: event.text, isPlain: event.isPlain)
+        } else {
+            var children: [YAMLNode] = []
+            while true {
+                let child = try next()
+                if child.type == YAML_SEQUENCE_END_EVENT || child.type == YAML_MAPPING_END_EVENT { break }
+                children.append(try node(from: child, depth: depth + 1))
             }
+            content = event.type == YAML_SEQUENCE_START_EVENT ? .list(children) : .mapping(try entries(children))
         }
-        throw ConfigurationFault(
-            location: "", message: "expected each key once, found more than \(maximumDuplicateCount) twice")
-    }
-
-    /// A marked key as it is in the file. The parser has taken its quotes for a part of the key, since the mark stands
-    /// before them.
-    static func unmarked(_ key: String) -> String {
-        let name = key.unicodeScalars.drop { $0 == duplicateMark }
-        guard let quote = name.first, quote == "\"" || quote == "'", name.count > 1, name.last == quote else {
-            return String(name)
+        // Other programs give tags such as !secret or !include a meaning.
+        if let tag = event.tag, tag != "!", !tag.hasPrefix(Self.standardTags) {
+            flaw = "expected a value, found a tag (a word that begins with !); ${NAME} reads the environment"
         }
-        return String(name.dropFirst().dropLast())
+        let node = YAMLNode(content, line: event.line, flaw: flaw)
+        if let anchor = event.anchor { anchors[anchor] = node }
+        return node
     }
 
-    /// An upper limit for the number of aliases (`*name`): those in comments and quotes count too. An alias stands at
-    /// the beginning, or after a blank, an indicator or a character beyond ASCII, such as a line break of Unicode or a
-    /// byte order mark.
-    private static func aliasCount(_ text: String) -> Int {
-        var count = 0
-        var previous = UInt8(ascii: " ")
-        var isAfterStar = false
-        for byte in text.utf8 {
-            if isAfterStar, byte > UInt8(ascii: " ") { count += 1 }
-            isAfterStar =
-                byte == UInt8(ascii: "*")
-                && (previous <= UInt8(ascii: " ") || previous >= 0x80 || "[{,:?-".utf8.contains(previous))
-            previous = byte
+    private mutating func alias(_ event: Event) throws(ConfigurationFault) -> YAMLNode {
+        guard let node = event.anchor.flatMap({ anchors[$0] }) else {
+            throw fault(event.line, "expected an anchor (&name) above this alias (*name), found none")
         }
-        return count
-    }
-
-    private static func duplicateFault(_ names: [String], _ context: YamlError.Context) -> ConfigurationFault {
-        let keys = names.map(ConfigurationFault.quoted).joined(separator: ", ")
-        return ConfigurationFault(
-            location: "", line: context.mark.line, message: "expected each key once, found \(keys) again")
-    }
-
-    /// Shows only the parser's own words. Its full description quotes the file, which may have the cluster's key.
-    private static func fault(_ error: any Error) -> ConfigurationFault {
-        switch error as? YamlError {
-        case .scanner(_, let problem, let mark, _), .parser(_, let problem, let mark, _),
-            .composer(_, let problem, let mark, _):
-            ConfigurationFault(location: "", line: mark.line, message: "expected YAML: \(problem)")
-        case .reader(let problem, _, _, _):
-            ConfigurationFault(location: "", message: "expected YAML: \(problem)")
-        default:
-            ConfigurationFault(location: "", message: "expected YAML that can be read")
+        node.isAliased = true
+        aliasedCount += node.size
+        guard aliasedCount <= Self.maximumAliasedCount else {
+            throw fault(event.line, "expected aliases for at most \(Self.maximumAliasedCount) values, found more")
         }
+        return node
     }
-}
 
-extension String {
-    /// `nil` if the text has no such place. Lines and columns count from 1, columns in Unicode scalars, as in YAML.
-    fileprivate func inserting(_ scalar: Unicode.Scalar, line: Int, column: Int) -> String? {
-        var currentLine = 1
-        var currentColumn = 1
-        var index = unicodeScalars.startIndex
-        while index < unicodeScalars.endIndex, (currentLine, currentColumn) != (line, column) {
-            let next = unicodeScalars.index(after: index)
-            switch unicodeScalars[index] {
-            case "\r" where next < unicodeScalars.endIndex && unicodeScalars[next] == "\n":
-                currentColumn += 1
-            case "\n", "\r", "\u{85}", "\u{2028}", "\u{2029}":
-                currentLine += 1
-                currentColumn = 1
-            default:
-                currentColumn += 1
+    /// Pairs keys and values, and resolves `<<` (yaml.org/type/merge): the mapping's own keys win, then the earlier of
+    /// the merged mappings.
+    private func entries(_ children: [YAMLNode]) throws(ConfigurationFault) -> [YAMLNode.Entry] {
+        var entries: [YAMLNode.Entry] = []
+        var merged: [YAMLNode]?
+        for index in stride(from: 1, to: children.count, by: 2) {
+            let (key, value) = (children[index - 1], children[index])
+            guard case .scalar("<<", isPlain: true) = key.content else {
+                entries.append((key, value))
+                continue
             }
-            index = next
+            guard merged == nil else { throw fault(key.line, "expected << once, found it again; write <<: [*a, *b]") }
+            merged = if case .list(let elements) = value.content { elements } else { [value] }
         }
-        guard (currentLine, currentColumn) == (line, column) else { return nil }
-        var text = self
-        text.unicodeScalars.insert(scalar, at: index)
-        return text
+        guard let merged else { return entries }
+        var names = Set(entries.map(\.key.text))
+        for node in merged {
+            if let flaw = node.flaw { throw fault(node.line, flaw) }
+            guard case .mapping(let more) = node.content else {
+                throw fault(node.line, "expected a mapping to merge with <<, found \(node.kind)")
+            }
+            entries += more.filter { !names.contains($0.key.text) }
+            names.formUnion(more.map(\.key.text))
+        }
+        return entries
+    }
+
+    private func next() throws(ConfigurationFault) -> Event {
+        func string(_ pointer: UnsafeMutablePointer<UInt8>?) -> String? { pointer.map { String(cString: $0) } }
+        var raw = yaml_event_t()
+        guard yaml_parser_parse(parser, &raw) == 1 else {
+            let mark = parser.pointee.problem_mark
+            let problem = parser.pointee.problem.map { String(cString: $0) } ?? Self.noMemory
+            throw source.fault(problem, line: mark.line + 1, column: mark.column)
+        }
+        defer { yaml_event_delete(&raw) }
+        var event = Event(type: raw.type, line: raw.start_mark.line + 1)
+        switch raw.type {
+        case YAML_ALIAS_EVENT: event.anchor = string(raw.data.alias.anchor)
+        case YAML_SEQUENCE_START_EVENT:
+            (event.anchor, event.tag) = (string(raw.data.sequence_start.anchor), string(raw.data.sequence_start.tag))
+        case YAML_MAPPING_START_EVENT:
+            (event.anchor, event.tag) = (string(raw.data.mapping_start.anchor), string(raw.data.mapping_start.tag))
+        case YAML_SCALAR_EVENT:
+            let scalar = raw.data.scalar
+            (event.anchor, event.tag) = (string(scalar.anchor), string(scalar.tag))
+            let bytes = UnsafeBufferPointer<UInt8>(start: scalar.value, count: scalar.length)
+            event.text = YAMLSource.unmasked(String(decoding: bytes, as: UTF8.self))
+            event.isPlain = scalar.style == YAML_PLAIN_SCALAR_STYLE
+        default: break
+        }
+        return event
+    }
+
+    private func fault(_ line: Int, _ message: String) -> ConfigurationFault {
+        ConfigurationFault(location: "", line: line, message: message)
     }
 }

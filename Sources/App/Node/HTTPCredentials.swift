@@ -15,17 +15,22 @@ struct HTTPCredentials: Sendable {
     let adminTokens: AccessTokens?
     private let settings: Settings.HTTP
     private let logger: Logger
+    private let files: CredentialFiles
     private let certificate: LockedBox<(validity: CertificateValidity, isTold: Bool)?>
 
     /// Blocks. Throws an error whose description is one sentence for the operator.
     init(_ settings: Settings.HTTP, logger: Logger) throws {
         self.settings = settings
         self.logger = logger
-        let loaded = try settings.tls.map { try Self.load($0, logger) }
+        let files = CredentialFiles(logger: logger)
+        self.files = files
+        let loaded = try settings.tls.map { try Self.load($0, files, logger) }
         tls = loaded.map { LockedBox($0.context) }
         certificate = LockedBox(loaded.map { ($0.validity, false) })
-        tokens = try settings.tokens.map { try AccessTokens(try Self.tokens($0, "tokens", logger)) }
-        adminTokens = try settings.adminTokens.map { try AccessTokens(try Self.tokens($0, "admin_tokens", logger)) }
+        tokens = try settings.tokens.map { try AccessTokens(try Self.tokens($0, "tokens", files, logger)) }
+        adminTokens = try settings.adminTokens.map {
+            try AccessTokens(try Self.tokens($0, "admin_tokens", files, logger))
+        }
     }
 
     /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
@@ -54,16 +59,16 @@ struct HTTPCredentials: Sendable {
                 failures.append("\(error)")
             }
         }
-        if let tls, let files = settings.tls {
+        if let tls, let paths = settings.tls {
             attempt("certificate") {
-                let loaded = try Self.load(files, logger)
+                let loaded = try Self.load(paths, files, logger)
                 tls.value = loaded.context
                 certificate.value = (loaded.validity, false)
             }
         }
         let sets = [("tokens", tokens, settings.tokens), ("admin_tokens", adminTokens, settings.adminTokens)]
         for case (let name, let tokens?, .file(let path)?) in sets {
-            attempt(name) { try tokens.replace(with: try Self.tokens(.file(path), name, logger)) }
+            attempt(name) { try tokens.replace(with: try Self.tokens(.file(path), name, files, logger)) }
         }
         failures.forEach(noteFailure)
         guard failures.isEmpty || !reloaded.isEmpty else { return }
@@ -87,19 +92,22 @@ struct HTTPCredentials: Sendable {
             [.date: Timestamp.format(Int64(validity.end) * 1_000)])
     }
 
-    private static func load(_ files: Settings.TLSFiles, _ logger: Logger) throws -> TLSContext.Loaded {
-        let loaded = try TLSContext.load(files)
+    private static func load(_ paths: Settings.TLSFiles, _ files: CredentialFiles, _ logger: Logger) throws
+        -> TLSContext.Loaded
+    {
+        let loaded = try TLSContext.load(paths, from: files)
         for warning in loaded.warnings { logger.log(.warning, "Check the files of node.http.tls", [.reason: warning]) }
         return loaded
     }
 
-    private static func tokens(_ source: Settings.TokenSource, _ name: String, _ logger: Logger) throws -> [AccessToken]
-    {
+    private static func tokens(
+        _ source: Settings.TokenSource, _ name: String, _ files: CredentialFiles, _ logger: Logger
+    ) throws -> [AccessToken] {
         switch source {
         case .token(let token): return [token]
         case .file(let path):
             let key = "node.http.\(name)_file"
-            let (tokens, isReadableByAll) = try AccessTokenFile.read(path, key: key)
+            let (tokens, isReadableByAll) = try AccessTokenFile.read(path, key: key, from: files)
             if isReadableByAll { logger.log(.warning, "Every user of this machine can read \(key)", [.path: path]) }
             return tokens
         }

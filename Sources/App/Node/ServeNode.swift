@@ -39,7 +39,7 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
         let base = LineLogHandler(label: logger.label, writer: .standardError, logLevel: settings.logLevel)
         logger.handler = TappedLogHandler(base, tap: tap)
     }
-    logger.noteExposedFile(of: settings)
+    logger.noteWarnings(of: settings)
 
     let (http, logging) = (settings.http, logger)
     let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
@@ -171,13 +171,6 @@ extension HostAndPort {
     /// A browser cannot open the address that stands for every interface.
     fileprivate var forLocalClient: Self {
         ["::", "0.0.0.0"].contains(host) ? Self(host: "localhost", port: port) : self
-    }
-}
-
-extension Logger {
-    func noteExposedFile(of settings: Settings) {
-        guard let path = settings.exposedFile else { return }
-        log(.warning, "Every user of this machine can read the configuration, which holds a secret", [.path: path])
     }
 }
 

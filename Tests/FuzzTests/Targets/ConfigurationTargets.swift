@@ -23,7 +23,10 @@ extension FuzzTarget {
             tokens: ["[", "]", "::", "-0", "0x1p4", "+", "\u{0}", "٣", "e\u{301}", "inf"].map { Array($0.utf8) },
             samples: { random in
                 (0..<100).map { _ in
-                    Array(random.pick(["\(random.address())", "node-1.example:7946", "8080", "1.5", "node 1"]).utf8)
+                    Array(
+                        random.pick([
+                            "\(random.address())", "node-1.example:7946", "8080", "1.5", "1m30s", "64KiB", "node 1",
+                        ]).utf8)
                 }
             }, check: checkValue),
         FuzzTarget(
@@ -53,7 +56,7 @@ extension FuzzTarget {
             "null",
             "\t", "\r", "\u{0}", "\u{85}", "\u{2028}", "\u{feff}", "\u{E000}", "1e999", "99999999999999999999", "0x7f",
             "0o17", ".inf", "2001-01-01", "node:\n", "  name: a\n", "cluster:\n", "  seeds: [a:1]\n",
-            "log_level: info\n",
+            "log_level: info\n", "${", "${A:-", "$${", "\u{a0}",
         ].map { Array($0.utf8) } + [[0xff], [0xed, 0xa0, 0x80]]
 
     private static let transports = TransportRegistry(Main.transports)
@@ -85,11 +88,12 @@ extension FuzzTarget {
             try require(isPlain && !text.hasSuffix(":-0"), "\(text) is read as \(address)")
         }
         if let port = ValueRule<UInt16>.port.parse(text) {
-            try require(String(port).isSame(as: text), "\(text) is read as \(port)")
+            try require(Int(text).map { $0 == port } ?? !text.hasPrefix("-"), "\(text) is read as \(port)")
         }
         if let time = ValueRule<Duration>.seconds.parse(text) {
             try require(time > .zero && time <= .seconds(3600), "\(text) is read as \(time)")
         }
+        _ = ValueRule<Int>.bytes(0...Int.max).parse(text)
         _ = ValueRule<String>.nodeName.parse(text)
         _ = ValueRule<String>.path.parse(text)
         _ = ValueRule<String>.httpHost.parse(text)

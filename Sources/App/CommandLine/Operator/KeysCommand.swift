@@ -42,8 +42,12 @@ struct KeysCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let line = try InputFile(file).nextLine().map { String(buffer: $0) } ?? ""
-            guard let key = ClusterKey(base64: line.trimmingCharacters(in: .whitespacesAndNewlines)) else {
+            // A person who types the key ends it with the line.
+            let text =
+                try file == "-" && isatty(STDIN_FILENO) == 1
+                ? readLine() ?? ""
+                : UnusableFile.read(file, key: "keys add", maximumBytes: SettingsDraft.maxKeyFileBytes).text
+            guard let key = SecretLine.all(in: text).first.flatMap({ ClusterKey(base64: $0.text) }) else {
                 throw CommandFailure("\(file): expected base64 of exactly 32 bytes, such as -keygen makes")
             }
             try await call.make(.addKey, ["key": .string(key.base64)], heading: "Added the key \(KeyName(of: key))")

@@ -119,8 +119,9 @@ struct NodeClient {
     }
 
     private static func tls(_ options: NodeOptions) throws -> TLSConfiguration {
+        let files = CredentialFiles()
         func read<Value>(_ path: String, _ option: String, _ parse: ([UInt8]) throws -> Value) throws -> Value {
-            let bytes = try UnusableFile.read(path, key: option, maximumBytes: 1 << 20).bytes
+            let bytes = Array(try files.read(path, key: option, maximumBytes: 1 << 20).text.utf8)
             guard !bytes.isEmpty, let value = try? parse(bytes) else {
                 throw UnusableFile(key: option, path: path, reason: "expected PEM")
             }

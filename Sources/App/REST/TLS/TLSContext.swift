@@ -28,9 +28,11 @@ enum TLSContext {
     ]
 
     /// Reads the files. Blocks.
-    static func load(_ files: Settings.TLSFiles) throws(UnusableFile) -> Loaded {
-        let chain = try certificates(files.certificate, key: "node.http.tls.cert")
-        let (key, isReadableByAll) = try privateKey(files.key)
+    static func load(_ files: Settings.TLSFiles, from reader: CredentialFiles = CredentialFiles()) throws(UnusableFile)
+        -> Loaded
+    {
+        let chain = try certificates(files.certificate, key: "node.http.tls.cert", reader)
+        let (key, isReadableByAll) = try privateKey(files.key, reader)
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) }, privateKey: .privateKey(key))
         configuration.minimumTLSVersion = .tlsv12
@@ -40,7 +42,7 @@ enum TLSContext {
         var warnings: [String] = []
         if let path = files.clientCA {
             let key = "node.http.tls.client_ca"
-            let roots = try certificates(path, key: key)
+            let roots = try certificates(path, key: key, reader)
             do throws(ClientCA.Fault) {
                 warnings += try ClientCA.check(roots).map { "\(key): \($0)" }
             } catch {
@@ -68,23 +70,28 @@ enum TLSContext {
         return Loaded(context: context, validity: validity, warnings: warnings)
     }
 
-    private static func certificates(_ path: String, key: String) throws(UnusableFile) -> [NIOSSLCertificate] {
-        let file = try UnusableFile.read(path, key: key, maximumBytes: maximumFileBytes)
-        guard let certificates = try? NIOSSLCertificate.fromPEMBytes(file.bytes), !certificates.isEmpty else {
+    private static func certificates(_ path: String, key: String, _ reader: CredentialFiles) throws(UnusableFile)
+        -> [NIOSSLCertificate]
+    {
+        let file = try reader.read(path, key: key, maximumBytes: maximumFileBytes)
+        guard let certificates = try? NIOSSLCertificate.fromPEMBytes(Array(file.text.utf8)), !certificates.isEmpty
+        else {
             throw UnusableFile(key: key, path: path, reason: "it holds no certificate in PEM, or a damaged one")
         }
         return certificates
     }
 
-    private static func privateKey(_ path: String) throws(UnusableFile) -> (NIOSSLPrivateKey, isReadableByAll: Bool) {
+    private static func privateKey(_ path: String, _ reader: CredentialFiles) throws(UnusableFile) -> (
+        NIOSSLPrivateKey, isReadableByAll: Bool
+    ) {
         let key = "node.http.tls.key"
-        let file = try UnusableFile.read(path, key: key, maximumBytes: maximumFileBytes)
+        let file = try reader.read(path, key: key, maximumBytes: maximumFileBytes)
         // PKCS #8 and OpenSSL's older format mark encrypted keys in these two ways.
-        let text = String(decoding: file.bytes, as: UTF8.self)
+        let text = file.text
         guard !text.contains("-----BEGIN ENCRYPTED PRIVATE KEY-----"), !text.contains("Proc-Type: 4,ENCRYPTED") else {
             throw UnusableFile(key: key, path: path, reason: "the key is encrypted; expected one without a passphrase")
         }
-        guard let privateKey = try? NIOSSLPrivateKey(bytes: file.bytes, format: .pem) else {
+        guard let privateKey = try? NIOSSLPrivateKey(bytes: Array(text.utf8), format: .pem) else {
             throw UnusableFile(key: key, path: path, reason: "it holds no private key in PEM, or a damaged one")
         }
         return (privateKey, file.isReadableByAll)
