@@ -97,7 +97,7 @@ struct ConfigurationFormsTests {
     @Test("Comments, markers, anchors and merge keys give the same settings as the plain file")
     func documents() throws {
         let plain = "node:\n  name: a\n  http: {host: b, port: 81}\n"
-        let comments = "# *** &a *a ${UNSET} ${ “x” \u{a0}\u{1b}\n\t# tab\n\t\n"
+        let comments = "# *** &a *a ${UNSET} ${ “x” \u{a0}\u{1b}\u{2028}a: 1\u{85}b\n\t# tab\n\t\n"
         for text in [
             String(repeating: comments, count: 9) + plain, "---\n\(plain)---\n", "---\n---\n\(plain)...\n--- # end",
             "# joined\n\u{feff}\(plain)", "node:\n  name: |\n    a\n  http:\n    host: >\n      b\n    port: 81",

@@ -36,6 +36,9 @@ struct TodoFileTests {
         "extern_id\ttodo\tcompleted\n7\tKäse 😀\t1\nb\tTea, hot\t0\n",
         "extern_id|todo|completed\n7|Käse 😀|Yes\nb|Tea, hot|no\n",
         "| extern_id | todo | completed |\n|---|:---|---|\n| 7 | Käse 😀 | t |\n| b | Tea, hot | f |\n",
+        "|extern_id|todo|completed|\n|:-|--|-|\n|7|Käse 😀|t|\n|b|Tea, hot|f|\n",
+        "\(header)7,Käse 😀,true\nTodo,Extern ID,Completed,notes\n\"Tea, hot\",b,false,\n",
+        "extern_id,todo,completed,notes\n7,Käse 😀,true,x,\nb,\"Tea, hot\",false,y,\n",
         "sep=:\nextern_id:todo:completed\n7:Käse 😀:TRUE\nb:Tea, hot:FALSE\n",
         "[Draft] \"My todos; 5,,\nExported:,today,\n,,\n\(header)\(rows)", "```csv\n\(header)\(rows)```\n",
         " Extern ID , \"TODO\" , Completed,,\n 7 , Käse 😀 , true,,\nb, \"Tea, hot\" , \"false\",,\n",
@@ -64,6 +67,12 @@ struct TodoFileTests {
     @Test("A file without records gives no todos", arguments: ["", " \n", "[]", header, #"{"todos":[]}"#])
     func empty(text: String) {
         for outcome in text.inAllEncodings.map({ Outcome($0) }) { #expect(outcome.todos == [] && outcome.fault == "") }
+    }
+
+    @Test("A separator without quotes does not push a part of the text into an ignored column")
+    func shifted() {
+        let outcome = Outcome("extern_id,todo,notes\na,Tea,\nb,Buy milk, eggs,\n".bytes)
+        #expect(outcome.todos == ["a|Tea"] && outcome.fault.hasPrefix("line 3: the row has 4 fields"))
     }
 
     @Test("Texts stay as they are written")

@@ -19,7 +19,7 @@ struct TodoWord: ExpressibleByArgument {
         guard areTaken(by: arguments) else { return arguments }
         return arguments.map { argument in
             let isText = argument.utf8.first == UInt8(ascii: "-") && CommandLineNames.optionName(in: argument) == nil
-            return isText && argument != "--" ? "\0" + argument : argument
+            return isText && argument != "--" && argument != "-" ? "\0" + argument : argument
         }
     }
 }

@@ -23,14 +23,19 @@ struct SettingsReader {
             guard let root = try YAMLDocument.compose(text) else { return }
             placeholders = Self.placeholders(in: root)
             read(root, at: "", into: &draft)
+            let tokens = ["token", "tokens_file"].compactMap { root["node"]?["http"]?[$0] }
+            if !placeholders.isEmpty, tokens.allSatisfy(\.isAbsent) {
+                let message = "empty, like tokens_file, so the API needs no token; write null if that is meant"
+                draft.settings.warnings.append(
+                    ConfigurationFault(location: "node.http.token", line: tokens.first?.line, message: message))
+            }
         } catch {
             faults = [error]
         }
     }
 
     /// The reference file of version 0.1 has these guards without values, and so have its copies. Such a file has both
-    /// `token` and `tokens_file`, and neither as `null`. A template for later versions cannot: it would fail with its
-    /// variables set too, since the two exclude each other.
+    /// `token` and `tokens_file`, and neither as `null`. An unfilled template may look the same, so it gets a warning.
     private static func placeholders(in root: YAMLNode) -> Set<String> {
         let tokens = ["token", "tokens_file"]
         let http = root["node"]?["http"]

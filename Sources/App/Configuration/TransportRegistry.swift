@@ -30,8 +30,9 @@ struct TransportRegistry: Sendable {
         return plugins.first { $0.kind == name } ?? plugins.first { $0.aliases.contains(name) }
     }
 
-    /// The schemes that may stand before the address of a node. They do not choose the transport.
-    var schemes: [String] { ["tcp"] + kinds }
+    /// The schemes that may stand before the address of a node. They do not choose the transport, so only the
+    /// default kind is one: any other would seem to.
+    var schemes: [String] { ["tcp"] + kinds.prefix(1) }
 }
 
 // The argument parser makes the commands by itself, and their flags and help texts depend on the registry. So the

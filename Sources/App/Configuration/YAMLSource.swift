@@ -29,6 +29,13 @@ struct YAMLSource {
         var scalars: [Unicode.Scalar] = line.unicodeScalars.map {
             $0 == "\t" && isComment ? " " : isPrintable($0) ? $0 : TextDecoder.invalid
         }
+        // The parser ends a line, and so a comment, at these characters too.
+        if let comment = scalars.indices.first(where: { scalars[$0] == "#" && ($0 == 0 || scalars[$0 - 1].value <= 32) }
+        ) {
+            for index in comment..<scalars.count where [0x85, 0x2028, 0x2029].contains(scalars[index].value) {
+                scalars[index] = " "
+            }
+        }
         var (start, depth) = (0, 0)
         for index in scalars.indices {
             switch scalars[index] {

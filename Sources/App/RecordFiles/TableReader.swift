@@ -11,6 +11,8 @@ struct TableReader {
     private var headings: Set<String> = []
     private var isBelowHeader = true
     private var hasShortRows = false
+    /// The number of cells in the last row, empty ones included; `nil` below a header.
+    private var lastWidth: Int?
 
     init(_ input: TextInput, names: FieldNames) throws {
         let header = try TableHeader(in: try input.window(), names: names)
@@ -29,15 +31,21 @@ struct TableReader {
             let cells = row.filled
             guard !cells.isEmpty, !isDecoration(cells) else { continue }
             // Files that were joined repeat their header.
-            if cells.count > 1, cells.count == columns.count, headings.contains(cells[0]), Set(cells) == headings {
+            if isHeader(cells) {
                 try adopt(cells, line: line)
                 continue
             }
             isBelowHeader = false
-            guard cells.count <= columns.count else {
+            // A separator within a text may push its rest into an empty last column, which nothing checks.
+            let isShifted =
+                cells.count == columns.count && row.cells.count > max(columns.count, lastWidth ?? .max)
+                && !names.known.contains(columns[cells.count - 1])
+            lastWidth = row.cells.count
+            guard cells.count <= columns.count, !isShifted else {
+                let count = isShifted ? row.cells.count : cells.count
                 throw RecordFault(
                     line: line,
-                    "the row has \(cells.count) fields, but the header has \(columns.count). A text that contains "
+                    "the row has \(count) fields, but the header has \(columns.count). A text that contains "
                         + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs double quotes around it")
             }
             if row.cells.count < columns.count {
@@ -55,8 +63,19 @@ struct TableReader {
         return nil
     }
 
+    /// Whether a row has the present headings, or all required names in any spelling.
+    private func isHeader(_ cells: ArraySlice<String>) -> Bool {
+        guard cells.count > 1 else { return false }
+        if cells.count == columns.count, headings.contains(cells[0]), Set(cells) == headings { return true }
+        return !names.required.isEmpty
+            && names.required.allSatisfy { name in
+                // Few cells pass the first comparison, and the second one is slow.
+                cells.contains { $0.utf8.first.map { $0 | 0x20 } == name.utf8.first && names.resolve($0) == name }
+            }
+    }
+
     private mutating func adopt(_ cells: ArraySlice<String>, line: Int) throws(RecordFault) {
-        headings = Set(cells)
+        (headings, lastWidth) = (Set(cells), nil)
         columns = cells.enumerated().map { $1.isEmpty ? "column \($0 + 1)" : names.resolve($1) }
         if let name = names.duplicate(in: columns) {
             throw RecordFault(line: line, "the header has the column \(RecordFault.quote(name)) twice")
@@ -66,7 +85,8 @@ struct TableReader {
     /// The end of a code fence, the end-of-file character of DOS, or the rule below the header of a Markdown table.
     private func isDecoration(_ cells: ArraySlice<String>) -> Bool {
         if cells == ["```"] || cells == ["\u{1a}"] { return true }
-        return isBelowHeader && cells.allSatisfy { $0.isEmpty || ($0.count >= 3 && $0.allSatisfy("-:+".contains)) }
+        let least = separator == UInt8(ascii: "|") ? 1 : 3
+        return isBelowHeader && cells.allSatisfy { $0.isEmpty || ($0.count >= least && $0.allSatisfy("-:+".contains)) }
     }
 
     private func nextRow() throws -> (TableRow, line: Int)? {
