@@ -118,6 +118,11 @@ struct TodoFileTests {
                 "Read times without an offset as UTC.",
             ])
         #expect(Outcome((Self.header + Self.rows).bytes).notes == [])
+        #expect(
+            Outcome((Self.header + "a,\"Tea\nb,5\",1\nc,Jam\n").bytes).notes == [
+                "Some rows have fewer fields than the header, the first in line 4.",
+                "Some quoted texts span several lines, the first from line 2.",
+            ])
     }
 
     private static let wrongRows: [(String, String)] = [

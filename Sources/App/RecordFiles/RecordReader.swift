@@ -33,6 +33,15 @@ struct RecordReader {
     /// The number of lines with text above the header of a table. They yield no records.
     var titleLineCount: Int { if case .table(let table) = format { table.titleLineCount } else { 0 } }
 
+    /// Sentences on rows of a table that are valid, but may come from a missing quote.
+    var doubts: [String] {
+        guard case .table(let table) = format else { return [] }
+        return [
+            table.firstShortRow.map { "Some rows have fewer fields than the header, the first in line \($0)." },
+            table.firstMultilineRow.map { "Some quoted texts span several lines, the first from line \($0)." },
+        ].compactMap { $0 }
+    }
+
     /// `nil` at the end. Throws a `RecordFault`, or the error of the source; do not read on after that.
     mutating func next() throws -> Record? {
         var record: Record?

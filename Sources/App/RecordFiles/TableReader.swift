@@ -10,7 +10,10 @@ struct TableReader {
     /// The cells of the header as they are written.
     private var headings: Set<String> = []
     private var isBelowHeader = true
-    private var hasShortRows = false
+    /// The line of the first row with fewer cells than the header.
+    private(set) var firstShortRow: Int?
+    /// The line of the first row that spans several lines.
+    private(set) var firstMultilineRow: Int?
     /// The number of cells in the last row, empty ones included; `nil` below a header.
     private var lastWidth: Int?
 
@@ -49,14 +52,15 @@ struct TableReader {
                         + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs double quotes around it")
             }
             if row.cells.count < columns.count {
-                guard row.hasLineEnd || hasShortRows else {
+                guard row.hasLineEnd || firstShortRow != nil else {
                     throw RecordFault(
                         line: line,
                         "the file seems cut off: its last row has \(row.cells.count) of \(columns.count) fields and no "
                             + "line end. If the row is whole, add a line end")
                 }
-                hasShortRows = true
+                firstShortRow = firstShortRow ?? line
             }
+            if input.line > line + (row.hasLineEnd ? 1 : 0) { firstMultilineRow = firstMultilineRow ?? line }
             let fields = zip(columns, row.cells).map { Record.Field(name: $0, value: $1.isEmpty ? .null : .string($1)) }
             return Record(fields: fields, line: line)
         }

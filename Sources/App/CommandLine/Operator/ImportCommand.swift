@@ -45,6 +45,7 @@ struct ImportCommand: AsyncParsableCommand {
                     "\(error)\nThe import is incomplete. \(importer.summary). "
                         + "It is safe to run it again: it skips the todos that exist.")
             }
+            if importer.createdCount + importer.skippedCount == 0 { TerminalProgress.warn("The input has no todos.") }
             try result.show(
                 importer.summary,
                 ["created": .integer(importer.createdCount), "skipped": .integer(importer.skippedCount)])

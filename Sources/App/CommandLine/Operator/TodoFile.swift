@@ -41,7 +41,7 @@ struct TodoFile {
                 "Ignored what a todo does not have: \(ignored.map(RecordFault.quote).joined(separator: ", ")).")
         }
         if hasTimesWithoutOffset { notes.append("Read times without an offset as UTC.") }
-        return notes
+        return notes + reader.doubts
     }
 
     /// `nil` at the end. Checks the todo by the node's own schema, so that a fault names the line.
@@ -116,7 +116,8 @@ struct TodoFile {
             }
         }
         guard let time else {
-            throw Self.fault(record, name, expected: "a time such as 2026-01-02T03:04:05+01:00, or a date")
+            throw Self.fault(
+                record, name, expected: "a time such as 2026-01-02T03:04:05+01:00, or a date with a four-digit year")
         }
         guard let milliseconds = Timestamp.parse(time.standard) else {
             throw Self.fault(record, name, expected: "a day and a time that exist")
