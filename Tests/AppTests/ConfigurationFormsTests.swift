@@ -154,6 +154,7 @@ struct ConfigurationFormsTests {
             (file("cluster.seeds", "':1'"), 1, "host:port"), (file("cluster.seeds", "http://a:1"), 1, "host:port"),
             ("log_level: info\n---\nlog_level: debug", 2, "one document"), ("node: {<<: a}", 1, "mapping to merge"),
             ("node: {<<: {}, <<: {}}", 1, "<< once"), ("x-a: &a\n  nam: a\nnode: {<<: *a}", 2, "unknown key"),
+            ("```yaml\nnode: {}\n```", 1, "Markdown"), ("node:\n  name: @a", 2, "@ needs quotes"),
             (String(repeating: "[", count: 65), 1, "64 levels"),
         ]
         for (text, line, cause) in cases {
@@ -195,6 +196,12 @@ struct ConfigurationFormsTests {
         let draft = try SettingsDraft(yaml: "cluster: {seeds: [c:3]}", flags: flags, transports: transports)
         let plain = "log_level: warn\nnode: {transport: {kind: zmq, bind_addr: '[::]:1'}}\ncluster: {seeds: [a:1, b:2]}"
         #expect(try draft == read(plain))
+    }
+
+    @Test("An empty file gives the defaults, with a warning")
+    func emptyFile() throws {
+        #expect(try Settings.resolve(["config": "/dev/null"]).warnings.map(\.location) == ["/dev/null"])
+        #expect(try Settings.resolve([:]).warnings == [])
     }
 
     /// A file with one setting.

@@ -17,7 +17,7 @@ struct ImportTests {
             "AsyncHTTPClient", "NIOHTTP1", "NIOPosix", "Prometheus",
             "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "SerfRPC", "UnixSignals",
-            "Yams",
+            "CYaml", "Yams",
         ],
         // APIs and their server: neither todos nor clusters.
         "Operations": [

@@ -33,7 +33,7 @@ final class PeopleCommandTests: SingleNode {
         let address = "127.0.0.1:\(port)"
         for line in [
             "probe --url \(address)", "probe -url=HTTP://\(address)/", "probe --port \(port)", "probe --url :\(port)",
-            "--url \(address) probe", "-timeout=9 -port \(port) probe -synced",
+            "--url \(address) probe", "-timeout=9s -port \(port) probe -synced",
         ] {
             #expect(try shell(line, url: "ftp://x").hasPrefix("The node is ready"), "\(line)")
         }

@@ -30,6 +30,10 @@ extension Settings {
             throw ConfigurationError(path: path, faults: [fault])
         }
         if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
+        // A failed command leaves such a file, and the defaults are open to every host.
+        if let path, text.allSatisfy(\.isWhitespace) {
+            settings.warnings.append(ConfigurationFault(location: path, message: "the file is empty; defaults apply"))
+        }
         settings.exposedFile = isReadableByAll && draft.isFileSecret ? path : exposedKeyFile
         return settings
     }

@@ -92,8 +92,13 @@ extension YAMLSource {
     func fault(_ problem: String, line: Int, column: Int) -> ConfigurationFault {
         let text = line <= lines.count ? lines[line - 1] : ""
         var message = "expected YAML: \(problem)"
-        if text.unicodeScalars.dropFirst(column).first == "\t" {
+        let found = text.unicodeScalars.dropFirst(column).first
+        if found == "\t" {
             message = "expected spaces, found a tab; YAML is indented with spaces"
+        } else if text.drop(while: \.isWhitespace).hasPrefix("```") {
+            message = "expected YAML, found the ``` of a Markdown code block; remove these lines"
+        } else if let found, "@`%".unicodeScalars.contains(found) {
+            message += "; a value that begins with \(found) needs quotes"
         } else if let cause = strangeCharacter(upTo: line) {
             message += "; \(cause)"
         } else if text.contains("::") || text.contains("*") && !problem.contains("alias") {

@@ -43,7 +43,8 @@ struct NodeOptions: ParsableArguments {
 
     @Option(
         name: CommandLineNames.both("timeout"),
-        help: ArgumentHelp("Give up when the node is silent for this long.", valueName: "seconds"))
+        help: ArgumentHelp("Give up when the node is silent for this long, such as 30 or 5m.", valueName: "seconds"),
+        transform: { Quantity.seconds($0).flatMap { Int64(exactly: $0.rounded(.up)) } ?? 0 })
     var timeoutSeconds: Int64 = 60
 
     /// With a scheme, and without a final slash.
@@ -65,7 +66,9 @@ struct NodeOptions: ParsableArguments {
 
     func validate() throws {
         guard givenURL == nil || port == nil else { throw ValidationError("give --url or --port, not both") }
-        guard (1...86_400).contains(timeoutSeconds) else { throw ValidationError("--timeout must be 1 to 86400") }
+        guard (1...86_400).contains(timeoutSeconds) else {
+            throw ValidationError("--timeout must be 1 to 86400 seconds, or have a unit: 30s, 5m")
+        }
         guard let parts = URLComponents(string: url), ["http", "https"].contains(parts.scheme),
             parts.host?.isEmpty == false, (1...65_535).contains(parts.port ?? 80), parts.user == nil,
             parts.query == nil,
