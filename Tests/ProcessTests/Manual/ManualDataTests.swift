@@ -60,7 +60,7 @@ struct ManualDataTests {
         let page = try Procedure(.undelete, in: cluster)
         #expect(try page.run("grep", on: 1).contains("Created 2 todos"))
         try await cluster.have(["edited", "shopping-1", "shopping-2", "today"])
-        #expect(try page.run("monday.db | auto-cluster-sync import").contains("Created 1 todos"))
+        #expect(try page.run("monday.db | auto-cluster-sync import").contains("Created 1 todo,"))
         page.finish()
         try await cluster.start([2])
         try await cluster.have(todos + ["today"])
