@@ -25,20 +25,6 @@ struct CommandLineTests {
         #expect(try await options(["\(dash)keygen"]).keygen)
     }
 
-    @Test(
-        "The usual command line means the same without the parser as with it",
-        arguments: ["-config", "--config"], ["c.yaml", "", "a b", "a=b", "serve", "help", "é"])
-    func usual(flag: String, file: String) async throws {
-        #expect(ServeCommand.usualFlags([flag, file]) == (try await values([flag, file])))
-    }
-
-    @Test(
-        "Any other command line goes to the parser",
-        arguments: [
-            [], ["-config"], ["-config", "-port"], ["-config", "--help"], ["-db", "x"], ["-config", "c", "-keygen"],
-        ])
-    func unusual(arguments: [String]) { #expect(ServeCommand.usualFlags(arguments) == nil) }
-
     @Test("No arguments at all run a node with the defaults")
     func nothing() async throws {
         #expect(try await values([]) == flagValues())

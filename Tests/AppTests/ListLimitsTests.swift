@@ -92,16 +92,6 @@ struct ListLimitsTests {
         await #expect(throws: Problem.unavailable) { while try await text.next() != nil {} }
     }
 
-    @Test("A kept text serves only the very array and the limit that it was made of")
-    func recent() {
-        let todo = Todo(id: 1, externID: "a", text: "\u{e9}", isCompleted: false, createdAtMilliseconds: 0)
-        let other = Todo(id: 1, externID: "a", text: "e\u{301}", isCompleted: false, createdAtMilliseconds: 0)
-        let (recent, todos, text) = (RecentLists(), [todo], ByteBuffer(string: "text"))
-        recent.keep(text, of: todos, limit: 5)
-        #expect(recent.text(of: todos, limit: 5) == text)
-        #expect(recent.text(of: todos, limit: nil) == nil && recent.text(of: [other], limit: 5) == nil)
-    }
-
     @Test("Nothing is read for a client that has gone")
     func goneClient() async throws {
         service.fill(1000, text: "x")

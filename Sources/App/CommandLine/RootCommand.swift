@@ -65,10 +65,6 @@ extension RootCommand {
         if let only = arguments.first, arguments.count == 1, ["--help", "help"].contains(only) {
             return Exit(status: 0, text: help.endingInNewline)
         }
-        if let flags = ServeCommand.usualFlags(arguments) {
-            do { try await ServeCommand.run(flags: flags) } catch { return exit(for: error) }
-            return Exit(status: 0)
-        }
         let names = ["help"] + configuration.subcommands.map(name(of:))
         if let first = arguments.first, !first.hasPrefix("-"), !names.contains(first) {
             return Exit(
@@ -95,8 +91,6 @@ extension RootCommand {
     /// `--url U todos list` becomes `todos list --url U`.
     private static func commandFirst(_ arguments: [String]) -> [String] {
         var (names, options, rest) = ([String](), [String](), arguments[...])
-        // The usual start of a node does not pay for the descriptions of all commands.
-        guard ServeCommand.usualFlags(arguments) == nil else { return arguments }
         var commands = configuration.subcommands
         while let first = rest.first, !commands.isEmpty {
             if let command = commands.first(where: { name(of: $0) == first }) {

@@ -35,22 +35,9 @@ struct ServeCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard !options.keygen else { return KeyAnnouncement(key: try .random()).write() }
-        try await Self.run(flags: options.values)
-    }
-
-    /// Runs a node. `flags`: by name without dashes.
-    static func run(flags: [String: String]) async throws {
         let signals = StopSignals.ofNode()
         OpenFiles.setLimit()
-        try await serve(try Settings.resolve(flags, transports: .current), signals)
-    }
-
-    /// The flags of the usual command line of a node, `-config FILE`; `nil` for any other one. The argument parser
-    /// would take a sixth of the processor time of a start.
-    static func usualFlags(_ arguments: [String]) -> [String: String]? {
-        guard arguments.count == 2, ["-config", "--config"].contains(arguments[0]), !arguments[1].hasPrefix("-")
-        else { return nil }
-        return ["config": arguments[1]]
+        try await serve(try Settings.resolve(options.values, transports: .current), signals)
     }
 }
 

@@ -7,6 +7,5 @@ struct ListLimits: Sendable {
     static let maximumWaiting = 4096
 
     let unsent: SharedRoom
-    let recent = RecentLists()
     let turns = AsyncSemaphore(maximumReading, maximumWaiting: maximumWaiting)
 }

@@ -49,25 +49,15 @@ final class TodoListText<Service: TodoService>: AsyncSequence, AsyncIteratorProt
     func begin() async throws -> TodoCursor? {
         // One more todo than the page shows tells whether there is a next page.
         try await read(after: list.cursor, list.limit.map { $0 + 1 } ?? TodoList.chunkCount)
-        // Only the newest page comes again. Holding any other array would make `removeLast` copy it.
-        let newest = list.cursor == nil && list.isCompleted == nil ? todos : nil
         var next: TodoCursor?
         if let limit = list.limit, todos.count > limit { next = TodoCursor(after: todos[limit - 1]) }
-        if let newest, let text = room.recent.text(of: newest, limit: list.limit) {
-            drop()
-            (madePiece, state) = (text, .atEnd)
-            hold(piece: 0)
-            return next
-        }
         if list.limit == nil {
             cursor = todos.count < TodoList.chunkCount ? nil : todos.last.map { TodoCursor(after: $0) }
         } else {
             if next != nil { todos.removeLast() }
             if todos.count > TodoList.chunkCount, heldBytes > TodoList.lightBytes { keepPlaces() }
         }
-        let piece = try makePiece()
-        madePiece = piece
-        if state == .atEnd, let newest { room.recent.keep(piece, of: newest, limit: list.limit) }
+        madePiece = try makePiece()
         return next
     }
 
