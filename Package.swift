@@ -80,10 +80,12 @@ let package = Package(
         .systemLibrary(name: "CLibZMQ", providers: [.apt(["libzmq3-dev"])]),
         .systemLibrary(name: "CSodium", providers: [.apt(["libsodium-dev"])]),
         .target(name: "CSockets"),
+        // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
+        .target(name: "CZMQGuard", publicHeadersPath: "."),
         // Where no Swift module imports them, nothing else tells the linker.
         .target(
-            name: "CRawLimits", dependencies: ["CLibZMQ", "CSQLite", "CSodium"],
-            linkerSettings: ["sodium", "sqlite3", "zmq"].map { .linkedLibrary($0) }),
+            name: "CRawLimits", dependencies: ["CSQLite", "CSodium"],
+            linkerSettings: ["sodium", "sqlite3"].map { .linkedLibrary($0) }),
         .target(name: "Runtime", dependencies: ["CSockets"], exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(name: "Reports", exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(name: "Prometheus", exclude: ["DESIGN.md"], swiftSettings: strict),
@@ -142,8 +144,14 @@ let package = Package(
             name: "Keys", dependencies: ["CSodium", "Transport"], exclude: ["DESIGN.md"],
             swiftSettings: strict + fast),
         .target(
+            name: "ZMQWire", dependencies: ["Transport", "TransportKit"], exclude: ["DESIGN.md"],
+            swiftSettings: strict + inlined),
+        .target(
             name: "TransportZMQ",
-            dependencies: ["CLibZMQ", "CSockets", "CSodium", "Keys", "Runtime", "Transport", "TransportKit", deques],
+            dependencies: [
+                "CLibZMQ", "CSockets", "CSodium", "CZMQGuard", "Keys", "Runtime", "Transport", "TransportKit",
+                "ZMQWire", deques,
+            ],
             exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
             name: "TransportUDP",
@@ -163,8 +171,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "CSQLite", "Cluster", "Membership", "Replication", "Reports", "Runtime", "Store", "Transport",
-                "TransportKit", "TransportUDP",
-                "TransportZMQ", deques,
+                "TransportKit", "TransportUDP", "ZMQWire", deques,
             ],
             exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(
@@ -217,7 +224,7 @@ let package = Package(
             dependencies: [
                 "AutoClusterSync", "Executable", "Keys", "Membership", "Operations", "Replication", "Simulation",
                 "SerfRPC", "Store",
-                "TestSupport", "Transport", "TransportKit", "TransportUDP", "TransportZMQ",
+                "TestSupport", "Transport", "TransportKit", "TransportUDP", "TransportZMQ", "ZMQWire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
@@ -235,7 +242,9 @@ let package = Package(
             resources: [.copy("Fixtures")], swiftSettings: strict),
         .testTarget(
             name: "TransportZMQTests",
-            dependencies: ["CLibZMQ", "CSockets", "Keys", "TestSupport", "Transport", "TransportKit", "TransportZMQ"],
+            dependencies: [
+                "CLibZMQ", "CSockets", "Keys", "TestSupport", "Transport", "TransportKit", "TransportZMQ", "ZMQWire",
+            ],
             swiftSettings: strict),
         .testTarget(
             name: "TransportConformanceTests",

@@ -24,7 +24,6 @@ let package = Package(
                 .product(name: "Transport", package: "auto-cluster-sync"),
                 .product(name: "TransportConformance", package: "auto-cluster-sync"),
                 .product(name: "TransportUDP", package: "auto-cluster-sync"),
-                .product(name: "TransportZMQ", package: "auto-cluster-sync"),
             ]),
     ]
 )

@@ -1,4 +1,4 @@
-// The marks by which `TransportZMQ` tells CSockets/zmq_guard.c what to guard.
+// The marks by which `TransportZMQ` tells CZMQGuard/zmq_guard.c what to guard.
 
 /// ZMQ_THREAD_NAME_PREFIX of a guarded context, and the name that libzmq gives its I/O thread then.
 #define ZMQ_GUARD_PREFIX 7946

@@ -1,10 +1,10 @@
 #include "meter.h"
+#include "weak_zmq.h"
 #include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <zmq.h>
 
 enum { SETTLE_MS = 5000, DEADLINE_MS = 1000, TURN = 256 };
 

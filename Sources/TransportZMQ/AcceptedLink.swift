@@ -1,4 +1,5 @@
 import Transport
+internal import ZMQWire
 
 /// A link that another node made. Confined to the owner thread.
 final class AcceptedLink {

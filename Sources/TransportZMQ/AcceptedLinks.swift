@@ -1,4 +1,5 @@
 import Transport
+internal import ZMQWire
 
 /// The links that peers made, by routing id.
 struct AcceptedLinks {

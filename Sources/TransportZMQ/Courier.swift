@@ -1,6 +1,7 @@
 import DequeModule
 import Transport
 import TransportKit
+internal import ZMQWire
 
 /// Chooses the connections for each message that tasks have queued. Confined to the owner thread.
 final class Courier {

@@ -1,5 +1,6 @@
 import Transport
 import TransportKit
+internal import ZMQWire
 
 /// One link that this node makes to a peer: one DEALER with one connection, from the attempt to its
 /// end. Confined to the owner thread.

@@ -1,5 +1,6 @@
 import DequeModule
 import Transport
+internal import ZMQWire
 
 /// What waits to be sent over one link, except the data of exchanges.
 struct LinkOutbox {

@@ -1,3 +1,5 @@
+internal import ZMQWire
+
 /// What is on its way over one link and not yet reported as arrived, in both directions. Each frame counts its bytes
 /// and `LinkMessage.frameCost`.
 struct LinkWindow {

@@ -1,5 +1,6 @@
 internal import Runtime
 import Transport
+internal import ZMQWire
 
 /// What this start of the node tells its peers, and the address that its links come from.
 struct LocalEnd {

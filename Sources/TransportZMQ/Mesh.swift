@@ -1,6 +1,7 @@
 import Keys
 import Transport
 import TransportKit
+internal import ZMQWire
 
 /// The connections of this node. Confined to the owner thread.
 ///

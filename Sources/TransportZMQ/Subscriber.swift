@@ -2,6 +2,7 @@ internal import CLibZMQ
 import Keys
 import Transport
 import TransportKit
+internal import ZMQWire
 
 /// The broadcasts of peers: one SUB for each peer, subscribed to all topics, and replaced whenever its connection ends.
 /// Confined to the owner thread.

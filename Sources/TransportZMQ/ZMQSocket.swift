@@ -21,7 +21,7 @@ final class ZMQContext {
         zmq_ctx_set(handle, ZMQ_MAX_SOCKETS, maxSockets)
         // Only TCP needs an I/O thread here, and one thread moves more data than the disk behind it can take.
         zmq_ctx_set(handle, ZMQ_IO_THREADS, 1)
-        // CSockets/zmq_guard.c knows that thread by its name.
+        // CZMQGuard/zmq_guard.c knows that thread by its name.
         zmq_ctx_set(handle, ZMQ_THREAD_NAME_PREFIX, ZMQ_GUARD_PREFIX)
     }
 

@@ -46,8 +46,9 @@ struct ImportTests {
         ],
         "TransportZMQ": [
             "CLibZMQ", "CSockets", "CSodium", "DequeModule", "Foundation", "Glibc", "Keys", "Runtime", "Transport",
-            "TransportKit",
+            "TransportKit", "ZMQWire",
         ],
+        "ZMQWire": ["Transport", "TransportKit"],
         "TransportConformance": ["Foundation", "Testing", "Transport", "TransportKit"],
         // The engines. Membership uses the C library's logarithm.
         "Membership": ["Glibc", "Transport"],
@@ -60,7 +61,7 @@ struct ImportTests {
         // The models of these plugins use the plugins' own codecs.
         "Simulation": [
             "CSQLite", "Cluster", "DequeModule", "Foundation", "Membership", "Replication", "Reports", "Runtime",
-            "Store", "Transport", "TransportKit", "TransportUDP", "TransportZMQ",
+            "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
         "Benchmarks": [
             "CRawLimits", "CSQLite", "CSockets", "Foundation", "Glibc", "Replication", "Reports", "Runtime", "Store",
@@ -69,7 +70,7 @@ struct ImportTests {
         // Uses the C library's logarithm.
         "Reports": ["Glibc"],
         "Prometheus": ["Synchronization"],
-        "CLibZMQ": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [],
+        "CLibZMQ": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
     ]
 
     @Test("Every folder of Sources is in the table")
@@ -112,7 +113,7 @@ struct ImportTests {
         "Only the program, the plugins, and the modules that model or measure plugins name one",
         arguments: Sources.modules)
     func pluginNames(module: String) throws {
-        let named = ["Executable", "TransportUDP", "TransportZMQ", "Simulation", "Benchmarks"]
+        let named = ["Executable", "TransportUDP", "TransportZMQ", "ZMQWire", "Simulation", "Benchmarks"]
         guard !named.contains(module) else { return }
         for line in try Sources.lines(of: module) {
             let code = line.code.lowercased()

@@ -5,6 +5,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 extension FaultTests {
     /// How much a node sends to a peer that confirms neither arrival nor reading, and how much it accepts.

@@ -7,6 +7,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 extension FaultTests {
     /// What `zmq_guard.c` keeps from libzmq.

@@ -5,6 +5,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 extension FaultTests {
     /// Peers that break the protocol: every violation is counted, and honest peers are not affected.

@@ -4,6 +4,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 @Suite("The overlay")
 struct OverlayTests {

@@ -2,6 +2,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 @Suite("Link messages")
 struct LinkMessageTests {

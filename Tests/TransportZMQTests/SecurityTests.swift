@@ -6,6 +6,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 extension FaultTests {
     /// Which clients may connect to a node with a key, and which versions work together.

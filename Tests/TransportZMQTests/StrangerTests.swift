@@ -7,6 +7,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 extension FaultTests {
     /// Peers that are not members, or do not behave like one: they neither end a node nor keep others out.

@@ -3,6 +3,7 @@ import Transport
 import TransportKit
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 @Suite("Queue of unicasts")
 struct UnicastQueueTests {

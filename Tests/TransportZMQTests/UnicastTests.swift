@@ -3,6 +3,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 extension FaultTests {
     /// Unicasts over links: several in one frame, and the limit of those on their way.

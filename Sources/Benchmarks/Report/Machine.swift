@@ -23,7 +23,7 @@ package struct Machine: Encodable, Sendable {
     package var swift: String
     /// Version of the loaded SQLite library.
     package var sqlite: String
-    /// Version of the loaded libzmq library.
+    /// Version of the loaded libzmq library, or `none`.
     package var zeroMQ: String
 
     /// Describes this machine. `directory`: where the databases are put. `version`: the version of this program.
@@ -37,7 +37,7 @@ package struct Machine: Encodable, Sendable {
         self.version = version
         swift = Self.swiftVersion
         sqlite = String(cString: sqlite3_libversion())
-        zeroMQ = String(cString: rl_zmq_version())
+        zeroMQ = rl_zmq_version().map { String(cString: $0) } ?? "none"
     }
 
     var facts: [(String, String)] {

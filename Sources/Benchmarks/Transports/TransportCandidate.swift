@@ -1,3 +1,4 @@
+internal import CRawLimits
 package import Transport
 
 /// A transport to be measured, and its limit.
@@ -19,7 +20,8 @@ package struct TransportCandidate: Sendable {
 
     /// Sets the limit that is known for transports of this kind.
     package init(kind: String, bind: @escaping @Sendable (_ hasKey: Bool) throws -> any Transport) {
-        let limits: [String: Limit] = ["udp": .datagrams, "zmq": .zeroMQ]
+        var limits: [String: Limit] = ["udp": .datagrams]
+        if rl_zmq_version() != nil { limits["zmq"] = .zeroMQ }
         (self.kind, self.limit, self.bind) = (kind, limits[kind], bind)
     }
 }

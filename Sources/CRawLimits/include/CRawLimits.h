@@ -9,6 +9,7 @@
 /// and are for one thread at a time. Rates are measured in wall time with CLOCK_MONOTONIC. A failed
 /// function returns a negative errno, or -zmq_errno for libzmq.
 
+/// NULL in a program without libzmq, which must call no other `rl_zmq_` function.
 const char *rl_zmq_version(void);
 
 /// Rows that go into an empty database of the store, with the store's settings and durable commits.

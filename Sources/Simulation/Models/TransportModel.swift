@@ -1,7 +1,7 @@
 internal import Transport
 internal import TransportKit
 internal import TransportUDP
-internal import TransportZMQ
+internal import ZMQWire
 
 /// The transport of a simulated cluster.
 package enum TransportKind: String, Sendable, CaseIterable {
@@ -97,7 +97,7 @@ struct StreamModel: TransportModel {
         self.stream = max(1, stream)
         packers = PerChannel {
             BroadcastPacker(
-                channel: $0, version: ZMQTransport.versions.upperBound, stream: max(1, stream),
+                channel: $0, version: Hello.versions.upperBound, stream: max(1, stream),
                 maxFrameBytes: Self.maxFrameBytes)
         }
     }

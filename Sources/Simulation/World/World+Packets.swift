@@ -1,7 +1,6 @@
 internal import Cluster
 internal import Membership
 internal import Transport
-internal import TransportZMQ
 
 /// Packets on their way. Datagrams are lost, delayed, doubled or cut off. Connections hold frames back, or break.
 extension World {

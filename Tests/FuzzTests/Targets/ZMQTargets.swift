@@ -1,6 +1,7 @@
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 extension FuzzTarget {
     static let zmq = [

@@ -1,6 +1,7 @@
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 enum LinkMessageSamples {
     /// At least one message of each kind. Some refer to exchanges that exist, some do not.

@@ -5,6 +5,7 @@ import Testing
 import Transport
 
 @testable import TransportZMQ
+@testable import ZMQWire
 
 /// A libzmq context that belongs to no plugin.
 ///

@@ -5,12 +5,9 @@ import TransportConformance
 import TransportKit
 import TransportTCP
 import TransportUDP
-import TransportZMQ
 
 private let tcp = [TestedPlugin("tcp") { TCPFixture() }]
-private let others = [TransportPlugin.udp, .zmq].map { plugin in
-    TestedPlugin(plugin.kind) { PluginFixture(plugin: plugin) }
-}
+private let others = [TestedPlugin("udp") { PluginFixture(plugin: .udp) }]
 
 @Suite("The TCP transport", .serialized)
 struct ConformanceTests {
@@ -18,7 +15,7 @@ struct ConformanceTests {
     func promise(_ promise: ConformanceCase) async throws { try await promise.run() }
 
     @Test(
-        "TCP and the other plugins recognise each other as different",
+        "TCP and UDP recognise each other as different",
         arguments: Conformance.meetings(of: tcp, with: others) + Conformance.meetings(of: others, with: tcp))
     func meeting(_ meeting: ConformanceCase) async throws { try await meeting.run() }
 }

@@ -31,11 +31,11 @@ package struct BroadcastFrame: Hashable, Sendable {
     }
 
     /// The first byte of a beat.
-    static let beatChannel: UInt8 = 2
+    package static let beatChannel: UInt8 = 2
     /// Bytes before the first message of a frame.
-    static let headerBytes = 18
+    package static let headerBytes = 18
     /// Maximum number of excluded streams of one message: their count is one byte.
-    static let maxExcluded = 255
+    package static let maxExcluded = 255
     /// Maximum number of bytes that one message takes besides its own.
     static let maxMessageOverheadBytes = 4 + 1 + maxExcluded * 8
 
@@ -45,7 +45,7 @@ package struct BroadcastFrame: Hashable, Sendable {
     package var content: Content
 
     /// Encodes a beat. `BroadcastPacker` encodes messages.
-    static func beat(version: UInt8, stream: UInt64, heads: StreamHeads) -> [UInt8] {
+    package static func beat(version: UInt8, stream: UInt64, heads: StreamHeads) -> [UInt8] {
         var frame: [UInt8] = [beatChannel, version]
         frame.append(bigEndian: stream)
         frame.append(bigEndian: heads.membership)
@@ -54,7 +54,7 @@ package struct BroadcastFrame: Hashable, Sendable {
     }
 
     /// Decodes one frame. `frame` must be valid during the call only; each message is copied once.
-    static func decode(
+    package static func decode(
         _ frame: UnsafeRawBufferPointer, versions: ClosedRange<UInt8> = Hello.versions
     ) throws(WireError) -> Self {
         var reader = WireReader(frame)

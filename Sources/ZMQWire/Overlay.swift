@@ -11,7 +11,7 @@ package struct Overlay: Sendable {
     private static let sampleCount = 6
 
     /// All peers, in the given order.
-    let peers: [PeerAddress]
+    package let peers: [PeerAddress]
     private var neighbours: [PeerAddress] = []
 
     /// `own`: the stream id of this node. `peers`: those that can be reached now.

@@ -1,5 +1,4 @@
 package import Transport
-import TransportKit
 
 /// A message between a DEALER and a ROUTER: one ZMTP frame, on the ROUTER's side behind the
 /// routing id. Integers are big-endian.
@@ -73,11 +72,11 @@ package enum LinkMessage: Hashable, Sendable {
 
     private static let endsMessageFlag: UInt8 = 1
     /// Bytes before the first message, in `unicast` and in `unicasts`.
-    static let unicastHeaderBytes = 2
+    package static let unicastHeaderBytes = 2
     /// Bytes that each message in `unicasts` takes besides its own.
-    static let packedOverheadBytes = 4
+    package static let packedOverheadBytes = 4
     /// Bytes that each such frame counts besides its own, so that many small frames are bounded too.
-    static let frameCost = 1024
+    package static let frameCost = 1024
 
     /// The message as a frame, without a routing id.
     package func encoded() -> [UInt8] {
@@ -114,7 +113,9 @@ package enum LinkMessage: Hashable, Sendable {
     }
 
     /// Encodes `unicasts`, of at least two messages, or `relays`, of at least one.
-    static func packed(_ messages: some Collection<[UInt8]>, _ channel: Channel, areRelays: Bool = false) -> [UInt8] {
+    package static func packed(_ messages: some Collection<[UInt8]>, _ channel: Channel, areRelays: Bool = false)
+        -> [UInt8]
+    {
         precondition(messages.count >= (areRelays ? 1 : 2), "\(messages.count) messages are packed")
         let bytes = messages.reduce(0) { $0 + packedOverheadBytes + $1.count }
         return frame(areRelays ? .relays : .unicasts, capacity: bytes + 1) {
@@ -128,7 +129,7 @@ package enum LinkMessage: Hashable, Sendable {
 
     /// Decodes one frame without its routing id. `frame` must be valid during the call
     /// only; what is kept is copied once.
-    static func decode(_ frame: UnsafeRawBufferPointer) throws(WireError) -> Self {
+    package static func decode(_ frame: UnsafeRawBufferPointer) throws(WireError) -> Self {
         var reader = WireReader(frame)
         let type: UInt8 = try reader.integer()
         guard let kind = Kind(rawValue: type) else { throw .unsupported(.type(type)) }
@@ -150,11 +151,6 @@ package enum LinkMessage: Hashable, Sendable {
     /// Decodes one frame without its routing id.
     package static func decode(_ frame: [UInt8]) throws(WireError) -> Self {
         try frame.span.bytes.withUnsafeBytes { (bytes) throws(WireError) in try decode(bytes) }
-    }
-
-    /// Decodes one frame received from libzmq.
-    static func result(_ frame: borrowing ZMQFrame) -> Result<Self, WireError> {
-        do throws(WireError) { return .success(try decode(frame.bytes)) } catch { return .failure(error) }
     }
 
     private static func read(_ kind: Kind, from reader: inout WireReader) throws(WireError) -> Self {
@@ -215,16 +211,6 @@ package enum WireError: Error, Hashable, Sendable {
         /// The first byte of the frame: a type, or the channel of a broadcast.
         case type(UInt8)
         case version(UInt8)
-    }
-}
-
-extension EventSink {
-    /// Counts a frame that cannot be used.
-    func dropped(_ error: WireError) {
-        switch error {
-        case .malformed: dropped(DropCause.malformed)
-        case .unsupported: dropped(DropCause.unsupported)
-        }
     }
 }
 

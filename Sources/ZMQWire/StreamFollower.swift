@@ -11,7 +11,7 @@ package struct StreamFollower: Hashable, Sendable {
     static let maxLostPerStep = 1 << 20
 
     /// The followed stream; `nil` before the first frame or beat.
-    private(set) var stream: UInt64?
+    package private(set) var stream: UInt64?
     /// The last known sequence numbers; `nil` before the first one.
     private var last = PerChannel<UInt64?>(repeating: nil)
 
@@ -26,7 +26,7 @@ package struct StreamFollower: Hashable, Sendable {
     }
 
     /// A beat has arrived. Returns how many frames of both channels it shows to be lost.
-    mutating func noteBeat(stream: UInt64, heads: StreamHeads) -> Int {
+    package mutating func noteBeat(stream: UInt64, heads: StreamHeads) -> Int {
         follow(stream)
         return Channel.allCases.reduce(0) { $0 + advance($1, to: heads[$1], arrivedCount: 0) }
     }

@@ -1,4 +1,4 @@
-internal import Transport
+package import Transport
 
 /// The content of a hello and a welcome, with which two nodes introduce themselves on a link. Integers are big-endian.
 ///
@@ -15,27 +15,27 @@ internal import Transport
 /// of any two versions can tell each other that they have none in common. A port is 0 where the sender does not listen.
 package struct Hello: Hashable, Sendable {
     /// The versions of this protocol that this node speaks.
-    static let versions: ClosedRange<UInt8> = 2...2
+    package static let versions: ClosedRange<UInt8> = 2...2
     /// Distinguishes this protocol from others.
     static let magic: [UInt8] = Array("ACSZ".utf8)
 
     /// The versions that the sender speaks.
-    let versions: ClosedRange<UInt8>
+    package let versions: ClosedRange<UInt8>
     /// The id of this start of the sender; not 0.
-    let stream: UInt64
+    package let stream: UInt64
     /// Where the sender's ROUTER listens.
-    let port: UInt16
+    package let port: UInt16
     /// Where the sender's XPUB listens.
-    let publishPort: UInt16
+    package let publishPort: UInt16
     /// The host of the sender's XPUB in canonical form; `nil` for the host of the connection.
-    let publishHost: PeerAddress.Host?
+    package let publishHost: PeerAddress.Host?
     /// The sender's cluster.
-    let cluster: ClusterName
+    package let cluster: ClusterName
     /// Whether the sender takes relays, and unicasts over the links that it has made itself. Older builds do not.
-    let sharesLinks: Bool
+    package let sharesLinks: Bool
 
     /// `stream` must not be 0, `versions` must not contain 0.
-    init(
+    package init(
         versions: ClosedRange<UInt8> = Hello.versions, stream: UInt64, port: UInt16, publishPort: UInt16,
         publishHost: PeerAddress.Host? = nil, cluster: ClusterName = .standard, sharesLinks: Bool = false
     ) {
@@ -51,7 +51,7 @@ package struct Hello: Hashable, Sendable {
     }
 
     /// The highest version that the sender and `other` both speak; `nil` when there is none.
-    func commonVersion(with other: ClosedRange<UInt8> = Hello.versions) -> UInt8? {
+    package func commonVersion(with other: ClosedRange<UInt8> = Hello.versions) -> UInt8? {
         versions.overlaps(other) ? min(versions.upperBound, other.upperBound) : nil
     }
 
