@@ -29,9 +29,7 @@ struct MemoryDocumentTests {
 
     private static var common: [Bound] {
         let (http, replication) = (HTTPLimits(), ReplicationConfiguration())
-        let walks =
-            replication.maxServedWalks + replication.maxWalks + 1 + Hearsay.maxWalks + HandOver.maxWalks
-            + Round.maxWalks + 1
+        let walks = replication.maxServedWalks + replication.maxLedWalks
         return [
             Bound("`connections` × 32 KiB", http.maximumConnections * 32 * kibibyte),
             Bound("`connections` × `header_bytes`", http.maximumConnections * http.maximumHeaderBytes),

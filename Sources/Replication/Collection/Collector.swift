@@ -33,9 +33,7 @@ struct Collector: Sendable {
     }
 
     /// `replicas`: all but this node. All of them must be peers.
-    mutating func advance(
-        _ replicas: [NodeID], _ state: CollectionState, _ table: PeerTable, room: Int, at now: EngineInstant
-    ) -> Step {
+    mutating func advance(_ replicas: [NodeID], _ state: CollectionState, at now: EngineInstant) -> Step {
         switch phase {
         case .selecting, .collecting: return .wait
         case .waiting(let since):
@@ -44,7 +42,7 @@ struct Collector: Sendable {
             phase = .selecting
             return .ask(.select(age: interval))
         case .walking(var round):
-            switch round.advance(replicas, state, leader: node, room: room, at: now, isFree: { !table.isWalking($0) }) {
+            switch round.advance(replicas, state, leader: node, at: now) {
             case .walk(let nodes, let purpose):
                 phase = .walking(round)
                 return .walk(with: nodes, purpose)
@@ -94,6 +92,12 @@ struct Collector: Sendable {
     mutating func floorRose(at now: EngineInstant) {
         (failing, stuckCount) = ([:], 0)
         rest(at: now)
+    }
+
+    mutating func walksBegan(with peers: [NodeID]) {
+        guard case .walking(var round) = phase else { return }
+        round.walksBegan(with: peers)
+        phase = .walking(round)
     }
 
     mutating func walkEnded(with peer: NodeID, isProof: Bool, at now: EngineInstant) {

@@ -5,9 +5,6 @@ internal import Transport
 /// After the first walks every replica has the chosen tombstones, and the leader has all rows and all buried creates. After
 /// the second walks every replica has these rows and the proposal.
 struct Round: Sendable {
-    /// Walks at the same time, at most.
-    static let maxWalks = 4
-    private static let retry: Duration = .seconds(2)
     /// A round is given up if no walk runs and none has ended well for this long. Another leader may reach all replicas.
     private static let patience: Duration = .seconds(30)
 
@@ -23,8 +20,8 @@ struct Round: Sendable {
     private var purpose = WalkPurpose.gather
     private var gathered: Set<NodeID> = []
     private var finished: Set<NodeID> = []
+    /// The walks of this step. One of an earlier step or round proves nothing for it.
     private var walking: Set<NodeID> = []
-    private var retryAt: [NodeID: EngineInstant] = [:]
     private var lastProgress: EngineInstant
 
     init(_ selection: Selection, at now: EngineInstant) {
@@ -32,25 +29,22 @@ struct Round: Sendable {
         lastProgress = now
     }
 
-    /// `replicas`: all but the leader. `room`: how many walks may begin. `isFree`: no walk with this node is under way.
-    mutating func advance(
-        _ replicas: [NodeID], _ state: CollectionState, leader: NodeID, room: Int, at now: EngineInstant,
-        isFree: (NodeID) -> Bool
-    ) -> Step {
+    /// `replicas`: all but the leader.
+    mutating func advance(_ replicas: [NodeID], _ state: CollectionState, leader: NodeID, at now: EngineInstant) -> Step
+    {
         if case .propose(let proposal) = purpose {
             guard gathered.isSuperset(of: replicas) else { return .giveUp }
             if finished.isSuperset(of: replicas) { return .collect(proposal, selection.ticket) }
         } else if finished.isSuperset(of: replicas) {
             guard let proposal = selection.proposal(after: state, by: leader) else { return .giveUp }
             (purpose, gathered, finished, walking) = (.propose(proposal), finished, [], [])
-            return advance(replicas, state, leader: leader, room: room, at: now, isFree: isFree)
+            return advance(replicas, state, leader: leader, at: now)
         }
         guard !walking.isEmpty || now - lastProgress < Self.patience else { return .stuck }
-        let due = replicas.filter { !finished.contains($0) && retryAt[$0] ?? now <= now && isFree($0) }
-        let next = Array(due.prefix(max(0, min(room, Self.maxWalks - walking.count))))
-        walking.formUnion(next)
-        return .walk(with: next, purpose)
+        return .walk(with: replicas.filter { !finished.contains($0) }, purpose)
     }
+
+    mutating func walksBegan(with nodes: [NodeID]) { walking.formUnion(nodes) }
 
     /// `isProof`: both sides have all that the other one had. Returns whether the walk belonged to this round.
     mutating func walkEnded(with node: NodeID, isProof: Bool, at now: EngineInstant) -> Bool {
@@ -58,8 +52,6 @@ struct Round: Sendable {
         if isProof {
             finished.insert(node)
             lastProgress = now
-        } else {
-            retryAt[node] = now + Self.retry
         }
         return true
     }

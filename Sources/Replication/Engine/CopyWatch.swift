@@ -5,7 +5,6 @@ internal import Transport
 /// Each of the two opens a walk with the other once a second. The walk is refused, but its first message tells the
 /// seniority of its sender.
 struct CopyWatch: Sendable {
-    private static let interval: Duration = .seconds(1)
     /// How long a node stands back after the last word of the earlier one.
     private static let memory: Duration = .seconds(10)
     /// Tries in a row without the copy's answer, after which the address is forgotten.
@@ -16,8 +15,6 @@ struct CopyWatch: Sendable {
     let seniority: UInt64
     /// Tried in turn. The first one is next, or under way.
     private var suspects: [(address: PeerAddress, misses: Int)] = []
-    /// `nil` while a try is under way.
-    private var nextTry: EngineInstant? = .zero
     private var earlierHeardAt: EngineInstant?
 
     init(start: UInt64, seed: UInt64) { seniority = start &<< 16 | seed & 0xffff }
@@ -28,15 +25,10 @@ struct CopyWatch: Sendable {
         suspects.append((address, 0))
     }
 
-    /// The address to try now.
-    mutating func takeDue(at now: EngineInstant) -> PeerAddress? {
-        guard let suspect = suspects.first, let due = nextTry, due <= now else { return nil }
-        nextTry = nil
-        return suspect.address
-    }
+    /// The address to try next.
+    var next: PeerAddress? { suspects.first?.address }
 
-    mutating func tried(isCopy: Bool, at now: EngineInstant) {
-        nextTry = now + Self.interval / 2
+    mutating func tried(isCopy: Bool) {
         guard !suspects.isEmpty else { return }
         let (address, misses) = suspects.removeFirst()
         if isCopy || misses < Self.maxMisses { suspects.append((address, isCopy ? 0 : misses + 1)) }

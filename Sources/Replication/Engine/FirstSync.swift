@@ -6,7 +6,9 @@ internal import Transport
 /// peer's broadcasts reach this node. The donor tells how far its answer goes in each stream. Changes sent after that
 /// and before the first heartbeat are pulled.
 struct FirstSync: Hashable, Sendable {
-    private static let donorRetry: Duration = .milliseconds(200)
+    /// How long the node listens to heartbeats after it has kept todos against a floor. They may show that the floor is
+    /// the cluster's.
+    private static let doubtWait: Duration = .milliseconds(600)
 
     private let startedAt: EngineInstant
     private var lastProgress: EngineInstant
@@ -23,14 +25,14 @@ struct FirstSync: Hashable, Sendable {
     private var isEmpty: Bool
     /// How often a walk is repeated that has not brought the donor's floor.
     private var entryRetries = 3
-    /// Donors that failed or were busy, and when to try each one again.
-    private var retryAt: [NodeID: EngineInstant] = [:]
+    private var doubtsUntil = EngineInstant.zero
 
     /// The next step of the first sync.
     enum Step: Hashable {
         case wait
         case open
-        case walk(ReplicationPeer)
+        /// Walk with one of these donors, within this time.
+        case ask([ReplicationPeer], from: EngineInstant, until: EngineInstant)
     }
 
     init(own: TreeSummary, at now: EngineInstant) {
@@ -54,35 +56,30 @@ struct FirstSync: Hashable, Sendable {
         if table.isEmpty {
             return hasSeenPeers ? deadline : min(deadline, max(startedAt + configuration.donorWait, waitsUntil))
         }
-        if hasLookedEnough(table, configuration) { return waitsUntil }
-        let retry = untried(table).map { retryAt[$0.nodeID] ?? .zero }.min() ?? .zero
-        return min(deadline, max(retry, Self.listensUntil(table, configuration) ?? .zero))
+        return hasLookedEnough(table, configuration) ? waitsUntil : deadline
     }
 
-    /// Chooses a donor, or ends the first sync. `waitsUntil`: the earliest end without a synced donor.
+    /// Names the donors, or ends the first sync. `waitsUntil`: the earliest end without a synced donor.
     mutating func advance(
         _ table: PeerTable, _ configuration: ReplicationConfiguration, own: TreeSummary, waitsUntil: EngineInstant,
-        using generator: inout SeededGenerator, at now: EngineInstant
+        at now: EngineInstant
     ) -> Step {
         (isEmpty, self.waitsUntil) = (own.count == 0, waitsUntil)
         // A donor that comes during the wait gets its full time.
         if isWaiting, !isIdle(table, configuration) { lastProgress = now }
         isWaiting = now < waitsUntil && isIdle(table, configuration)
         if isWaiting { return .wait }
-        if now >= max(lastProgress + configuration.syncTimeout, waitsUntil) { return .open }
+        let deadline = max(lastProgress + configuration.syncTimeout, waitsUntil)
+        if now >= deadline { return .open }
         guard donor == nil else { return .wait }
         if table.isEmpty { return !hasSeenPeers && now >= startedAt + configuration.donorWait ? .open : .wait }
         hasSeenPeers = true
         if hasLookedEnough(table, configuration) { return .open }
-        if let end = Self.listensUntil(table, configuration), now < end { return .wait }
-        let free = untried(table).filter { (retryAt[$0.nodeID] ?? .zero) <= now && !table.isWalking($0.nodeID) }
-        let heard = free.filter { table.state($0.nodeID).report.isHeard }
-        let synced = heard.filter { table.state($0.nodeID).report.isSynced }
-        let best = !synced.isEmpty ? synced : !heard.isEmpty ? heard : free
-        guard let chosen = best.randomElement(using: &generator) else { return .wait }
-        donor = chosen.nodeID
-        return .walk(chosen)
+        let listensUntil = max(doubtsUntil, Self.listensUntil(table, configuration) ?? .zero)
+        return .ask(untried(table), from: listensUntil, until: deadline)
     }
+
+    mutating func walkBegan(with node: NodeID) { donor = node }
 
     /// The walk has merged or skipped rows, so it makes progress.
     mutating func noteProgress(with node: NodeID, at now: EngineInstant) { if donor == node { lastProgress = now } }
@@ -104,8 +101,7 @@ struct FirstSync: Hashable, Sendable {
         donor = nil
         if outcome.isBehind, entryRetries > 0 {
             entryRetries -= 1
-            // Further heartbeats may show that the floor is the cluster's.
-            if outcome.keptCount > 0 { retryAt[node] = now + Self.donorRetry * 3 }
+            if outcome.keptCount > 0 { doubtsUntil = now + Self.doubtWait }
             return .goesOn
         }
         if isDonorSynced { return .open }
@@ -114,11 +110,7 @@ struct FirstSync: Hashable, Sendable {
         return .goesOn
     }
 
-    mutating func walkFailed(with node: NodeID, at now: EngineInstant) {
-        guard donor == node else { return }
-        donor = nil
-        retryAt[node] = now + Self.donorRetry
-    }
+    mutating func walkFailed(with node: NodeID) { if donor == node { donor = nil } }
 
     /// A donor that was not synced is synced now. It may be chosen again, since a walk with it ends the first sync.
     mutating func donorRecovered(_ node: NodeID) { unsyncedDonors.remove(node) }

@@ -3,13 +3,10 @@ internal import Transport
 /// What the engine knows of one peer besides its stream.
 struct PeerState: Hashable, Sendable {
     var report = PeerReport()
-    var plan = WalkPlan()
     var standing = PeerStanding()
 }
 
-/// The peers, and for each its state, its next timer, and the walk that this node leads with it.
-///
-/// State and timer of a node go when it is no longer a peer. A walk ends by itself, and counts until then.
+/// The peers, and for each its state and its next timer. Both go when a node is no longer a peer.
 struct PeerTable: Sendable {
     /// Sorted by node id, each id once. All of them speak `versions.spoken`.
     private(set) var peers: [ReplicationPeer] = []
@@ -19,17 +16,11 @@ struct PeerTable: Sendable {
     var isInRush = false
     /// Since when there has been at least one peer.
     private(set) var since: EngineInstant?
-    private var entries: [NodeID: Entry] = [:]
+    private var states: [NodeID: PeerState] = [:]
     /// Timers by peer. Few peers have one, even in a large cluster.
     private var timers: [NodeID: EngineInstant] = [:]
-    private(set) var walkCount = 0
     /// Peers with an obstacle, as of the last look.
     private(set) var obstructedCount = 0
-
-    private struct Entry: Sendable {
-        var state = PeerState()
-        var walk: WalkUnderWay?
-    }
 
     /// What `replace` changed.
     struct Change {
@@ -44,7 +35,7 @@ struct PeerTable: Sendable {
 
     var count: Int { peers.count }
     var isEmpty: Bool { peers.isEmpty }
-    var stateCount: Int { entries.count }
+    var stateCount: Int { states.count }
     var timerCount: Int { timers.count }
 
     subscript(node: NodeID) -> ReplicationPeer? {
@@ -86,7 +77,7 @@ struct PeerTable: Sendable {
         for node in change.gone {
             let standing = state(node).standing
             for peer in peers where standing.isFailing { update(peer.nodeID) { $0.standing.inherit(standing) } }
-            forget(node)
+            (states[node], timers[node]) = (nil, nil)
         }
         if !change.gone.isEmpty { countObstructed() }
         change.newcomers = current.subtracting(known).sorted()
@@ -95,21 +86,16 @@ struct PeerTable: Sendable {
 
     mutating func countObstructed() { obstructedCount = peers.count { state($0.nodeID).standing.obstacle != nil } }
 
-    private mutating func forget(_ node: NodeID) {
-        timers[node] = nil
-        if let walk = entries[node]?.walk { entries[node] = Entry(walk: walk) } else { entries[node] = nil }
-    }
-
     // MARK: States
 
     /// The state of a node; for an unknown node, the state that a new peer has.
-    func state(_ node: NodeID) -> PeerState { entries[node]?.state ?? PeerState() }
+    func state(_ node: NodeID) -> PeerState { states[node] ?? PeerState() }
 
     /// Changes the state of a peer. For other nodes it does nothing, and returns `nil`.
     @discardableResult
     mutating func update<Result>(_ node: NodeID, _ body: (inout PeerState) -> Result) -> Result? {
         guard has(node) else { return nil }
-        return body(&entries[node, default: Entry()].state)
+        return body(&states[node, default: PeerState()])
     }
 
     // MARK: Timers
@@ -132,32 +118,12 @@ struct PeerTable: Sendable {
         return due
     }
 
-    // MARK: Walks
-
-    func isWalking(_ node: NodeID) -> Bool { entries[node]?.walk != nil }
-
-    func purpose(with node: NodeID) -> WalkPurpose { entries[node]?.walk?.purpose ?? .repair }
-
-    mutating func walkBegan(with node: NodeID, _ walk: WalkUnderWay) {
-        walkCount += isWalking(node) ? 0 : 1
-        entries[node, default: Entry()].walk = walk
-    }
-
-    /// The peer has accepted the walk and tells which heads its answer covers.
-    mutating func walkAccepted(by node: NodeID, _ heads: [ReplicationMessage.StreamHead]) {
-        entries[node]?.walk?.heads = heads
-    }
-
-    /// The peer of a walk under way has told a floor that does not include this node's.
-    mutating func noteFork(with node: NodeID) { entries[node]?.walk?.hasForked = true }
-
-    func hasForked(with node: NodeID) -> Bool { entries[node]?.walk?.hasForked == true }
-
-    /// The walk with this node has ended; `nil`: there was none.
-    mutating func walkEnded(with node: NodeID) -> WalkUnderWay? {
-        guard let walk = entries[node]?.walk else { return nil }
-        walkCount -= 1
-        if has(node) { entries[node]?.walk = nil } else { entries[node] = nil }
-        return walk
+    /// The peers in random order, but the synced ones first, and those without a heartbeat last.
+    func ranked(_ peers: [ReplicationPeer], using generator: inout SeededGenerator) -> [ReplicationPeer] {
+        func rank(_ peer: ReplicationPeer) -> Int {
+            let report = state(peer.nodeID).report
+            return report.isSynced ? 0 : report.isHeard ? 1 : 2
+        }
+        return peers.shuffled(using: &generator).sorted { rank($0) < rank($1) }
     }
 }

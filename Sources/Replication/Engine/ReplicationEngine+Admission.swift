@@ -22,7 +22,7 @@ extension ReplicationEngine {
 
     /// The donor of a walk that this node leads has told its collection state.
     package mutating func noteState(_ state: CollectionState, of donor: NodeID) {
-        if !state.floor.includes(collection.state.floor) { table.noteFork(with: donor) }
+        if !state.floor.includes(collection.state.floor) { walks.update(donor) { $0.hasForked = true } }
     }
 
     /// The question that the store gets in a walk with `peer`. It is another one if this node doubts the peer's floor.
@@ -40,7 +40,7 @@ extension ReplicationEngine {
     private func doubtsFloor(of donor: NodeID, at now: EngineInstant) -> Bool {
         let past = collection.admission.past
         guard past != .evicted else { return false }
-        if past == .evictedUnproven || proof.hasHeld || table.hasForked(with: donor) { return true }
+        if past == .evictedUnproven || proof.hasHeld || walks[donor]?.hasForked == true { return true }
         guard past == .member else { return false }
         // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves
         // clients does not give way to a single one.
@@ -61,7 +61,7 @@ extension ReplicationEngine {
 
     /// The store has removed these rows in a walk that this node leads.
     package mutating func noteRemoved(_ rows: [Row], after donor: NodeID) {
-        if table.isWalking(donor), rows.contains(where: { !$0.isDeleted }) {
+        if walks.isWalking(donor), rows.contains(where: { !$0.isDeleted }) {
             collection.admission.noteRefusal(by: donor)
         }
     }
@@ -82,24 +82,33 @@ extension ReplicationEngine {
     /// What the walk that `.walk` asked for is to do; `nil`: one of the two nodes speaks only version 1.
     package func errand(with peer: ReplicationPeer) -> WalkErrand? {
         guard versions.hasCollection, peer.versions.hasCollection else { return nil }
-        let purpose = table.purpose(with: peer.nodeID)
+        let purpose = walks[peer.nodeID]?.purpose ?? .repair
         return WalkErrand(purpose: purpose, seniority: copies.seniority, donor: purpose == .repair ? nil : peer.nodeID)
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {
-        guard isReady, !isLeaving, versions.hasCollection, let address = copies.takeDue(at: now) else { return [] }
-        return [.walk(ReplicationPeer(nodeID: own.id.origin, address: address))]
+        guard isReady, !isLeaving, versions.hasCollection, let address = copies.next else { return [] }
+        let copy = ReplicationPeer(nodeID: own.id.origin, address: address)
+        return begin(request(.copy, with: [copy], until: now), at: now).map(Effect.walk)
     }
 
     /// A heartbeat shows that the floors or the rosters differ, or this node has to hand over or to enter.
     mutating func reconcile(with heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
         let (node, mark) = (heartbeat.stream.origin, collection.state.mark)
-        guard isReady, !isLeaving, heartbeat.isReady, !table.isWalking(node), let peer = table[node],
-            collection.admission.beginsWalk(
-                with: node, mark: heartbeat.mark ?? mark, own: mark,
-                isRetired: collection.retirement?.isConfirmed == true || surroundings.hasLostName, at: now)
-        else { return [] }
-        return [beginWalk(with: peer, at: now)]
+        guard isReady, !isLeaving, heartbeat.isReady, !walks.isWalking(node), let peer = table[node] else { return [] }
+        let staysOut = collection.retirement?.isConfirmed == true || surroundings.hasLostName
+        let differs = heartbeat.mark ?? mark != mark
+        guard differs || (collection.admission.outSince != nil && !staysOut) else {
+            walks.resetBackoff(of: .mark, with: node)
+            return []
+        }
+        // The peer's next heartbeat asks again.
+        var request = request(.mark, with: [peer], until: now)
+        // A node that is out serves no clients, so it does not wait for long.
+        if collection.admission.isShutOut || !differs {
+            request.rule.backoff = request.rule.backoff.clamped(to: .zero...configuration.heartbeatInterval / 2)
+        }
+        return begin(request, at: now).map(Effect.walk)
     }
 
     /// A walk that this node led has ended; `outcome` is `nil` after a failure.

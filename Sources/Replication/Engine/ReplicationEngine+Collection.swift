@@ -83,12 +83,16 @@ extension ReplicationEngine {
             collection.collector.rest(at: now)
             return []
         }
-        let room = configuration.maxWalks + Round.maxWalks - table.walkCount
-        switch collection.collector.advance(replicas, collection.state, table, room: room, at: now) {
+        switch collection.collector.advance(replicas, collection.state, at: now) {
         case .wait: return []
         case .ask(let request): return [.collect(request)]
         case .walk(let nodes, let purpose):
-            return nodes.compactMap { table[$0] }.map { beginWalk(with: $0, for: purpose, at: now) }
+            // The next heartbeat, or the end of a walk, asks again.
+            var request = request(.round, with: nodes.compactMap { table[$0] }, until: now)
+            request.purpose = purpose
+            let begun = begin(request, at: now)
+            collection.collector.walksBegan(with: begun.map(\.nodeID))
+            return begun.map(Effect.walk)
         }
     }
 

@@ -9,7 +9,7 @@ internal import Transport
 /// Where changes spread as an epidemic, a heartbeat reaches only some peers. A node that the epidemic missed would see
 /// the hole only when a heartbeat of the writer reaches it. So heartbeats also tell the heads of other nodes' streams.
 /// Such a head is hearsay: it leads to pulls from the writer, and is forgotten when they bring nothing. A node that
-/// does not reach the writer walks with the teller (`Hearsay`). A node passes on only heads of changes that it has
+/// does not reach the writer walks with the teller (`ToldHeads`). A node passes on only heads of changes that it has
 /// received itself. So an invented head goes no further than the nodes it was sent to.
 extension ReplicationEngine {
     /// Starts or stops the timer after which a hole in this origin's stream leads to a pull, and later to a walk.
@@ -29,13 +29,20 @@ extension ReplicationEngine {
         }
     }
 
-    private func isArmed(_ origin: NodeID) -> Bool { table.hasTimer(origin) || table.isWalking(origin) }
+    private func isArmed(_ origin: NodeID) -> Bool { table.hasTimer(origin) || walks.isWalking(origin) }
+
+    mutating func advanceGaps(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        let due = table.takeTimers(at: now)
+        // A node that awaits its donor would discard the answer to a pull.
+        guard !awaitsDonor(summary) else { return [] }
+        return due.compactMap { node in streams[node]?.gapSince.flatMap { advanceGap(node, since: $0, at: now) } }
+    }
 
     /// The timer of a hole has run out: sends a pull, or asks for a walk.
-    mutating func advanceGap(_ node: NodeID, since: EngineInstant, at now: EngineInstant) -> Effect? {
+    private mutating func advanceGap(_ node: NodeID, since: EngineInstant, at now: EngineInstant) -> Effect? {
         guard let peer = table[node] else { return nil }
         let step =
-            table.isWalking(node)
+            walks.isWalking(node)
             ? nil
             : streams.update(node) {
                 $0.takePull(limit: configuration.maxPulls, timeout: configuration.pullTimeout, at: now)
@@ -50,7 +57,7 @@ extension ReplicationEngine {
             if streams.update(node, { $0.forgetHeard() }) == true {
                 noteGap(node, at: now)
             } else if since + configuration.gapGrace <= now {
-                wantWalk(with: node, notBefore: table.state(node).plan.notBeforeForHole, at: now)
+                wantWalk(.hole, with: node, at: now)
             } else {
                 table.setTimer(node, at: since + configuration.gapGrace)
             }

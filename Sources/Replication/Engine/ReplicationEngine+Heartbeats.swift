@@ -41,7 +41,7 @@ extension ReplicationEngine {
     /// exchanges do not take.
     private mutating func compareWithSilent(at now: EngineInstant) {
         for peer in peers where isQuiet(peer.nodeID, at: now) {
-            wantWalk(with: peer.nodeID, notBefore: table.state(peer.nodeID).plan.notBeforeForRoot, at: now)
+            wantWalk(.comparison, with: peer.nodeID, at: now)
         }
         askWitness(at: now)
     }
@@ -66,7 +66,7 @@ extension ReplicationEngine {
         guard follow(heartbeat, summary, at: now) else { return effects }
         note(heartbeat.others, at: now)
         // With equal roots, all data of the peer is here, even if changes were lost on the way.
-        if heartbeat.summary != summary { noteHearsay(heartbeat.others, from: node, at: now) }
+        if heartbeat.summary != summary { noteTold(heartbeat.others, from: node, at: now) }
         // The peer may not have known this node when the last heartbeat went out, and waits for one.
         if !table.state(node).report.isHeard, greetsPeers {
             own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)
@@ -84,7 +84,7 @@ extension ReplicationEngine {
         // walks only if that does not help.
         let patience = configuration.heartbeatInterval * (own.id.origin < node ? 0.9 : 2.9)
         if let since = state.report.differsSince, now - since >= patience {
-            wantWalk(with: node, notBefore: state.plan.notBeforeForRoot, at: now)
+            wantWalk(.comparison, with: node, at: now)
         }
         if heartbeat.isSynced { readiness.update { $0.donorRecovered(node) } }
         effects += lookAgain(at: node, at: now)

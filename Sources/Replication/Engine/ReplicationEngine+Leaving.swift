@@ -14,21 +14,20 @@ extension ReplicationEngine {
         return [heartbeat(summary, at: now)] + advanceHandOver(summary, at: now)
     }
 
+    /// Walks that began before the hand-over do not count, since they may lack the last writes.
     mutating func advanceHandOver(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard var leaving = handOver, leaving.end == nil else { return [] }
-        let peer = leaving.advance(
-            table, own: summary, mark: collection.state.mark, isAlone: otherReplicas.isEmpty, using: &generator, at: now
-        )
-        handOver = leaving
-        return (peer.map { [beginWalk(with: $0, at: now)] } ?? [])
-            + (leaving.end.map { [.emit(.handedOver($0))] } ?? [])
+        guard let handOver, handOver.end == nil else { return [] }
+        let mark = collection.state.mark
+        if let end = handOver.verdict(table, own: summary, mark: mark, isAlone: otherReplicas.isEmpty, at: now) {
+            return endHandOver(end)
+        }
+        let heirs = table.ranked(peers, using: &generator)
+        return begin(request(.handOver, with: heirs, until: handOver.deadline), at: now).map(Effect.walk)
     }
 
-    /// A walk of the hand-over may have ended. `isDone`: the peer has everything that was here when it began.
-    mutating func handOverWalkEnded(with node: NodeID, isDone: Bool, at now: EngineInstant) -> [Effect] {
-        guard var leaving = handOver, leaving.end == nil else { return [] }
-        if isDone { leaving.walkFinished(with: node) } else { leaving.walkFailed(with: node, at: now) }
-        handOver = leaving
-        return leaving.end.map { [.emit(.handedOver($0))] } ?? []
+    mutating func endHandOver(_ end: HandOver.End) -> [Effect] {
+        guard handOver?.end == nil else { return [] }
+        handOver?.end = end
+        return [.emit(.handedOver(end))]
     }
 }

@@ -38,7 +38,7 @@ extension ReplicationEngine {
         table.countObstructed()
         // Only the next walk shows whether a failure is over.
         for peer in peers where table.state(peer.nodeID).standing.needsProof {
-            wantWalk(with: peer.nodeID, notBefore: table.state(peer.nodeID).plan.notBeforeForRoot, at: now)
+            wantWalk(.comparison, with: peer.nodeID, at: now)
         }
         seekProof(at: now)
         return effects

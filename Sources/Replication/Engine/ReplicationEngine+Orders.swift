@@ -37,7 +37,7 @@ extension ReplicationEngine {
     }
 
     private mutating func amendOwnEntry(isIn: Bool) -> [Effect] {
-        collection.admission.hasten()
+        for peer in peers { walks.resetBackoff(of: .mark, with: peer.nodeID) }
         var roster = collection.state.roster
         roster.evict(own.id.origin)
         if isIn, let local = collection.keeper.local { roster.admit(local) }

@@ -42,12 +42,17 @@ extension ReplicationEngine {
         guard !isLeaving, readiness.sync != nil else { return [] }
         let end = endOfWait(summary, at: now)
         let step = readiness.update {
-            $0.advance(table, configuration, own: summary, waitsUntil: end, using: &generator, at: now)
+            $0.advance(table, configuration, own: summary, waitsUntil: end, at: now)
         }
         switch step ?? .wait {
         case .wait: return []
         case .open: return becomeReady(summary, at: now)
-        case .walk(let donor): return [.emit(.syncStarted(donor: donor)), beginWalk(with: donor, at: now)]
+        case .ask(let donors, let notBefore, let deadline):
+            let donors = table.ranked(donors, using: &generator)
+            guard let donor = begin(request(.firstSync, with: donors, from: notBefore, until: deadline), at: now).first
+            else { return [] }
+            readiness.update { $0.walkBegan(with: donor.nodeID) }
+            return [.emit(.syncStarted(donor: donor)), .walk(donor)]
         }
     }
 

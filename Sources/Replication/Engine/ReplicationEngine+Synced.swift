@@ -73,10 +73,8 @@ extension ReplicationEngine {
         guard !proof.holds, !isLarge || proof.hasHeld else { return }
         let synced = peers.map(\.nodeID).filter { table.state($0).report.isSynced }
         let uncompared = peers.map(\.nodeID).filter { !proof.covers(table.state($0).standing) }
-        let next = (synced.isEmpty ? uncompared : synced).min {
-            table.state($0).plan.notBeforeForRoot < table.state($1).plan.notBeforeForRoot
-        }
-        if let next { wantWalk(with: next, notBefore: table.state(next).plan.notBeforeForRoot, at: now) }
+        let next = (synced.isEmpty ? uncompared : synced).min { walks.lastEnd(with: $0) < walks.lastEnd(with: $1) }
+        if let next { wantWalk(.comparison, with: next, at: now) }
     }
 
     var missingReplicas: [Roster.Replica] { collection.keeper.missing(in: collection.state.roster, table) }

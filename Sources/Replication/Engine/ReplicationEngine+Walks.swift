@@ -17,7 +17,7 @@ extension ReplicationEngine {
     package mutating func walkAccepted(
         by node: NodeID, _ heads: [ReplicationMessage.StreamHead], summary: TreeSummary, at now: EngineInstant
     ) {
-        table.walkAccepted(by: node, heads)
+        walks.update(node) { $0.heads = heads }
         guard readiness.sync?.isAsking(node) == true else { return }
         // The answer brings most discarded changes. Only the others are holes.
         if awaitsDonor(summary) { streams.skipToEnds() }
@@ -38,8 +38,7 @@ extension ReplicationEngine {
     package mutating func walkFinished(
         with node: NodeID, _ outcome: WalkOutcome, summary: TreeSummary, at now: EngineInstant
     ) -> [Effect] {
-        if node == own.id.origin { copies.tried(isCopy: false, at: now) }
-        guard let walk = table.walkEnded(with: node) else { return [] }
+        guard let walk = endWalk(with: node, .success(outcome), at: now) else { return [] }
         if outcome.isProductive { stats.productiveWalks += 1 }
         stats.walkRoundTrips += outcome.roundTrips
         streams.update(node) { $0.walkEnded(walk) }
@@ -47,20 +46,18 @@ extension ReplicationEngine {
             noteCovered(walk.heads, at: now)
             if readiness.sync?.isAsking(node) == true { streams.noteAnswered() }
         }
-        hearsay.walkEnded(with: node, isDone: true, at: now)
+        // It has probably brought what the other tellers have.
+        if walk.reason == .toldHead { toldHeads = [:] }
         noteCompared(outcome, with: node, since: walk.began, at: now)
         var effects = lookAgain(at: node, at: now)
         count(outcome)
-        table.update(node) {
-            $0.report.walkEnded(isComplete: outcome.isWhole)
-            $0.plan.noteEnd(isProductive: outcome.isProductive, configuration, at: now)
-        }
+        table.update(node) { $0.report.walkEnded(isComplete: outcome.isWhole) }
         if let peer = table[node] { effects.append(.emit(.walkFinished(peer, outcome))) }
         if outcome.aheadCount > 0, let furthest = outcome.furthestAhead {
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
         }
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
-        effects += handOverWalkEnded(with: node, isDone: outcome.isHandedOver, at: now)
+        if walk.reason == .handOver, outcome.isHandedOver { effects += endHandOver(.safe) }
         noteGap(node, at: now)
         return effects + collectionWalkEnded(with: node, outcome, began: walk.began, at: now)
     }
@@ -76,19 +73,14 @@ extension ReplicationEngine {
 
     /// The walk that `.walk` asked for could not begin, or broke off. Rows that it merged stay.
     package mutating func walkFailed(with node: NodeID, _ error: WalkError, at now: EngineInstant) -> [Effect] {
-        if node == own.id.origin { copies.tried(isCopy: error == .refused(.sameNode), at: now) }
-        guard let walk = table.walkEnded(with: node) else { return [] }
+        guard let walk = endWalk(with: node, .failure(error), at: now) else { return [] }
         stats.failedWalks += 1
         if error == .unknownRecord { stats.unknownRecords += 1 }
-        table.update(node) { $0.plan.noteEnd(isProductive: false, configuration, at: now) }
         if readiness.sync?.isAsking(node) == true { streams.expectNothing() }
-        readiness.update { $0.walkFailed(with: node, at: now) }
-        hearsay.walkEnded(with: node, isDone: false, at: now)
+        readiness.update { $0.walkFailed(with: node) }
         noteObstacle(error, with: node, at: now)
         noteGap(node, at: now)
-        let effects =
-            handOverWalkEnded(with: node, isDone: false, at: now)
-            + collectionWalkEnded(with: node, nil, began: walk.began, at: now)
+        let effects = collectionWalkEnded(with: node, nil, began: walk.began, at: now)
         return (table[node].map { [.emit(.walkFailed($0, error))] } ?? []) + effects
     }
 
@@ -99,56 +91,57 @@ extension ReplicationEngine {
         stats.walkRowsReceived += outcome.receivedCount
     }
 
-    /// Asks for a walk after a random delay.
-    mutating func wantWalk(with node: NodeID, notBefore: EngineInstant, at now: EngineInstant) {
-        guard isReady, !table.isWalking(node), table.has(node), table.state(node).plan.due == nil else { return }
-        let instant = max(now + generator.duration(in: configuration.walkJitter), notBefore)
-        table.update(node) { $0.plan.want(at: instant) }
-        table.setTimer(node, at: instant)
+    /// Tells the scheduler of the end. Returns the walk, unless it only asked for a copy.
+    private mutating func endWalk(
+        with node: NodeID, _ result: Result<WalkOutcome, WalkError>, at now: EngineInstant
+    ) -> WalkUnderWay? {
+        guard let walk = walks.end(with: node, try? result.get(), at: now) else { return nil }
+        guard walk.reason != .copy else {
+            copies.tried(isCopy: result == .failure(.refused(.sameNode)))
+            return nil
+        }
+        if !table.has(node) { walks.forget(node) }
+        return walk
     }
 
-    /// Begins the pulls and walks that are due.
-    mutating func advancePeers(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+    /// A request with the rule of its reason.
+    func request(
+        _ reason: WalkReason, with candidates: [ReplicationPeer], from notBefore: EngineInstant = .zero,
+        until deadline: EngineInstant? = nil
+    ) -> WalkRequest {
+        WalkRequest(
+            reason: reason, candidates: candidates, notBefore: notBefore, deadline: deadline,
+            rule: reason.rule(configuration))
+    }
+
+    /// Begins the walks of a request that may begin now, and returns their peers.
+    mutating func begin(_ request: WalkRequest, at now: EngineInstant) -> [ReplicationPeer] {
+        let begun = walks.begin(request, streams, at: now)
+        if request.reason != .copy { stats.startedWalks += begun.count }
+        return begun
+    }
+
+    /// Asks for a walk with this peer after a random delay.
+    mutating func wantWalk(_ reason: WalkReason, with node: NodeID, at now: EngineInstant) {
+        guard isReady, let peer = table[node], !walks.isWalking(node), !walks.isQueued(reason, with: node) else {
+            return
+        }
+        walks.enqueue(request(reason, with: [peer], from: now + generator.duration(in: configuration.walkJitter)))
+    }
+
+    /// Begins the walks of the queue that are due and still needed.
+    mutating func advanceQueue(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         var effects: [Effect] = []
-        for node in table.takeTimers(at: now) {
-            // A node that awaits its donor would discard the answer to a pull.
-            if !awaitsDonor(summary), let since = streams[node]?.gapSince,
-                let pull = advanceGap(node, since: since, at: now)
-            {
-                effects.append(pull)
-            }
-            guard let instant = table.state(node).plan.due else { continue }
-            if instant > now {
-                table.setTimer(node, at: instant)
-            } else if let walk = beginDueWalk(with: node, summary, at: now) {
-                effects.append(walk)
+        for queued in walks.queue {
+            // The peer may have moved since.
+            guard let node = queued.candidates.first?.nodeID, let peer = table[node] else { continue }
+            let differs = table.state(node).report.summary != summary || isQuiet(node, at: now)
+            if streams[node]?.window.hasGap == true || (differs && queued.reason != .hole) {
+                effects += begin(request(queued.reason, with: [peer], from: queued.notBefore), at: now).map(Effect.walk)
+            } else {
+                walks.dequeue(queued.reason, with: node)
             }
         }
         return effects
-    }
-
-    private mutating func beginDueWalk(
-        with node: NodeID, _ summary: TreeSummary, at now: EngineInstant
-    ) -> Effect? {
-        guard table.walkCount < configuration.maxWalks, !table.isWalking(node) else {
-            let later = now + configuration.walkJitter.upperBound
-            table.update(node) { $0.plan.want(at: later) }
-            table.setTimer(node, at: later)
-            return nil
-        }
-        table.update(node) { $0.plan.settle() }
-        let isNeeded =
-            table.state(node).report.summary != summary || streams[node]?.window.hasGap == true
-            || isQuiet(node, at: now)
-        guard isNeeded, let peer = table[node] else { return nil }
-        return beginWalk(with: peer, at: now)
-    }
-
-    mutating func beginWalk(with peer: ReplicationPeer, for purpose: WalkPurpose = .repair, at now: EngineInstant)
-        -> Effect
-    {
-        stats.startedWalks += 1
-        table.walkBegan(with: peer.nodeID, WalkUnderWay(of: streams[peer.nodeID], for: purpose, at: now))
-        return .walk(peer)
     }
 }

@@ -59,6 +59,6 @@ extension ReplicationEngine {
             table.state(witness.nodeID).standing.coveredUntil.map { now - $0 < Self.recent } ?? false
         }
         guard !isRecent, let witness = witnesses.randomElement(using: &generator) else { return }
-        wantWalk(with: witness.nodeID, notBefore: now, at: now)
+        wantWalk(.witness, with: witness.nodeID, at: now)
     }
 }

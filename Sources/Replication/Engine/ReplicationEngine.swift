@@ -48,7 +48,8 @@ package struct ReplicationEngine: Sendable {
     var surroundings = Surroundings()
     var clocks = PeerClocks()
     var handOver: HandOver?
-    var hearsay = Hearsay()
+    var walks = WalkScheduler()
+    var toldHeads: [NodeID: ToldHeads] = [:]
     var collection: Collecting
     var copies: CopyWatch
 
@@ -80,41 +81,40 @@ package struct ReplicationEngine: Sendable {
         [
             Occupancy("streams", streams.count, limit: configuration.maxStreams),
             Occupancy("numbers beyond holes", streams.maxPendingCount, limit: StreamWindow.maxPending),
-            Occupancy("states of peers", table.stateCount, limit: table.count + maxWalks),
+            Occupancy("states of peers", table.stateCount, limit: table.count),
             Occupancy("peers with something due", table.timerCount, limit: table.count),
             Occupancy("streams that moved", streams.movedCount, limit: configuration.maxStreams),
             Occupancy("clocks of others", clocks.count, limit: PeerClocks.limit),
-            Occupancy("tellers of hearsay", hearsay.count, limit: Hearsay.maxTellers),
-            Occupancy("walks led", table.walkCount, limit: maxWalks),
+            Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
+            Occupancy("walks led", walks.count, limit: configuration.maxLedWalks),
+            Occupancy("walks in the queue", walks.queue.count, limit: table.count * 3),
+            Occupancy("histories of walks", walks.historyCount, limit: table.count + 1),
             Occupancy("bytes of recent changes", own.recentBytes, limit: configuration.maxRecentBytes),
         ]
     }
-
-    /// The most walks that this node leads at the same time: those for differing roots and holes, one for the first
-    /// sync, those for hearsay, those of the hand-over, those of a round, and one for differing marks.
-    private var maxWalks: Int { configuration.maxWalks + 1 + Hearsay.maxWalks + HandOver.maxWalks + Round.maxWalks + 1 }
 
     /// The earliest instant at which `advance(to:)` has work.
     package var nextDeadline: EngineInstant {
         var earliest = own.nextHeartbeat
         if let sync = readiness.sync, !isLeaving { earliest = min(earliest, sync.deadline(table, configuration)) }
         if let timer = table.earliestTimer { earliest = min(earliest, timer) }
-        if let leaving = handOver?.nextDeadline { earliest = min(earliest, leaving) }
-        if let told = hearsay.nextDeadline { earliest = min(earliest, told) }
+        if let handOver, handOver.end == nil { earliest = min(earliest, handOver.deadline) }
+        if let wake = walks.wakeTime { earliest = min(earliest, wake) }
         return earliest
     }
 
     /// Does what is due. `now` never decreases between calls.
     package mutating func advance(to now: EngineInstant, summary: TreeSummary) -> [Effect] {
         var effects: [Effect] = []
+        walks.awake()
         if now >= own.nextHeartbeat {
             effects += lookForObstacles(at: now)
             effects.append(heartbeat(summary, at: now))
             effects += tellFirstPeer(summary, at: now) + advanceCollection(at: now) + askCopy(at: now)
         }
         effects += advanceSync(summary, at: now) + judgeProof()
-        effects += advancePeers(summary, at: now)
-        effects += advanceHearsay(summary, at: now)
+        effects += advanceGaps(summary, at: now) + advanceQueue(summary, at: now)
+        effects += advanceToldHeads(summary, at: now)
         effects += advanceHandOver(summary, at: now)
         return effects
     }
@@ -134,7 +134,7 @@ package struct ReplicationEngine: Sendable {
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
         // Such a peer may have handed its rows to one that this node had compared itself with before.
         if uncompared.contains(where: { change.gone.contains($0.nodeID) }) { proof.void(at: now) }
-        collection.admission.forget(change.gone)
+        for node in change.gone { walks.forget(node) }
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers {
             table.update(node) {

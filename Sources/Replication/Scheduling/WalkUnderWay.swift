@@ -10,14 +10,16 @@ struct WalkUnderWay: Hashable, Sendable {
     let lossCount: Int
 
     let began: EngineInstant
+    let reason: WalkReason
+    let rule: WalkRule
     let purpose: WalkPurpose
     /// The heads of all streams that the peer's answer covers.
     var heads: [ReplicationMessage.StreamHead] = []
     /// The peer's floor lacks a round that this node has: it comes from another history.
     var hasForked = false
 
-    init(of followed: FollowedStream?, for purpose: WalkPurpose, at now: EngineInstant) {
-        self.purpose = purpose
+    init(of followed: FollowedStream?, for request: WalkRequest, at now: EngineInstant) {
+        (reason, rule, purpose) = (request.reason, request.rule, request.purpose)
         began = now
         start = followed?.start
         end = followed?.window.end

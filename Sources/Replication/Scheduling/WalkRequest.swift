@@ -1,0 +1,92 @@
+internal import Transport
+
+/// Why this node leads a walk.
+enum WalkReason: Hashable, Sendable, CaseIterable {
+    case firstSync
+    /// Pulls have not closed a hole in the peer's stream.
+    case hole
+    /// The peer's root differs, the peer is silent, or a comparison with it is still to be made.
+    case comparison
+    /// The peer vouches for one that is silent.
+    case witness
+    /// The peer tells of changes of a third node that do not arrive.
+    case toldHead
+    case handOver
+    /// A round of garbage collection.
+    case round
+    /// The peer has another floor or roster.
+    case mark
+    /// The other node may have this node's id.
+    case copy
+
+    /// Whether a walk has done its job, or is a miss. `outcome` is `nil` after a failure.
+    func isServed(by outcome: WalkOutcome?) -> Bool {
+        guard let outcome else { return false }
+        switch self {
+        case .firstSync, .comparison, .witness, .toldHead, .copy: return true
+        case .hole: return outcome.isProductive
+        case .handOver: return outcome.isHandedOver
+        case .round: return outcome.isProof
+        // Only the peer's next heartbeat tells.
+        case .mark: return false
+        }
+    }
+}
+
+/// How often walks for one reason may begin.
+struct WalkRule: Hashable, Sendable {
+    /// Walks at the same time, at most.
+    var maxWalks: Int = 1
+    /// `maxWalks` counts the walks of all reasons.
+    var isBackground: Bool = false
+    /// While a walk is under way, the next one begins this long after it, since its peer may be gone.
+    var stagger: Duration = .zero
+    /// Least time from the beginning of a walk that did its job to the next walk with any peer.
+    var interval: Duration = .zero
+    /// Least time from the end of a walk for any reason to the next walk with the same peer.
+    var pause: Duration = .zero
+    /// The time from a miss to the next walk with the same peer. It doubles with each further miss.
+    var backoff: ClosedRange<Duration> = .zero ... .zero
+
+    func wait(afterMisses count: Int) -> Duration {
+        count == 0 ? .zero : min(backoff.lowerBound * (1 << min(count - 1, 16)), backoff.upperBound)
+    }
+}
+
+extension WalkReason {
+    func rule(_ configuration: ReplicationConfiguration) -> WalkRule {
+        let (limit, short, long) = (configuration.maxWalks, configuration.walkInterval, configuration.maxWalkInterval)
+        return switch self {
+        case .firstSync: WalkRule(backoff: .milliseconds(200) ... .milliseconds(200))
+        case .hole: WalkRule(maxWalks: limit, isBackground: true, pause: short, backoff: short...max(short, long))
+        case .comparison: WalkRule(maxWalks: limit, isBackground: true, pause: long)
+        case .witness: WalkRule(maxWalks: limit, isBackground: true)
+        case .toldHead: WalkRule(maxWalks: 3, stagger: .milliseconds(250), interval: .seconds(1))
+        case .handOver:
+            WalkRule(maxWalks: 3, stagger: .milliseconds(400), backoff: .milliseconds(200) ... .milliseconds(200))
+        case .round: WalkRule(maxWalks: 4, backoff: .seconds(2) ... .seconds(2))
+        // The peer's disk may be full, and every node would walk with it.
+        case .mark: WalkRule(backoff: .milliseconds(100) ... .seconds(64))
+        case .copy: WalkRule(pause: .milliseconds(500))
+        }
+    }
+}
+
+extension ReplicationConfiguration {
+    /// The most walks that a node leads at the same time, for all reasons.
+    var maxLedWalks: Int {
+        WalkReason.allCases.map { $0.rule(self) }.reduce(maxWalks) { $1.isBackground ? $0 : $0 + $1.maxWalks }
+    }
+}
+
+/// A wish for walks, which `WalkScheduler` grants when the rule allows it.
+struct WalkRequest: Sendable {
+    let reason: WalkReason
+    /// The best one first.
+    let candidates: [ReplicationPeer]
+    var notBefore: EngineInstant = .zero
+    /// No walk begins after it; `nil`: the request waits as long as it has to.
+    var deadline: EngineInstant?
+    var rule: WalkRule
+    var purpose: WalkPurpose = .repair
+}

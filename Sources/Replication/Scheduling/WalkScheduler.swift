@@ -1,0 +1,129 @@
+internal import Transport
+
+/// Decides when the walks that this node leads begin. The rest of the engine only chooses peers.
+///
+/// There is at most one walk with a node. Candidates that depend on the moment are chosen anew, and asked for again, when
+/// `wakeTime` has come. A request for one certain peer waits in `queue` until then.
+struct WalkScheduler: Sendable {
+    /// The ended walks with one node.
+    private struct History: Sendable {
+        var endedAt: EngineInstant
+        /// For each reason the misses in a row, and the end of the last one.
+        var misses: [WalkReason: (count: Int, endedAt: EngineInstant)] = [:]
+    }
+
+    /// When a request that had to wait may be granted.
+    private(set) var wakeTime: EngineInstant?
+    /// Oldest first. A request goes when a walk with its peer begins, for whatever reason.
+    private(set) var queue: [WalkRequest] = []
+    /// A request waits for the end of a walk.
+    private var isBlocked: Bool = false
+    private var walks: [NodeID: WalkUnderWay] = [:]
+    private var histories: [NodeID: History] = [:]
+    /// For each reason the beginning of the last walk, unless one has ended since.
+    private var staggeredAt: [WalkReason: EngineInstant] = [:]
+    /// For each reason the latest beginning of a walk that did its job.
+    private var servedAt: [WalkReason: EngineInstant] = [:]
+
+    var count: Int { walks.count }
+    var historyCount: Int { histories.count }
+
+    /// The walk under way with this node.
+    subscript(node: NodeID) -> WalkUnderWay? { walks[node] }
+
+    func isWalking(_ node: NodeID) -> Bool { walks[node] != nil }
+
+    /// When the last walk with this node ended; zero before the first.
+    func lastEnd(with node: NodeID) -> EngineInstant { histories[node]?.endedAt ?? .zero }
+
+    func isQueued(_ reason: WalkReason, with node: NodeID) -> Bool {
+        queue.contains { $0.reason == reason && $0.names(node) }
+    }
+
+    mutating func enqueue(_ request: WalkRequest) {
+        queue.append(request)
+        wake(at: request.notBefore)
+    }
+
+    mutating func dequeue(_ reason: WalkReason, with node: NodeID) {
+        queue.removeAll { $0.reason == reason && $0.names(node) }
+    }
+
+    /// Call this before the requests that have had to wait are made anew.
+    mutating func awake() { (wakeTime, isBlocked) = (nil, false) }
+
+    /// Begins the walks that the rule allows now, and returns their peers.
+    mutating func begin(_ request: WalkRequest, _ streams: Streams, at now: EngineInstant) -> [ReplicationPeer] {
+        var begun: [ReplicationPeer] = []
+        for peer in request.candidates {
+            let due = max(now, earliestBegin(of: request, with: peer.nodeID))
+            guard due <= request.deadline ?? due else { continue }
+            guard due == now else {
+                wake(at: due)
+                continue
+            }
+            let running = request.rule.isBackground ? count : walks.values.count { $0.reason == request.reason }
+            let turn = staggeredAt[request.reason].map { $0 + request.rule.stagger } ?? now
+            guard running < request.rule.maxWalks, !isWalking(peer.nodeID), turn <= now else {
+                isBlocked = true
+                if turn > now { wake(at: turn) }
+                continue
+            }
+            walks[peer.nodeID] = WalkUnderWay(of: streams[peer.nodeID], for: request, at: now)
+            staggeredAt[request.reason] = now
+            queue.removeAll { $0.names(peer.nodeID) }
+            begun.append(peer)
+        }
+        return begun
+    }
+
+    /// Changes the walk under way with this node, if there is one.
+    mutating func update(_ node: NodeID, _ body: (inout WalkUnderWay) -> Void) {
+        guard var walk = walks[node] else { return }
+        body(&walk)
+        walks[node] = walk
+    }
+
+    /// The walk with this node has ended; `outcome` is `nil` after a failure. Returns the walk, if there was one.
+    mutating func end(with node: NodeID, _ outcome: WalkOutcome?, at now: EngineInstant) -> WalkUnderWay? {
+        guard let walk = walks.removeValue(forKey: node) else { return nil }
+        var history = History(endedAt: now, misses: histories[node]?.misses ?? [:])
+        if walk.reason.isServed(by: outcome) {
+            history.misses[walk.reason] = nil
+            servedAt[walk.reason] = max(servedAt[walk.reason] ?? .zero, walk.began)
+        } else {
+            history.misses[walk.reason] = ((history.misses[walk.reason]?.count ?? 0) + 1, now)
+        }
+        (histories[node], staggeredAt[walk.reason]) = (history, nil)
+        let misses = isBlocked ? 0 : history.misses[walk.reason]?.count ?? 0
+        wake(at: now + walk.rule.wait(afterMisses: misses))
+        return walk
+    }
+
+    /// The earlier misses with this node do not delay the next walk.
+    mutating func resetBackoff(of reason: WalkReason, with node: NodeID) { histories[node]?.misses[reason] = nil }
+
+    /// The node is no peer any more. A walk with it ends by itself, and counts until then.
+    mutating func forget(_ node: NodeID) {
+        histories[node] = nil
+        queue.removeAll { $0.names(node) }
+    }
+
+    private func earliestBegin(of request: WalkRequest, with node: NodeID) -> EngineInstant {
+        let rule = request.rule
+        var earliest = request.notBefore
+        if let began = servedAt[request.reason] { earliest = max(earliest, began + rule.interval) }
+        guard let history = histories[node] else { return earliest }
+        if let (count, endedAt) = history.misses[request.reason] {
+            earliest = max(earliest, endedAt + rule.wait(afterMisses: count))
+        }
+        return max(earliest, history.endedAt + rule.pause)
+    }
+
+    /// A request will be made at this time.
+    mutating func wake(at instant: EngineInstant) { wakeTime = min(wakeTime ?? instant, instant) }
+}
+
+extension WalkRequest {
+    fileprivate func names(_ node: NodeID) -> Bool { candidates.contains { $0.nodeID == node } }
+}
