@@ -117,7 +117,7 @@ let package = Package(
                 "Reference/docs-answer.js", "Reference/docs-try.js", "Reference/docs-page.js",
             ].map { .embedInCode($0) }, swiftSettings: strict + inlined),
         .target(
-            name: "Cluster", dependencies: ["Membership", "Replication", "Transport"], exclude: ["DESIGN.md"],
+            name: "Cluster", dependencies: ["Keys", "Membership", "Replication", "Transport"], exclude: ["DESIGN.md"],
             swiftSettings: strict + fast),
         .target(
             name: "Transport", dependencies: [deques, .product(name: "HeapModule", package: "swift-collections")],
@@ -170,7 +170,7 @@ let package = Package(
         .target(
             name: "Simulation",
             dependencies: [
-                "CSQLite", "Cluster", "Membership", "Replication", "Reports", "Runtime", "Store", "Transport",
+                "CSQLite", "Cluster", "Keys", "Membership", "Replication", "Reports", "Runtime", "Store", "Transport",
                 "TransportKit", "TransportUDP", "ZMQWire", deques,
             ],
             exclude: ["DESIGN.md"], swiftSettings: strict + fast),
@@ -222,8 +222,8 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "AutoClusterSync", "Executable", "Keys", "Membership", "Operations", "Replication", "Simulation",
-                "SerfRPC", "Store",
+                "AutoClusterSync", "Cluster", "Executable", "Keys", "Membership", "Operations", "Replication",
+                "Simulation", "SerfRPC", "Store",
                 "TestSupport", "Transport", "TransportKit", "TransportUDP", "TransportZMQ", "ZMQWire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
@@ -310,7 +310,7 @@ let package = Package(
             swiftSettings: strict),
         .testTarget(
             name: "ClusterTests",
-            dependencies: ["Cluster", "Membership", "Replication", "Simulation", "TestSupport", "Transport"],
+            dependencies: ["Cluster", "Keys", "Membership", "Replication", "Simulation", "TestSupport", "Transport"],
             swiftSettings: strict),
         .testTarget(
             name: "ReplicationTests", dependencies: ["Replication", "Simulation", "TestSupport", "Transport"],

@@ -2,7 +2,8 @@ internal import Membership
 internal import Replication
 internal import Transport
 
-/// The exchanges of membership: push/pulls and pings over streams, opened by this node or by a peer.
+/// The exchanges of membership: push/pulls, pings over streams and questions about keys, opened by this node or by a
+/// peer.
 ///
 /// Each exchange is a small state machine. Its functions pass messages to the engine, append the exchange's steps to
 /// `out`, and return the engine's effects.
@@ -10,6 +11,7 @@ struct MembershipExchanges: Sendable {
     private enum Purpose: Sendable {
         case pushPull(isJoin: Bool)
         case streamPing(PingBody)
+        case keys(KeyPoll.Call, KeyMessage)
     }
 
     private enum Talk: Sendable {
@@ -17,6 +19,8 @@ struct MembershipExchanges: Sendable {
         case leading(Purpose, isOpen: Bool)
         /// A peer's request is awaited.
         case serving
+        /// The key engine owes the peer an answer.
+        case answering
     }
 
     /// Time for a peer to send its request or its answer, or to take one of this node's messages.
@@ -51,6 +55,14 @@ struct MembershipExchanges: Sendable {
         out.append(.dial(talks.dial(peer, .leading(.streamPing(ping), isOpen: false)), peer))
     }
 
+    mutating func ask(
+        _ question: KeyMessage, of peer: PeerAddress, for call: KeyPoll.Call, _ keys: inout KeyEngine,
+        at now: EngineInstant, _ out: inout [NodeCore.Effect]
+    ) {
+        guard !talks.isFull else { return keys.take(.failure(.busy), for: call, at: now) }
+        out.append(.dial(talks.dial(peer, .leading(.keys(call, question), isOpen: false)), peer))
+    }
+
     mutating func accept(
         _ id: ExchangeID, from peer: PeerAddress, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
@@ -62,8 +74,8 @@ struct MembershipExchanges: Sendable {
     // MARK: - Inputs
 
     mutating func take(
-        _ input: ExchangeInput, of id: ExchangeID, _ engine: inout MembershipEngine, at now: EngineInstant,
-        _ out: inout [NodeCore.Effect]
+        _ input: ExchangeInput, of id: ExchangeID, _ engine: inout MembershipEngine, _ keys: inout KeyEngine,
+        at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) -> [MembershipEngine.Effect] {
         switch input {
         case .opened:
@@ -74,22 +86,22 @@ struct MembershipExchanges: Sendable {
         case .sent:
             talks.sent(id, until: now + Self.answerLimit)
             return []
-        case .received(let message): return receive(message, id, &engine, at: now, &out)
+        case .received(let message): return receive(message, id, &engine, &keys, at: now, &out)
         case .ended(let error):
             defer { talks.remove(id) }
-            return end(id, error ?? .closed, &engine, at: now, &out)
+            return end(id, error, &engine, &keys, at: now, &out)
         case .answered, .storeFailed: return []
         }
     }
 
     /// Ends the exchanges whose peers have missed their deadlines.
     mutating func expire(
-        _ engine: inout MembershipEngine, at now: EngineInstant, _ out: inout [NodeCore.Effect]
+        _ engine: inout MembershipEngine, _ keys: inout KeyEngine, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) -> [MembershipEngine.Effect] {
         var effects: [MembershipEngine.Effect] = []
         for id in talks.takeDue(at: now) {
             out.append(.abandon(id))
-            effects += end(id, .noAnswer, &engine, at: now, &out)
+            effects += end(id, .noAnswer, &engine, &keys, at: now, &out)
             talks.remove(id)
         }
         return effects
@@ -99,12 +111,13 @@ struct MembershipExchanges: Sendable {
         switch purpose {
         case .pushPull(let isJoin): MemberlistCodec.encodeStream(.pushPull(engine.localState(isJoin: isJoin)))
         case .streamPing(let ping): MemberlistCodec.encodeStream(.ping(ping))
+        case .keys(_, let question): question.encoded
         }
     }
 
     private mutating func receive(
-        _ message: [UInt8], _ id: ExchangeID, _ engine: inout MembershipEngine, at now: EngineInstant,
-        _ out: inout [NodeCore.Effect]
+        _ message: [UInt8], _ id: ExchangeID, _ engine: inout MembershipEngine, _ keys: inout KeyEngine,
+        at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) -> [MembershipEngine.Effect] {
         guard let peer = talks.peer(of: id), let talk = talks.take(id) else { return [] }
         switch talk {
@@ -122,8 +135,20 @@ struct MembershipExchanges: Sendable {
             guard case .ack(let ack)? = try? MemberlistCodec.decodeStream(message), ack.sequence == ping.sequence
             else { return [] }
             return engine.streamPingAnswered(sequence: ack.sequence, at: now)
-        case .serving: return serve(message, id, from: peer, &engine, at: now, &out)
+        case .leading(.keys(let call, _), _):
+            close(id, at: now, &out)
+            let outcome: KeyMember.Outcome =
+                if case .answer(let answer)? = KeyMessage(message) { .answered(answer) } else { .notUnderstood }
+            keys.take(.success(outcome), for: call, at: now)
+        case .serving:
+            guard case .question(let request, let receiver, let sealing)? = KeyMessage(message) else {
+                return serve(message, id, from: peer, &engine, at: now, &out)
+            }
+            talks.put(.answering, id)
+            keys.serve(request, to: receiver, on: id, from: peer, sealing: sealing)
+        case .answering: talks.put(.answering, id)
         }
+        return []
     }
 
     private mutating func serve(
@@ -161,6 +186,14 @@ struct MembershipExchanges: Sendable {
 
     // MARK: - Ends
 
+    /// Ends an exchange about keys, unless the peer has gone. `nil` closes it without an answer.
+    mutating func answer(
+        _ id: ExchangeID, with answer: KeyAnswer?, at now: EngineInstant, _ out: inout [NodeCore.Effect]
+    ) {
+        guard talks.take(id) != nil else { return }
+        close(id, sending: answer.map { [KeyMessage.answer($0).encoded] } ?? [], at: now, &out)
+    }
+
     private mutating func close(
         _ id: ExchangeID, sending messages: [[UInt8]] = [], at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
@@ -168,21 +201,23 @@ struct MembershipExchanges: Sendable {
         out.append(talks.follow(step, id, nil, until: now + Self.answerLimit))
     }
 
+    /// `failure` is `nil` after a proper end.
     private mutating func end(
-        _ id: ExchangeID, _ error: ExchangeError, _ engine: inout MembershipEngine, at now: EngineInstant,
-        _ out: inout [NodeCore.Effect]
+        _ id: ExchangeID, _ failure: ExchangeError?, _ engine: inout MembershipEngine, _ keys: inout KeyEngine,
+        at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) -> [MembershipEngine.Effect] {
         guard let peer = talks.peer(of: id), let talk = talks.take(id) else { return [] }
+        let error = failure ?? .closed
         switch talk {
         case .leading(.pushPull, _): return fail(error, peer, &engine, at: now, &out)
         case .leading(.streamPing, _):
             // The member's address now belongs to a node of another cluster.
             if case .otherCluster = error { out.append(.emit(.dialFailed(peer, error))) }
-            return []
-        case .serving:
-            out.append(.emit(.serveFailed(peer, .exchange(error))))
-            return []
+        case .leading(.keys(let call, _), _):
+            keys.take(failure.map { .failure($0) } ?? .success(.notUnderstood), for: call, at: now)
+        case .serving, .answering: out.append(.emit(.serveFailed(peer, .exchange(error))))
         }
+        return []
     }
 
     private func fail(

@@ -1,3 +1,4 @@
+package import Keys
 package import Membership
 package import Replication
 package import Transport
@@ -25,6 +26,11 @@ extension NodeCore {
         case stay
         /// The operator's `evict`. Ends with the effect `.eviction`.
         case evict(String, isForced: Bool)
+        /// The operator's `keys`; `nil` lists them. Ends with the effect `.keysRolled`. It replaces a command that is still
+        /// under way, and that command gets no answer.
+        case rollKeys(KeyChange?, isForced: Bool)
+        /// The result of `.saveKeys`.
+        case keysSaved(isDone: Bool)
         /// A peer opened an exchange.
         case accepted(ExchangeID, from: PeerAddress)
         /// A report about an exchange.
@@ -47,6 +53,14 @@ extension NodeCore {
         case send([UInt8], on: Channel, to: PeerAddress)
         case broadcast([UInt8], on: Channel, BroadcastOptions)
         case setPeers([Peer])
+        /// Call `Transport.introduce`.
+        case introduce(PeerAddress, isForeign: Bool)
+        /// Replace the keyring file in one step, flush it, and report `.keysSaved`. One save is under way at a time.
+        case saveKeys(KeyringFile)
+        /// Let the transport use this ring from now on. The ring is saved.
+        case setKeys(Keyring)
+        /// The answer to `.rollKeys`.
+        case keysRolled(Result<KeyRollout, KeyRollout.Refusal>)
         /// Open an exchange, then report `.opened` or `.ended`.
         case dial(ExchangeID, PeerAddress)
         /// The next step of an exchange.

@@ -2,7 +2,7 @@ package import Membership
 package import Replication
 package import Transport
 
-/// A whole node without its sockets, its database and its clients: both engines, their exchanges, and the rules that
+/// A whole node without its sockets, its database and its clients: the engines, their exchanges, and the rules that
 /// connect them.
 ///
 /// A plain value. The driver hands over each input, carries out the returned effects in their order, and gives `.tick`
@@ -18,6 +18,8 @@ package struct NodeCore: Sendable {
     package private(set) var membership: MembershipEngine
     /// The replication engine, for reading.
     package private(set) var replication: ReplicationEngine
+    /// The key engine, for reading.
+    package private(set) var keys: KeyEngine
     private var membershipExchanges = MembershipExchanges()
     private var replicationExchanges: ReplicationExchanges
     private var peerChanges = PeerChanges()
@@ -36,7 +38,7 @@ package struct NodeCore: Sendable {
     package init(
         _ local: LocalMember, start: UInt64, membership: MembershipConfiguration = MembershipConfiguration(),
         replication: ReplicationConfiguration = ReplicationConfiguration(),
-        seed: (membership: UInt64, replication: UInt64),
+        keys: KeyConfiguration = KeyConfiguration(), seed: (membership: UInt64, replication: UInt64),
         at now: EngineInstant = .zero
     ) {
         self.membership = MembershipEngine(configuration: membership, local: local, seed: seed.membership, at: now)
@@ -45,6 +47,7 @@ package struct NodeCore: Sendable {
         replication.emptyWait = membership.joining.isBootstrap ? .zero : membership.joining.joinTimeout
         self.replication = ReplicationEngine(
             configuration: replication, nodeID: local.nodeID, start: start, seed: seed.replication)
+        self.keys = KeyEngine(keys, name: local.name)
         founding = ClusterFounding(name: local.cluster?.name, membership.joining, at: now)
         replicationExchanges = ReplicationExchanges(
             node: local.nodeID, maxServedWalks: replication.maxServedWalks)
@@ -102,7 +105,7 @@ package struct NodeCore: Sendable {
 
     /// Fill level of everything that other nodes can fill.
     package var occupancy: [Occupancy] {
-        membership.occupancy + replication.occupancy + [membershipExchanges.occupancy]
+        membership.occupancy + replication.occupancy + [membershipExchanges.occupancy, keys.occupancy]
             + replicationExchanges.occupancy
     }
 
@@ -113,6 +116,7 @@ package struct NodeCore: Sendable {
         consider(membership.nextDeadline)
         consider(membershipExchanges.nextDeadline)
         consider(replicationExchanges.nextDeadline)
+        consider(keys.nextDeadline)
         consider(peerChanges.deadline)
         consider(saving.deadline)
         return earliest
@@ -138,6 +142,7 @@ package struct NodeCore: Sendable {
             let others = moment.collection.roster.replicas.filter { $0.nodeID != membership.local.nodeID }
             founding.begin(hasData: hasData, knowsOthers: !others.isEmpty)
             let effects = membership.join(seeds: seeds, knownMembers: known, hasData: hasData, at: moment.time)
+            keys.begin(at: moment.time)
             tellMembers()
             carryOut(effects, moment, &out)
         case .arrived(let arrivals, on: .membership):
@@ -160,6 +165,9 @@ package struct NodeCore: Sendable {
         case .stay: carryOut(replication.stay(), moment, &out)
         case .evict(let name, let isForced):
             out.append(.eviction(replication.roster(evicting: name, isForced: isForced)))
+        case .rollKeys(let change, let isForced):
+            keys.roll(change, isForced: isForced, membership, moment.collection.roster, at: moment.time)
+        case .keysSaved(let isDone): keys.saved(isDone: isDone, at: moment.time)
         case .accepted(let id, let peer): accept(id, from: peer, at: moment.time, &out)
         case .exchange(let id, let input): take(input, of: id, moment, &out)
         case .resolved(let seed, let addresses):
@@ -172,6 +180,7 @@ package struct NodeCore: Sendable {
             carryOut(replication.beginHandOver(summary: moment.summary, at: moment.time), moment, &out)
         case .tick: tick(moment, &out)
         }
+        while let effect = keys.nextEffect(at: moment.time) { carryOut(effect, moment, &out) }
         carryOut(replication.judgeClosure(moment.summary, at: moment.time), moment, &out)
         return out
     }
@@ -215,7 +224,7 @@ package struct NodeCore: Sendable {
     ) {
         switch id.channel {
         case .membership:
-            let effects = membershipExchanges.take(input, of: id, &membership, at: moment.time, &out)
+            let effects = membershipExchanges.take(input, of: id, &membership, &keys, at: moment.time, &out)
             carryOut(effects, moment, &out)
         case .replication:
             let effects = replicationExchanges.take(input, of: id, &replication, changes, moment, &out)
@@ -225,7 +234,8 @@ package struct NodeCore: Sendable {
 
     private mutating func tick(_ moment: Moment, _ out: inout [Effect]) {
         carryOut(membership.advance(to: moment.time), moment, &out)
-        carryOut(membershipExchanges.expire(&membership, at: moment.time, &out), moment, &out)
+        carryOut(membershipExchanges.expire(&membership, &keys, at: moment.time, &out), moment, &out)
+        keys.advance(to: moment.time, membership, moment.collection.roster)
         if peerChanges.takeDue(at: moment.time) {
             changePeers(moment, &out)
             tellSurroundings(moment, &out)
@@ -302,7 +312,13 @@ package struct NodeCore: Sendable {
             case .streamPing(let ping, let peer): membershipExchanges.streamPing(ping, to: peer, &out)
             case .resolveSeed(let seed): out.append(.resolve(seed))
             case .emit(let event):
+                switch event {
+                case .memberHeard(let member), .memberJoined(let member), .memberUpdated(let member):
+                    out.append(.introduce(member.address, isForeign: member.isAgent))
+                default: break
+                }
                 out.append(.emit(.membership(event)))
+                keys.note(event)
                 if case .startDecided(let decision) = event { start(decision, moment, &out) }
                 if case .nameConflict(let conflict) = event, conflict.claimant.nodeID == membership.local.nodeID {
                     replication.suspectCopy(at: conflict.claimant.address)
@@ -364,6 +380,18 @@ package struct NodeCore: Sendable {
             ? replication.beginFirstSync(summary: moment.summary, at: moment.time)
             : replication.open(summary: moment.summary, at: moment.time)
         carryOut(effects, moment, &out)
+    }
+
+    // MARK: - Effects of keys
+
+    private mutating func carryOut(_ effect: KeyEngine.Effect, _ moment: Moment, _ out: inout [Effect]) {
+        switch effect {
+        case .ask(let call, let question, let peer):
+            membershipExchanges.ask(question, of: peer, for: call, &keys, at: moment.time, &out)
+        case .answer(let id, let answer): membershipExchanges.answer(id, with: answer, at: moment.time, &out)
+        case .serf(let command): carryOut(membership.handle(command, at: moment.time), moment, &out)
+        case .node(let effect): out.append(effect)
+        }
     }
 
     // MARK: - Effects of replication

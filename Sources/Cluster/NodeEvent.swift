@@ -6,6 +6,7 @@ package import Transport
 package enum NodeEvent: Hashable, Sendable {
     case membership(MembershipEvent)
     case replication(ReplicationEvent)
+    case keys(KeyEvent)
     /// The comparison of this node's wall clock with those of other nodes has changed.
     case clock(ClockState)
     /// A message of membership was invalid.

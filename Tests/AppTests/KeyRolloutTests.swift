@@ -2,7 +2,7 @@ import Keys
 import Testing
 import Transport
 
-@testable import AutoClusterSync
+@testable import Cluster
 
 @Suite("Changes of keys")
 struct KeyRolloutTests {
@@ -163,5 +163,13 @@ private struct Scene {
         let outcome: KeyMember.Outcome = reaches(run.node, other) ? .answered(holders[other].take(request)) : .otherKey
         if !isAnswerLost { run.outcomes[index] = outcome }
         if isRepeated { run.unsent.append((index, request)) }
+    }
+}
+
+extension KeyHolder {
+    fileprivate init(_ ring: Keyring, ticket: UInt64, isFixed: Bool = false) {
+        var configuration = KeyConfiguration(configured: ring, firstTicket: ticket)
+        configuration.isFixed = isFixed
+        self.init(configuration)
     }
 }

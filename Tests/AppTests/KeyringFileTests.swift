@@ -1,3 +1,4 @@
+import Cluster
 import Foundation
 import Keys
 import Logging
@@ -6,7 +7,6 @@ import Transport
 import TransportKit
 
 @testable import AutoClusterSync
-@testable import Membership
 
 @Suite("Keys in the configuration and in the keyring file")
 struct KeyringFileTests {
@@ -83,23 +83,12 @@ struct KeyringFileTests {
         }
     }
 
-    @Test("A change that cannot be saved does not reach the transport")
+    @Test("A keyring file that cannot be written is reported")
     func unsaved() async throws {
         let settings = try settings("encrypt_key: \(old.base64), keyring_file: \(temporaryPath())/keys")
         let logger = Logger(label: "keys") { _ in SwiftLogNoOpLogHandler() }
         let keys = try NodeKeys(settings, try #require(settings.cluster), logger: logger)
-        #expect(await keys.answer(.change(.add(new), ticket: 0))?.objection == .cannotSave)
-        #expect(await keys.answer(.look)?.names == [KeyName(of: old)])
-        #expect(keys.shared.current.keys == [old])
-    }
-
-    @Test("A node that accepts clear messages neither lists its keys for Serf nor passes the request on")
-    func serfInClear() async throws {
-        let settings = try settings("encrypt_keys: [\(old.base64), clear], allow_clear: true")
-        let keys = try NodeKeys(settings, try #require(settings.cluster), logger: Logger(label: "keys"))
-        let query = SerfQuery(time: 1, id: 1, address: PeerAddress(host: .v4(1), port: 1), sourceNode: "", name: "")
-        if case .refuse = await keys.answer(SerfKeyRequest(action: .list, query: query)) { return }
-        Issue.record("the node has answered")
+        #expect(await !keys.save(KeyringFile(configured: Keyring(key: new))))
     }
 
     @Test("The commands send no key in clear, and take none as an argument")

@@ -53,15 +53,15 @@ struct ImportTests {
         // The engines. Membership uses the C library's logarithm.
         "Membership": ["Glibc", "Transport"],
         "Replication": ["DequeModule", "Transport"],
-        // Both engines and the exchanges of a node.
-        "Cluster": ["Membership", "Replication", "Transport"],
+        // The engines and the exchanges of a node.
+        "Cluster": ["Keys", "Membership", "Replication", "Transport"],
         "Store": [
             "CSQLite", "DequeModule", "Foundation", "Glibc", "Membership", "Replication", "Runtime", "Transport",
         ],
         // The models of these plugins use the plugins' own codecs.
         "Simulation": [
-            "CSQLite", "Cluster", "DequeModule", "Foundation", "Membership", "Replication", "Reports", "Runtime",
-            "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
+            "CSQLite", "Cluster", "DequeModule", "Foundation", "Keys", "Membership", "Replication", "Reports",
+            "Runtime", "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
         "Benchmarks": [
             "CRawLimits", "CSQLite", "CSockets", "Foundation", "Glibc", "Replication", "Reports", "Runtime", "Store",

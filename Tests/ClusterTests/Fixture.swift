@@ -24,12 +24,14 @@ struct TestedCore {
     var cluster = ClusterIdentity.tested
     private(set) var effects: [NodeCore.Effect] = []
 
-    init(_ configure: (inout ReplicationConfiguration) -> Void = { _ in }) throws {
+    init(keys: KeyConfiguration = KeyConfiguration(), _ configure: (inout ReplicationConfiguration) -> Void = { _ in })
+        throws
+    {
         var replication = ReplicationConfiguration()
         configure(&replication)
         core = NodeCore(
             try Self.local(1, at: PeerAddress(host: .v4(0x0a00_0001), port: 7_946)), start: 1,
-            replication: replication, seed: (1, 2))
+            replication: replication, keys: keys, seed: (1, 2))
     }
 
     static func local(_ number: UInt64, at address: PeerAddress) throws -> LocalMember {

@@ -1,3 +1,4 @@
+internal import Cluster
 internal import Keys
 internal import TransportKit
 

@@ -5,6 +5,7 @@ internal import Replication
 internal import Runtime
 internal import Store
 internal import Transport
+internal import TransportKit
 
 /// Drives a node core: awaits an input, calls the core, and carries out its effects.
 ///
@@ -20,12 +21,12 @@ actor NodeDriver {
         case resolve(String)
         case adopt(ClusterIdentity)
         case collect(CollectionRequest)
+        case saveKeys(KeyringFile)
     }
 
     private var core: NodeCore
     private let transport: any Transport
     private let keys: NodeKeys
-    private var stopped = StoppedMembers()
     private let store: Store
     private let clock: EngineClock
     private let heldClock: HeldClock
@@ -36,12 +37,13 @@ actor NodeDriver {
     private let jobs = BatchQueue<Job>(maxCount: 8_192)
     private let saves = BatchQueue<[KnownMember]>(maxCount: 1)
     private let farewells = BatchQueue<Void>(maxCount: 1)
-    private let keyRequests = BatchQueue<SerfKeyRequest>(maxCount: 16)
     private var watchers: [ObjectIdentifier: @Sendable (MembershipEvent) -> Void]
     /// Callers that wait for the end of a retirement.
     private var retirements: [BatchQueue<RetirementEnd>] = []
     /// The core's answer to the order `evict`, until its caller takes it.
     private var eviction: Result<Roster, EvictionRefusal>?
+    /// The caller that waits for the end of a rollout.
+    private var rollouts: BatchQueue<Result<KeyRollout, KeyRollout.Refusal>>?
     private var links: [ExchangeID: ExchangeLink] = [:]
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
@@ -75,7 +77,6 @@ actor NodeDriver {
             group.addTask { await self.reportEvents() }
             group.addTask { await self.keepTime() }
             group.addTask { await self.keepMembers() }
-            group.addTask { await self.answerKeyRequests() }
             group.addTask { await self.runJobs() }
         }
     }
@@ -106,6 +107,17 @@ actor NodeDriver {
         return try answer.get()
     }
 
+    /// Runs a command on the keys of the cluster, for one caller at a time. Throws `KeyRollout.Refusal`. If the task is
+    /// cancelled, the command goes on until the next one.
+    func rollKeys(_ change: KeyChange?, isForced: Bool) async throws -> KeyRollout {
+        let ends = BatchQueue<Result<KeyRollout, KeyRollout.Refusal>>(maxCount: 1)
+        rollouts?.finish()
+        rollouts = ends
+        await feed(.rollKeys(change, isForced: isForced))
+        guard let end = await ends.next()?.first else { throw CancellationError() }
+        return try end.get()
+    }
+
     /// Announces another address of this node from now on.
     func move(to place: LocalMember) async { await feed(.moved(place)) }
 
@@ -124,9 +136,6 @@ actor NodeDriver {
 
     /// Reads the current state of the core.
     func look<Answer: Sendable>(_ read: @Sendable (NodeCore, Moment) -> Answer) -> Answer { read(core, moment) }
-
-    /// The members that may need a key, this node first.
-    var keyMembers: [KeyMember] { stopped.all(with: core.membership, store.collection.state.roster) }
 
     // MARK: - Inputs
 
@@ -210,6 +219,10 @@ actor NodeDriver {
             case .broadcast(let message, let channel, let options):
                 transport.broadcast(message, on: channel, options: options)
             case .setPeers(let peers): transport.setPeers(peers)
+            case .introduce(let peer, let isForeign): transport.introduce(peer, isForeign: isForeign)
+            case .saveKeys(let file): jobs.append([.saveKeys(file)])
+            case .setKeys(let ring): keys.shared.replace(with: ring)
+            case .keysRolled(let end): rollouts.take()?.append([end])
             case .dial(let id, let peer):
                 links[id] = ExchangeLink()
                 jobs.append([.dial(id, peer)])
@@ -229,7 +242,7 @@ actor NodeDriver {
                 if case .replication(.retirementEnded(let end)) = event {
                     for ends in retirements { ends.append([end]) }
                 }
-                if case .membership(let event) = event { note(event) }
+                if case .membership(let event) = event { for watcher in watchers.values { watcher(event) } }
                 log.note(event, at: clock.now)
             }
         }
@@ -251,21 +264,6 @@ actor NodeDriver {
     @inline(never)
     private static func closure(of core: inout NodeCore, at moment: Moment) -> Closure? { core.closure(at: moment) }
 
-    private func note(_ event: MembershipEvent) {
-        stopped.note(event)
-        for watcher in watchers.values { watcher(event) }
-        switch event {
-        case .memberHeard(let member), .memberJoined(let member), .memberUpdated(let member):
-            transport.introduce(member.address, isForeign: member.isAgent)
-        case .serf(.keysAsked(let request)): keyRequests.append([request])
-        default: break
-        }
-    }
-
-    private func answerKeyRequests() async {
-        while let request = await keyRequests.next(limit: 1)?.first { await feed(.serf(await keys.answer(request))) }
-    }
-
     private func runJobs() async {
         await withDiscardingTaskGroup { group in
             while let batch = await jobs.next() {
@@ -279,6 +277,7 @@ actor NodeDriver {
         switch job {
         case .resolve(let seed): await feed(.resolved(seed, await Resolver.shared.addresses(of: seed)))
         case .serve(let id, let exchange): await converse(id, over: exchange)
+        case .saveKeys(let file): await feed(.keysSaved(isDone: await keys.save(file)))
         case .adopt(let cluster):
             // The core asks again if this fails.
             do { try await store.adopt(cluster) } catch { log.noteStoreFailure(error, at: clock.now) }
@@ -342,7 +341,6 @@ actor NodeDriver {
         case .close: return false
         case .receive:
             guard let message = try await exchange.receive() else { return false }
-            if id.channel == .membership, !id.isDialled, await keys.serve(message, over: exchange) { return false }
             await feed(.exchange(id, .received(message)))
         case .ask(let question):
             do {

@@ -3,21 +3,24 @@ internal import Logging
 internal import Replication
 internal import Transport
 
-/// Logs the events of a node: passes them to the logs of membership and replication.
+/// Logs the events of a node: passes them to the logs of membership, replication and keys.
 struct NodeLog {
     private var membership: MembershipLog
     private var replication: ReplicationLog
+    private var keys: KeyLog
 
     /// - Parameter cluster: the name of this node's cluster.
     init(logger: Logger, cluster: String) {
         membership = MembershipLog(logger: logger, cluster: cluster)
         replication = ReplicationLog(logger: logger)
+        keys = KeyLog(logger: logger)
     }
 
     mutating func note(_ event: NodeEvent, at now: EngineInstant) {
         switch event {
         case .membership(let event): membership.note(event, at: now)
         case .replication(let event): replication.note(event, at: now)
+        case .keys(let event): keys.note(event, at: now)
         case .clock(let state): replication.note(state, at: now)
         case .malformed(let peer): membership.noteMalformed(from: peer)
         case .dialled(let peer): membership.noteDialled(peer)

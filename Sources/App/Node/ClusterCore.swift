@@ -54,9 +54,6 @@ final class ClusterCore: Service {
     /// `nil` until the node has begun to look for others.
     var driver: NodeDriver? { driverBox.value }
 
-    /// `nil` as long as `driver` is.
-    var keyDriver: KeyDriver? { driver.map { KeyDriver(keys: keys, transport: transport, node: $0, logger: logger) } }
-
     /// Runs until told to stop. Then the node says farewell before any part ends.
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -88,7 +85,6 @@ final class ClusterCore: Service {
             group.addTask { await driver.run(seeds: seeds) }
             group.addTask { await self.keepPlace(watch, of: driver) }
             group.addTask { await self.keepStanding(of: driver) }
-            group.addTask { await self.keyDriver?.watch() }
             try? await gracefulShutdown()
             await driver.leave()
             group.cancelAll()
@@ -133,7 +129,7 @@ final class ClusterCore: Service {
         replication.memberRetention = cluster.memberRetention
         replication.maxMessageBytes = transport.maxMessageBytes
         let core = NodeCore(
-            local, start: store.streamStart, membership: membership, replication: replication,
+            local, start: store.streamStart, membership: membership, replication: replication, keys: keys.configuration,
             seed: (.random(in: .min ... .max), .random(in: .min ... .max)), at: clock.engine.now)
         logger.log(
             .info, "Starting as a member",

@@ -92,6 +92,7 @@ extension World {
         case .setPeers(let peers):
             node.process?.transport.setPeers(peers)
             connectPeers(of: index, peers)
+        case .introduce, .saveKeys, .setKeys, .keysRolled: break
         case .dial(let id, let address): dial(id, address, from: index)
         case .exchange(let id, let step): follow(step, id, on: index)
         case .abandon(let id): abandon(id, on: index)
@@ -151,7 +152,7 @@ extension World {
         case .replication(let event): note(event, of: index)
         case .dialFailed(let peer, let error): say("\(nodes[index].name) did not reach \(peer): \(error)")
         case .clock(let state): say("\(nodes[index].name): the clock is \(state)")
-        case .malformed, .dialled, .unresolved, .walkServed, .serveFailed, .pushFailed: break
+        case .keys, .malformed, .dialled, .unresolved, .walkServed, .serveFailed, .pushFailed: break
         }
     }
 

@@ -1,6 +1,6 @@
 import Keys
 
-@testable import AutoClusterSync
+@testable import Cluster
 
 extension FuzzTarget {
     static let keyring = [

@@ -1,3 +1,4 @@
+internal import Cluster
 internal import HTTPTypes
 internal import Hummingbird
 internal import Keys
@@ -31,10 +32,11 @@ struct KeyEndpoints: Sendable {
 
     private func roll(_ change: KeyChange?, isForced: Bool = false) async throws -> Response {
         if case .complete(_, .none) = parts.stage { throw Problem.noKeys }
-        guard let driver = parts.core?.keyDriver else { throw Problem.notReady }
+        guard let driver = parts.core?.driver else { throw Problem.notReady }
         do {
-            let rollout = try await turns.run { try await driver.roll(change, isForced: isForced) }
-            return .json(.ok, Self.report(rollout, lacked: driver.keys.lacked))
+            let rollout = try await turns.run { try await driver.rollKeys(change, isForced: isForced) }
+            let lacked = await driver.look { core, _ in core.keys.lacked }
+            return .json(.ok, Self.report(rollout, lacked: lacked))
         } catch let refusal as KeyRollout.Refusal {
             throw Problem.keysRefused(refusal.reason)
         }

@@ -9,11 +9,11 @@ internal import Keys
 ///
 /// The look shows that this rollout has held the tickets of all answering members at one moment. A rival rollout must
 /// claim them afterwards. So the rival sees each change of this rollout, or the member refuses the change.
-struct KeyRollout: Sendable {
+package struct KeyRollout: Sendable {
     /// The rollout has ended before any change.
-    struct Refusal: Error, Equatable {
+    package struct Refusal: Error, Equatable {
         /// One clause for the operator.
-        let reason: String
+        package let reason: String
     }
 
     private enum Round { case claim, look, changeHere, changeElsewhere, done }
@@ -22,8 +22,9 @@ struct KeyRollout: Sendable {
     private static let maxNamed = 20
 
     /// `nil`: the rollout only lists the keys.
-    let change: KeyChange?
-    private(set) var members: [KeyMember]
+    package let change: KeyChange?
+    /// The members with their last answers, this node first.
+    package private(set) var members: [KeyMember]
     private let isForced: Bool
     private var round: Round
 
@@ -47,7 +48,7 @@ struct KeyRollout: Sendable {
     }
 
     /// Whether the member has answered, and has made the change.
-    func hasFollowed(_ member: KeyMember) -> Bool {
+    package func hasFollowed(_ member: KeyMember) -> Bool {
         guard let answer = member.answer, answer.objection == nil else { return false }
         return change?.isMade(in: answer.names) ?? true
     }

@@ -1,14 +1,15 @@
-internal import Keys
+package import Keys
 internal import Membership
 internal import Transport
 
 /// One change of a keyring. A repetition changes nothing.
-enum KeyChange: Equatable, Sendable {
+package enum KeyChange: Equatable, Sendable {
     case add(ClusterKey)
     case use(KeyName)
     case remove(KeyName)
 
-    var name: KeyName {
+    /// The name of the key that is changed.
+    package var name: KeyName {
         switch self {
         case .add(let key): KeyName(of: key)
         case .use(let name), .remove(let name): name
@@ -35,7 +36,7 @@ enum KeyRequest: Equatable, Sendable {
 }
 
 /// The state of a node after a request.
-struct KeyAnswer: Equatable, Sendable {
+package struct KeyAnswer: Equatable, Sendable {
     /// The reason why the node has not made a change.
     enum Objection: UInt8, Error, CaseIterable {
         case acceptsClear = 1
@@ -43,7 +44,7 @@ struct KeyAnswer: Equatable, Sendable {
     }
 
     /// The names of the node's keys. The first one seals.
-    var names: [KeyName]
+    package var names: [KeyName]
     var ticket: UInt64
     var objection: Objection?
 }

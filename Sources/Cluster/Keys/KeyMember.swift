@@ -3,7 +3,7 @@ internal import Replication
 internal import Transport
 
 /// A member that a change of keys concerns, and its last answer.
-struct KeyMember: Equatable, Sendable {
+package struct KeyMember: Equatable, Sendable {
     /// The result of one request.
     enum Outcome: Equatable, Sendable {
         case answered(KeyAnswer)
@@ -14,7 +14,8 @@ struct KeyMember: Equatable, Sendable {
         case notUnderstood
     }
 
-    let name: String
+    /// The name that membership or the roster knows.
+    package let name: String
     /// `nil`: the member cannot be asked, and counts as down.
     let address: PeerAddress?
     /// Whether membership takes the member for alive or suspect.
@@ -23,7 +24,8 @@ struct KeyMember: Equatable, Sendable {
     /// An agent is never asked. It takes changes only from `serf keys`.
     var isAgent = false
 
-    var answer: KeyAnswer? {
+    /// `nil` unless the member has answered the last request.
+    package var answer: KeyAnswer? {
         if case .answered(let answer) = outcome { answer } else { nil }
     }
 
@@ -31,7 +33,7 @@ struct KeyMember: Equatable, Sendable {
     var isDown: Bool { !isLiving && outcome == .silent }
 
     /// The reason why the last request has failed, in words that follow the member's name.
-    var problem: String? {
+    package var problem: String? {
         switch outcome {
         case .answered(let answer): answer.objection?.description
         case .silent where isAgent: "is a Serf agent, and follows only 'serf keys'"

@@ -5,19 +5,18 @@ struct KeyHolder: Sendable {
     private(set) var ring: Keyring
     private var ticket: UInt64
     private let isFixed: Bool
+    private let hasTickets: Bool
 
-    /// - Parameters:
-    ///   - ticket: random, so that no ticket outlives a restart.
-    ///   - isFixed: whether the transport cannot follow changes.
-    init(_ ring: Keyring, ticket: UInt64, isFixed: Bool = false) {
-        (self.ring, self.ticket, self.isFixed) = (ring, ticket, isFixed)
+    init(_ configuration: KeyConfiguration) {
+        (ring, ticket) = (configuration.file.ring, configuration.firstTicket)
+        (isFixed, hasTickets) = (configuration.isFixed, configuration.hasTickets)
     }
 
     /// Carries out a request. The caller must save a changed ring before it sends the answer.
     mutating func take(_ request: KeyRequest) -> KeyAnswer {
         switch request {
         case .look: break
-        case .claim: ticket &+= 1
+        case .claim: if hasTickets { ticket &+= 1 }
         case .change(let change, let shown):
             do { ring = try changed(by: change, hasTicket: shown == ticket) } catch { return answer(objecting: error) }
         }
