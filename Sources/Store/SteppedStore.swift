@@ -158,9 +158,33 @@ package final class SteppedStore {
         opened.queue.submit(request)
     }
 
-    /// See `Store.prove`. Not to be called while a transaction is being made.
-    @discardableResult
-    package func prove(rowCount: Int) throws(StoreError) -> Bool { try opened.core.prove(rowCount: rowCount) }
+    // MARK: Upkeep. Not to be called while a transaction is being made.
+
+    /// See `Store.upkeepStatus`.
+    package var upkeepStatus: UpkeepSchedule.Status { opened.rows.shared.upkeepStatus }
+
+    /// See `Store.perform`. A step of the proof reads 16 rows, so that commits come between its steps. A round of
+    /// collection commits the requests that wait before it.
+    package func perform(
+        _ job: UpkeepSchedule.Job, _ scrub: inout Scrub
+    ) throws(StoreError) -> UpkeepSchedule.Outcome {
+        var isDone = true
+        switch job {
+        case .prove: isDone = try opened.core.prove(rowCount: 16)
+        case .scrub: try scrub.step(opened.rows.shared, reader)
+        case .repair(let isAfterScrub): try opened.core.repair(buckets: isAfterScrub ? scrub.suspects : [])
+        case .shrink(let isRepeated): isDone = try opened.core.shrink(isRepeated: isRepeated)
+        case .collect(let age):
+            var hasMore = Result<Bool, StoreError>.failure(.closed)
+            opened.queue.submit(
+                LocalWrite(bytes: 0, reply: { hasMore = $0 }) { [nodeID] (core) throws(StoreError) in
+                    try core.rows.collectAlone(age: age, as: nodeID)
+                })
+            repeat { commitTransaction() } while beginTransaction()
+            isDone = try !hasMore.get()
+        }
+        return isDone ? .done : .unfinished
+    }
 
     /// Makes a whole pass of the scrub, with its repairs: see `Store.repair`.
     package func scrub() throws(StoreError) {

@@ -1,5 +1,4 @@
 package import Replication
-internal import Transport
 
 extension Store {
     /// Roster and floor, and the number of tombstones. Read from memory.
@@ -13,15 +12,7 @@ extension Store {
     /// Makes one round of collection for a node that stands alone. Does nothing if the database knows other replicas.
     /// Returns whether more tombstones of this age may wait.
     package func collectAlone(age: Duration) async throws(StoreError) -> Bool {
-        try await write { [nodeID] (core) throws(StoreError) in
-            let state = core.rows.fence.state
-            guard state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }),
-                case .selected(let selection) = try core.rows.collect(.select(age: age)),
-                let proposal = selection.proposal(after: state, by: nodeID)
-            else { return false }
-            _ = try core.rows.collect(.collect(proposal, selection.ticket))
-            return selection.isFull
-        }
+        try await write { [nodeID] (core) throws(StoreError) in try core.rows.collectAlone(age: age, as: nodeID) }
     }
 
     /// Gives free pages back to the file system: see `WriterConnection.shrink`. Writes wait meanwhile.

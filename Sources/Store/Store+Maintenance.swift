@@ -1,6 +1,27 @@
 internal import Replication
 
 extension Store {
+    /// Read from memory.
+    package var upkeepStatus: UpkeepSchedule.Status { rows.shared.upkeepStatus }
+
+    /// Runs a job of the schedule, and measures its time.
+    package func perform(
+        _ job: UpkeepSchedule.Job, _ scrub: inout Scrub
+    ) async -> (Result<UpkeepSchedule.Outcome, StoreError>, Duration) {
+        let start = ContinuousClock.now
+        var isDone = true
+        do throws(StoreError) {
+            switch job {
+            case .prove: isDone = try await prove()
+            case .scrub: return (.success(.done), try await advance(&scrub))
+            case .repair(let isAfterScrub): try await repair(after: isAfterScrub ? scrub : nil)
+            case .collect(let age): isDone = try await !collectAlone(age: age)
+            case .shrink(let isRepeated): isDone = try await shrink(isRepeated: isRepeated)
+            }
+        } catch { return (.failure(error), .now - start) }
+        return (.success(isDone ? .done : .unfinished), .now - start)
+    }
+
     /// Makes the next step of `scrub`, which only reads. Returns the time that this took on a reader's thread. Call
     /// `repair` afterwards, also after an error.
     package func advance(_ scrub: inout Scrub) async throws(StoreError) -> Duration {

@@ -27,6 +27,9 @@ struct SavedTreeTests {
         #expect(world.nodes[1].replica.flipBit(ofText: "key 7"))
         (world.nodes[1].disk.isDamaged, world.ledger.allowsDamage) = (true, true)
         world.start(1)
+        // The scrub begins after the proof.
+        #expect(world.reach(within: .seconds(1), every: .milliseconds(1)) { $0.nodes[1].process?.isProving == false })
+        #expect((world.nodes[1].replica.damageCount > 0) == isProved)
         let isMended = world.reach(within: .seconds(15), every: .milliseconds(100)) { world in
             world.nodes[1].replica.read("key 7")?.row?.row.text?.value == "text of 7."
         }
@@ -75,8 +78,7 @@ struct SavedTreeTests {
             world.end(1, .powerCut)
             world.start(1)
             // Only a start from a saved tree has anything to prove.
-            let node = world.nodes[1]
-            #expect((try? node.replica.prove(rowCount: 1, at: world.reading(node))) == false)
+            #expect(world.nodes[1].process?.isProving == true)
             var tree = HashTree()
             for row in world.nodes[1].replica.rows.values {
                 tree.insert(world.nodes[1].replica.cluster.hasher.digest(row))

@@ -98,7 +98,10 @@ private func run(
         .init(service: DiskService(parts: parts, logger: logger), serviceName: "disk"),
         .init(
             service: ScrubService(
-                parts: parts, tidying: Tidying(settings), passes: figures.scrubPasses, logger: logger),
+                parts: parts,
+                schedule: UpkeepSchedule(
+                    collectionInterval: settings.cluster == nil ? settings.database.collectionInterval : nil),
+                passes: figures.scrubPasses, logger: logger),
             serviceName: "scrub"),
     ]
     var listeners = [listening]

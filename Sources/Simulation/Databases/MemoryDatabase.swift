@@ -115,10 +115,6 @@ final class MemoryDatabase: NodeDatabase {
 
     func flipBit(ofText key: ByteString) -> Bool { false }
 
-    func scrub(at wall: WallReading) {}
-
-    func prove(rowCount: Int, at wall: WallReading) -> Bool { true }
-
     func integrityFault() -> String? { nil }
 
     func words(for error: StoreError) -> String { error.description }

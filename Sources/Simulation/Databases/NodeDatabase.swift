@@ -85,10 +85,6 @@ protocol NodeDatabase: Replica, AnyObject {
     func flipBit() -> Bool
     /// Flips one bit in the text of a todo. `false` where the files do not hold the text.
     func flipBit(ofText key: ByteString) -> Bool
-    /// The running process compares its tree with its tables, and repairs what differs.
-    func scrub(at wall: WallReading) throws(StoreError)
-    /// See `SteppedStore.prove`.
-    func prove(rowCount: Int, at wall: WallReading) throws(StoreError) -> Bool
     /// Damage in the files of the running process; `nil` for none.
     func integrityFault() -> String?
     /// The text of an error, the same in every run of one seed.

@@ -171,17 +171,13 @@ final class SQLiteDatabase: NodeDatabase {
         return disk.flipLastBit(of: Array(text.utf8))
     }
 
-    func scrub(at wall: WallReading) throws(StoreError) {
+    /// Lets the store of the running process do upkeep, which may repair rows.
+    func keepUp(at wall: WallReading, _ body: (SteppedStore) throws(StoreError) -> Void) throws(StoreError) {
+        guard let store else { return }
         self.wall.value = wall
-        contents.forget()
-        try store?.scrub()
-    }
-
-    func prove(rowCount: Int, at wall: WallReading) throws(StoreError) -> Bool {
-        self.wall.value = wall
-        let before = store?.summary
-        defer { if store?.summary != before { contents.forget() } }
-        return try store?.prove(rowCount: rowCount) ?? true
+        let before = store.summary
+        defer { if store.summary != before || !contents.isKept { contents.forget() } }
+        try body(store)
     }
 
     func integrityFault() -> String? {

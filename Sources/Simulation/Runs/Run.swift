@@ -185,8 +185,8 @@ extension World {
             order(.stay, on: node.index)
             if node.disk.isSpoilt { discardDatabase(of: node.index, for: nil) }
             if node.disk.needsRestart { kill(node.index) } else if node.disk.isDamaged { scrub(node) }
-            // The next step of a proof was among the actions.
-            if node.process?.isProving == true { prove(node, epoch: node.epoch) }
+            // The next step of the upkeep was among the actions.
+            keepUp(node, epoch: node.epoch)
             if node.process == nil { start(node.index) }
             if let told = node.process?.core.membership.local.address, told != node.address {
                 noticeAddress(of: node.index, node.epoch)

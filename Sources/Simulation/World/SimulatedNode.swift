@@ -2,6 +2,7 @@ internal import Cluster
 internal import DequeModule
 internal import Membership
 internal import Replication
+internal import Store
 internal import Transport
 
 /// One node: a machine with a clock and a database, both of which outlive the node's processes.
@@ -185,7 +186,9 @@ final class SimulatedProcess {
     var openSince: EngineInstant?
     var hasServed = false
     /// Whether the proof of a saved tree is under way. Until its end, the root may hide a damaged row.
-    var isProving = false
+    var isProving: Bool { upkeep?.schedule.isProving == true }
+    /// `nil`: the store needs no upkeep.
+    var upkeep: (schedule: UpkeepSchedule, scrub: Scrub)?
     /// When it last saw each member join, by the member's name.
     var joinTimes: [String: EngineInstant] = [:]
     /// Set where it started without a row: the seeds, running or not, that had rows at that moment.

@@ -190,26 +190,6 @@ extension World {
     private func noteDamage(of node: SimulatedNode) {
         node.disk.isDamaged = true
         ledger.allowsDamage = true
-        perform(in: diskGenerator.duration(in: .zero...(.seconds(10)))) { $0.scrub(node) }
-    }
-
-    /// Makes one pass of the scrub. The service scrubs all the time; here only passes after damage are made.
-    func scrub(_ node: SimulatedNode) {
-        guard node.process != nil, !options.without.contains(.scrub) else { return }
-        do throws(StoreError) { try node.replica.scrub(at: reading(node)) } catch { noteFailure(error, of: node.index) }
-    }
-
-    /// Compares a saved tree with the rows, in small steps between the commits, as the service does after a start.
-    func prove(_ node: SimulatedNode, epoch: Int) {
-        guard node.process != nil, node.epoch == epoch, !options.without.contains(.scrub) else { return }
-        do throws(StoreError) {
-            if !node.isPausedNow, try node.replica.prove(rowCount: 16, at: reading(node)) {
-                node.process?.isProving = false
-                return
-            }
-        } catch { noteFailure(error, of: node.index) }
-        node.process?.isProving = true
-        perform(in: .milliseconds(20)) { $0.prove(node, epoch: epoch) }
     }
 
     /// Exempts the writes that only the database `lost` holds: the checkers no longer expect them.

@@ -27,7 +27,7 @@ extension World {
         say("\(node.name) starts")
         feed(.begin(seeds: seeds, knownMembers: knownMembers), to: index)
         settle(index)
-        prove(node, epoch: node.epoch)
+        keepUp(node, epoch: node.epoch)
     }
 
     /// The number of this start; `nil` where the database cannot be opened. Then the node tries again after 1 s, or its

@@ -1,8 +1,20 @@
 internal import Replication
+internal import Transport
 
 extension RowWriter: FencedRows {
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
         try table.tombstones(upTo: time, take)
+    }
+
+    /// See `Store.collectAlone`.
+    func collectAlone(age: Duration, as nodeID: NodeID) throws(StoreError) -> Bool {
+        let state = fence.state
+        guard state.roster.replicas.allSatisfy({ $0.nodeID == nodeID }),
+            case .selected(let selection) = try collect(.select(age: age)),
+            let proposal = selection.proposal(after: state, by: nodeID)
+        else { return false }
+        _ = try collect(.collect(proposal, selection.ticket))
+        return selection.isFull
     }
 
     /// Takes the named todos out of `rescued`, and returns their number. With `restores` each is created again; one whose

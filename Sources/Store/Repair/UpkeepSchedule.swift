@@ -1,0 +1,104 @@
+internal import Replication
+package import Transport
+
+/// Decides when the store is proved, scrubbed, repaired and shrunk, and when a node that stands alone collects.
+///
+/// A value without I/O. Its driver runs each job of `nextJob`, reports it to `note`, and sleeps until `nextDeadline` when
+/// no job is due. All jobs but the proof are due at whole seconds, so an idle node wakes once a second.
+package struct UpkeepSchedule: Sendable {
+    /// Each job is a function of `Store`.
+    package enum Job: Equatable, Sendable {
+        case prove, scrub
+        case repair(isAfterScrub: Bool)
+        case collect(age: Duration)
+        case shrink(isRepeated: Bool)
+    }
+
+    /// `unfinished`: rows are left to prove, tombstones are left to collect, or a reader has kept the file from shrinking.
+    package enum Outcome: Sendable { case done, unfinished, failed }
+
+    /// What the schedule has to know of the store.
+    package struct Status: Sendable {
+        let floor: Floor
+        let tombstoneCount: Int
+        let rescuedCount: Int
+    }
+
+    /// `nil`: the job is not planned. The proof is the first pass of the scrub, so the scrub begins after it.
+    private struct Deadlines {
+        var prove: EngineInstant? = .zero
+        var scrub: EngineInstant?
+        var repair = EngineInstant.zero
+        var collect = EngineInstant.zero
+        var shrink: EngineInstant? = .zero
+    }
+
+    /// For a process that was suspended during a job.
+    private static let longestPause = Duration.seconds(120)
+    private static let maxRoundsPerSecond = 4
+
+    private let collectionInterval: Duration?
+    private var due = Deadlines()
+    private var isAfterScrub = false
+    private var isShrinkRepeated = false
+    private var roundCount = 0
+    /// A change of either may have freed pages.
+    private var last = (floor: Floor(), rescuedCount: 0)
+
+    /// `collectionInterval`: `nil` for a member of a cluster, whose core leads the rounds.
+    package init(collectionInterval: Duration?) { self.collectionInterval = collectionInterval }
+
+    /// Whether the tree is not known to be right yet.
+    package var isProving: Bool { due.prove != nil }
+
+    /// When to call `nextJob` again after it has returned `nil`.
+    package var nextDeadline: EngineInstant { min(due.repair, due.prove ?? due.repair) }
+
+    /// The job to run now.
+    package mutating func nextJob(_ store: Status, at now: EngineInstant) -> Job? {
+        if last != (store.floor, store.rescuedCount) {
+            // A busy collection frees more pages first.
+            (last, due.shrink) = ((store.floor, store.rescuedCount), Self.tick(now, after: .seconds(1)))
+        }
+        func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
+        if isDue(due.repair) { return isDue(due.scrub) ? .scrub : .repair(isAfterScrub: isAfterScrub) }
+        if let age = collectionInterval, store.tombstoneCount > 0, isDue(due.collect) { return .collect(age: age) }
+        if isDue(due.shrink) { return .shrink(isRepeated: isShrinkRepeated) }
+        return isDue(due.prove) ? .prove : nil
+    }
+
+    /// A job has ended at `now`, after it has worked for `duration`.
+    package mutating func note(_ outcome: Outcome, of job: Job, duration: Duration, at now: EngineInstant) {
+        switch (job, outcome) {
+        case (.prove, .done): (due.prove, due.scrub) = (nil, Self.tick(now))
+        // The proof takes at most a third of the writer's time.
+        case (.prove, .unfinished): due.prove = now + min(duration * 2, .milliseconds(100))
+        // Repairs that repeat hold up writes for at most a tenth of the time.
+        case (.prove, .failed): due.prove = Self.tick(now, after: duration * 9)
+        case (.repair, _): (due.repair, isAfterScrub) = (Self.tick(now, after: duration * 9), false)
+        // A step that fails is made again. The repair reports a cause that lasts.
+        case (.scrub, .failed): due.scrub = Self.tick(now)
+        // Reading takes at most 0.5 % of the time.
+        case (.scrub, _): (due.scrub, isAfterScrub) = (Self.tick(now, after: duration * 200), true)
+        case (.collect, .unfinished):
+            roundCount = (roundCount + 1) % Self.maxRoundsPerSecond
+            if roundCount == 0 { due.collect = Self.tick(now) }
+        case (.collect(let age), _): (due.collect, roundCount) = (now + age, 0)
+        case (.shrink, .done): (due.shrink, isShrinkRepeated) = (nil, false)
+        case (.shrink, .unfinished): (due.shrink, isShrinkRepeated) = (Self.tick(now, after: .seconds(1)), true)
+        case (.shrink, .failed): due.shrink = Self.tick(now, after: .seconds(59))
+        }
+    }
+
+    /// The first whole second after the pause.
+    private static func tick(_ now: EngineInstant, after pause: Duration = .zero) -> EngineInstant {
+        .zero + .seconds((now + min(pause, longestPause)).wholeMilliseconds / 1_000 + 1)
+    }
+}
+
+extension SharedIndex {
+    var upkeepStatus: UpkeepSchedule.Status {
+        let (state, tombstoneCount) = collection
+        return UpkeepSchedule.Status(floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount)
+    }
+}
