@@ -207,16 +207,16 @@ struct SavedTreeTests {
 
     @Test("A list keeps any references, and takes three bytes for the ids of new rows")
     func references() {
-        let references: [Int64] = [1, -1, .max, .min, 70_000, 0, -300, 2]
+        let references = [1, -1, .max, .min, 70_000, 0, -300, 2].map(RowReference.init)
         var list = ReferenceList()
         for reference in references { list.append(reference) }
-        let results = [list.remove(.max), list.remove(.max), list.remove(2)]
+        let results = [.max, .max, 2].map { list.remove(RowReference(rawValue: $0)) }
         #expect(results == [true, false, true])
         var copy = ReferenceList(list.bytes) { _ in }
-        copy.append(9)
-        #expect(copy.all == [1, -1, .min, 70_000, 0, -300, 9])
+        copy.append(RowReference(.todos, 9))
+        #expect(copy.all.map(\.rawValue) == [1, -1, .min, 70_000, 0, -300, 9])
         list = ReferenceList()
-        for step in Int64(1)...100 { list.append(step * 65_536) }
+        for step in Int64(1)...100 { list.append(RowReference(.todos, step * 65_536)) }
         #expect(list.bytes.count == 300)
     }
 }

@@ -72,8 +72,7 @@ package struct FileCheck: Sendable {
     /// Hands over the todos of the file, some at a time, in the order of their keys' bytes.
     package func todos(_ take: ([Todo]) throws -> Void) throws {
         let connection = try Self.open(path)
-        let select = try Statement(
-            "SELECT id, extern_id, todo, completed, created_at FROM todos ORDER BY extern_id", on: connection)
+        let select = try Statement(RowColumns.values + " ORDER BY extern_id", on: connection)
         var todos: [Todo] = []
         while try select.step() {
             if let todo = select.todo() { todos.append(todo) }
@@ -120,18 +119,21 @@ package struct FileCheck: Sendable {
 extension FileCheck.Rows {
     init(_ connection: borrowing Connection, path: String, hasher: RowHasher?) throws(StoreError) {
         var tree = HashTree()
-        for isTombstone in [false, true] {
-            let select = try Statement(isTombstone ? RowColumns.tombstones : RowColumns.todos, on: connection)
-            while try select.step() {
-                if let row = try select.vouchedRow(isTombstone: isTombstone) {
-                    if isTombstone { tombstoneCount += 1 } else { todoCount += 1 }
-                    latest = max(latest, row.row.latestStamp.time)
-                    if let hasher { tree.insert(hasher.digest(row)) }
-                } else if select.isForeignWrite, (try? select.foreignTodo(path: path)) != nil {
+        let anyHasher = hasher ?? RowHasher(key0: 0, key1: 0)
+        for space in RowSpace.allCases {
+            let rows = try RowScanner(space, .all, on: connection)
+            while try rows.next() {
+                switch rows.state(anyHasher) {
+                case .verified(let entry, let time, _):
+                    if space == .todos { todoCount += 1 } else { tombstoneCount += 1 }
+                    latest = max(latest, time)
+                    tree.insert(entry.digest)
+                case .inserted, .edited:
+                    guard (try? rows.statement.foreignTodo(path: path)) != nil else { fallthrough }
                     foreignCount += 1
-                } else {
+                case .damaged, .invalid:
                     damagedCount += 1
-                    firstDamaged = firstDamaged ?? "id \(select.integer(0)) in \(isTombstone ? "tombstones" : "todos")"
+                    firstDamaged = firstDamaged ?? "id \(rows.id) in \(space.rawValue)"
                 }
             }
         }

@@ -82,25 +82,23 @@ extension Restamping {
 private final class RestampedRows {
     private let restamping: Restamping
     private let table: RowTable
-    private let todo: Statement
-    private let tombstone: Statement
+    private let lookup: RowLookup
 
     init(on connection: borrowing Connection, _ restamping: Restamping) throws(StoreError) {
         self.restamping = restamping
         table = try RowTable(on: connection)
-        todo = try Statement(RowColumns.todos + " WHERE t.id = ?1", on: connection)
-        tombstone = try Statement(RowColumns.tombstones + " WHERE id = ?1", on: connection)
+        lookup = try RowLookup(on: connection)
     }
 
     /// The references of rows with stamps that change.
-    func references(_ connection: borrowing Connection) throws(StoreError) -> [Int64] {
+    func references(_ connection: borrowing Connection) throws(StoreError) -> [RowReference] {
         let times = "presence_time, coalesce(text_time, 0), coalesce(completed_time, 0)"
         let rows = try Statement(
-            "SELECT id, \(times) FROM stamps UNION ALL SELECT -id, \(times) FROM tombstones", on: connection)
-        var references: [Int64] = []
+            "SELECT id, \(times), 0 FROM stamps UNION ALL SELECT id, \(times), 1 FROM tombstones", on: connection)
+        var references: [RowReference] = []
         while try rows.step() {
             if (Int32(1)...3).contains(where: { restamping.moves(HybridTime(rawValue: rows.unsigned($0))) }) {
-                references.append(rows.integer(0))
+                references.append(RowReference(rows.isTrue(4) ? .tombstones : .todos, rows.integer(0)))
             }
         }
         return references
@@ -127,22 +125,14 @@ private final class RestampedRows {
 
     /// A row that was edited by another program, or is damaged, keeps its checksum, so that the next start still finds
     /// it. The new stamps of an edit will follow the row's own ones, so these are moved too.
-    func restamp(_ reference: Int64) throws(StoreError) {
-        if reference > 0 {
-            try todo.bind(reference, at: 1)
-            let row = try todo.step() ? try todo.vouchedRow(isTombstone: false) : nil
-            todo.reset()
-            if let row {
-                try table.insertStamps(of: EncodedRow(restamping.row(row.row)), id: reference)
-            } else {
-                try table.moveTimes(id: reference) { restamping.time($0) }
-            }
-        } else {
-            try tombstone.bind(-reference, at: 1)
-            let row = try tombstone.step() ? try tombstone.vouchedRow(isTombstone: true) : nil
-            tombstone.reset()
-            // A damaged tombstone gets the least stamp at the next start.
-            if let row { _ = try table.storeTombstone(EncodedRow(restamping.row(row.row)), id: -reference) }
+    func restamp(_ reference: RowReference) throws(StoreError) {
+        let moved = try lookup.verifiedRow(reference).map { EncodedRow(restamping.row($0.row)) }
+        switch (reference.space, moved) {
+        case (.todos, let row?): try table.insertStamps(of: row, id: reference.id)
+        case (.todos, nil): try table.moveTimes(id: reference.id) { restamping.time($0) }
+        case (.tombstones, let row?): try table.rewrite(row, at: reference)
+        // A damaged tombstone gets the least stamp at the next start.
+        case (.tombstones, nil): break
         }
     }
 }

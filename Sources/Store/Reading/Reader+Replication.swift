@@ -6,7 +6,7 @@ extension Reader {
     /// Rows of one bucket.
     struct Bucket {
         let number: UInt16
-        let references: [Int64]
+        let references: [RowReference]
     }
 
     /// A row as read, with its digest. `row` is there only if the answer has room for it.
@@ -69,7 +69,7 @@ extension Reader {
             var batch = RowBatch()
             var budget = WalkBudget(limit)
             for (index, place) in places.enumerated() {
-                guard let row = try row(place.reference),
+                guard let row = try lookup.verifiedRow(RowReference(rawValue: place.reference)),
                     hasher.keyHash(row.key) == place.keyHash
                 else { continue }
                 guard budget.hold(row.bytes.count) || batch.rows.isEmpty else {
@@ -100,13 +100,13 @@ extension Reader {
     func page(after: ByteString?, maxBytes: Int) throws(StoreError) -> RowPage {
         try snapshot { () throws(StoreError) in
             defer {
-                rowsFrom.reset()
-                tombstonesFrom.reset()
+                todosFrom.statement.reset()
+                tombstonesFrom.statement.reset()
             }
-            try rowsFrom.bind(after?.string ?? "", at: 1)
-            try tombstonesFrom.bind(after?.string ?? "", at: 1)
-            var live = try nextRow(after)
-            var dead = try nextTombstone(after)
+            try todosFrom.statement.bind(after?.string ?? "", at: 1)
+            try tombstonesFrom.statement.bind(after?.string ?? "", at: 1)
+            var live = try next(todosFrom, skipping: after)
+            var dead = try next(tombstonesFrom, skipping: after)
             var rows: [EncodedRow] = []
             var bytes = 0
             while true {
@@ -119,7 +119,7 @@ extension Reader {
                     rows.removeLast()
                     return RowPage(rows: rows, isLast: false)
                 }
-                if isTombstone { dead = try nextTombstone(nil) } else { live = try nextRow(nil) }
+                if isTombstone { dead = try next(tombstonesFrom) } else { live = try next(todosFrom) }
             }
             return RowPage(rows: rows, isLast: true)
         }
@@ -131,16 +131,9 @@ extension Reader {
     }
 
     /// The next row that other nodes may have. Skips the row with the key `skipped`.
-    private func nextRow(_ skipped: ByteString?) throws(StoreError) -> EncodedRow? {
-        while try rowsFrom.step() {
-            if let row = try rowsFrom.vouchedRow(isTombstone: false), row.key != skipped { return row }
-        }
-        return nil
-    }
-
-    private func nextTombstone(_ skipped: ByteString?) throws(StoreError) -> EncodedRow? {
-        while try tombstonesFrom.step() {
-            if let row = try tombstonesFrom.vouchedRow(isTombstone: true), row.key != skipped { return row }
+    private func next(_ rows: RowScanner, skipping skipped: ByteString? = nil) throws(StoreError) -> EncodedRow? {
+        while try rows.next() {
+            if let row = rows.verifiedRow(), row.key != skipped { return row }
         }
         return nil
     }
@@ -153,7 +146,7 @@ extension Reader {
         var rows: [Digested] = []
         rows.reserveCapacity(bucket.references.count)
         for reference in bucket.references {
-            guard let row = try row(reference) else { continue }
+            guard let row = try lookup.verifiedRow(reference) else { continue }
             let digest = hasher.digest(row)
             budget.noteRead(row.bytes.count)
             // By now the id of a tombstone may belong to another key.
@@ -161,21 +154,9 @@ extension Reader {
             rows.append(
                 Digested(
                     entry: .init(keyHash: digest.keyHash, rowHash: digest.shortRowHash),
-                    place: RowPlace(keyHash: digest.keyHash, reference: reference),
+                    place: RowPlace(keyHash: digest.keyHash, reference: reference.rawValue),
                     row: holdsRows && budget.hold(row.bytes.count) ? row : nil))
         }
         return rows.sorted { ($0.entry.keyHash, $0.entry.rowHash) < ($1.entry.keyHash, $1.entry.rowHash) }
-    }
-
-    /// `nil`: the row is missing, or is not as this program wrote it.
-    func row(_ reference: Int64) throws(StoreError) -> EncodedRow? {
-        if reference > 0 {
-            defer { rowByID.reset() }
-            try rowByID.bind(reference, at: 1)
-            return try rowByID.step() ? try rowByID.vouchedRow(isTombstone: false) : nil
-        }
-        defer { tombstoneByID.reset() }
-        try tombstoneByID.bind(-reference, at: 1)
-        return try tombstoneByID.step() ? try tombstoneByID.vouchedRow(isTombstone: true) : nil
     }
 }

@@ -19,10 +19,9 @@ final class Reader {
     private let all: Lists
     private let completed: Lists
     private let open: Lists
-    let rowByID: Statement
-    let tombstoneByID: Statement
-    let rowsFrom: Statement
-    let tombstonesFrom: Statement
+    let lookup: RowLookup
+    let todosFrom: RowScanner
+    let tombstonesFrom: RowScanner
     private let begin: Statement
     private let commit: Statement
     private var dataVersion: DataVersion
@@ -38,7 +37,7 @@ final class Reader {
         /// `conditions`: the rows to list, in SQL. Each condition is that of an index. SQLite merges the rows of several.
         init(_ conditions: [String], on connection: borrowing Connection) throws(StoreError) {
             func select(_ place: String, _ order: String) throws(StoreError) -> Statement {
-                let parts = conditions.map { Reader.selectTodo + " WHERE \($0)" + place }
+                let parts = conditions.map { RowColumns.values + " WHERE \($0)" + place }
                 return try Statement(parts.joined(separator: " UNION ALL ") + " ORDER BY " + order, on: connection)
             }
             newest = try select("", "created_at DESC, id DESC")
@@ -46,8 +45,6 @@ final class Reader {
             older = try select(" AND created_at < ?1", "created_at DESC, id DESC")
         }
     }
-
-    private static let selectTodo = "SELECT id, extern_id, todo, completed, created_at FROM todos"
 
     /// The page that was last read from the start of the list. Valid until the next commit of any program.
     private struct NewestPage {
@@ -65,16 +62,14 @@ final class Reader {
         connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
         connection.keepLogOnClose()
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = MEMORY")
-        todoByID = try Statement(Self.selectTodo + " WHERE id = ?1", on: connection)
-        todoByExternID = try Statement(Self.selectTodo + " WHERE extern_id = ?1", on: connection)
+        todoByID = try Statement(RowColumns.values + " WHERE id = ?1", on: connection)
+        todoByExternID = try Statement(RowColumns.values + " WHERE extern_id = ?1", on: connection)
         all = try Lists(["completed", "NOT completed"], on: connection)
         completed = try Lists(["completed"], on: connection)
         open = try Lists(["NOT completed"], on: connection)
-        rowByID = try Statement(RowColumns.todos + " WHERE t.id = ?1", on: connection)
-        tombstoneByID = try Statement(RowColumns.tombstones + " WHERE id = ?1", on: connection)
-        rowsFrom = try Statement(RowColumns.todos + " WHERE t.extern_id >= ?1 ORDER BY t.extern_id", on: connection)
-        tombstonesFrom = try Statement(
-            RowColumns.tombstones + " WHERE extern_id >= ?1 ORDER BY extern_id", on: connection)
+        lookup = try RowLookup(on: connection)
+        todosFrom = try RowScanner(.todos, .fromKey, on: connection)
+        tombstonesFrom = try RowScanner(.tombstones, .fromKey, on: connection)
         begin = try Statement("BEGIN", on: connection)
         commit = try Statement("COMMIT", on: connection)
         dataVersion = try DataVersion(on: connection)
@@ -94,7 +89,7 @@ final class Reader {
 
     /// The todos after `externID`, in the order of their keys' bytes, until they take about `maxBytes`.
     func todos(afterExternID externID: String?, maxBytes: Int) throws(StoreError) -> [Todo] {
-        try Self.todos(of: rowsFrom, after: externID, maxBytes)
+        try Self.todos(of: todosFrom.statement, after: externID, maxBytes)
     }
 
     /// The same for rescued todos.

@@ -4,9 +4,9 @@ internal import Transport
 /// Takes over or repairs rows that are not as this node wrote them. For the thread of its connection, within the
 /// caller's transaction.
 final class ChangedRows {
-    /// A row and its reference: see `StoredRow`.
+    /// A row and its reference.
     struct Placed {
-        let reference: Int64
+        let reference: RowReference
         let row: Row
     }
 
@@ -42,6 +42,7 @@ final class ChangedRows {
     }
 
     let table: RowTable
+    let lookup: RowLookup
     /// The creates that other programs have ended.
     private(set) var buried = VersionVector()
     private let path: String
@@ -51,8 +52,6 @@ final class ChangedRows {
     /// See `Fence.timeBeforeCreate`; `nil`: no round has begun.
     private let floorTime: HybridTime?
     private let foreign: Statement
-    private let stored: Statement
-    private let tombstone: Statement
     private let todoEntry: Statement
     private let tombstoneEntry: Statement
 
@@ -68,10 +67,8 @@ final class ChangedRows {
         let state = try CollectionRecord.read(connection)
         floorTime =
             state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
-        foreign = try Statement(
-            "SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1", on: connection)
-        stored = try Statement(RowColumns.todos + " WHERE t.id = ?1", on: connection)
-        tombstone = try Statement(RowColumns.tombstones + " WHERE id = ?1", on: connection)
+        foreign = try Statement(RowColumns.values + " WHERE id = ?1", on: connection)
+        lookup = try RowLookup(on: connection)
         // Through the index: `+` keeps SQLite from looking up the id in the table, where the key was read.
         todoEntry = try Statement("SELECT 1 FROM todos WHERE extern_id = ?1 AND +id = ?2", on: connection)
         tombstoneEntry = try Statement(
@@ -109,7 +106,7 @@ final class ChangedRows {
     func restamp(_ id: Int64, _ clock: inout HybridClock, _ outcome: inout Outcome) throws(StoreError) {
         guard let todo = try foreignTodo(id), let old = try storedRow(id) else { return }
         guard let stamp = nextStamp(after: old.row.latestStamp.time, &clock) else {
-            return try place(todo.row(stamp: .least), id, counting: \.damaged, &outcome)
+            return try place(todo.row(stamp: .least), old.reference, counting: \.damaged, &outcome)
         }
         var row = old.row
         if old.claim.edits.contains(.presence) {
@@ -119,7 +116,7 @@ final class ChangedRows {
             if old.claim.edits.contains(.text) { row.text = Register(todo.text, stamp) }
             if old.claim.edits.contains(.completed) { row.completed = Register(todo.isCompleted, stamp) }
         }
-        try place(row, id, counting: \.edited, &outcome)
+        try place(row, old.reference, counting: \.edited, &outcome)
     }
 
     /// Gives stamps to `todos` row `id`, which has none. The stamp is the time of its creation, unless that lies in the
@@ -140,14 +137,14 @@ final class ChangedRows {
             .max()
         if let replaced { stamp = nextStamp(after: replaced, &clock) ?? stamp }
         if let tombstone {
-            try table.removeTombstone(id: -tombstone.reference)
+            try table.remove(tombstone.reference)
             outcome.removed.append(Placed(reference: tombstone.reference, row: tombstone.row))
         }
         let row = todo.row(stamp: stamp)
         try table.insertStamps(of: EncodedRow(row), id: id)
         if !todo.hasOneForm { try table.setCreatedAt(todo.createdAtMilliseconds, id: id) }
         outcome.changes.takenOver += 1
-        outcome.inserted.append(Placed(reference: id, row: row))
+        outcome.inserted.append(Placed(reference: RowReference(.todos, id), row: row))
     }
 
     /// Makes a removal a delete of this node, unless a row with the same key exists again.
@@ -166,87 +163,51 @@ final class ChangedRows {
 
     /// A damaged row keeps its values, as far as a todo can hold them. It gets the least stamp,
     /// so that every other copy wins.
-    func demote(_ reference: Int64, _ outcome: inout Outcome) throws(StoreError) {
-        if reference < 0 { return try demoteTombstone(id: -reference, &outcome) }
-        guard let row = try salvagedTodo(reference) else { return }
-        try checkKey(row, reference)
-        if try table.tombstone(key: row.key) != nil {
+    func demote(_ reference: RowReference, _ outcome: inout Outcome) throws(StoreError) {
+        guard let row = try checkKey(of: reference) else { return }
+        if reference.space == .todos, try table.tombstone(key: row.key) != nil {
             outcome.changes.damaged += 1
-            return try table.removeTodo(id: reference)
+            return try table.remove(reference)
         }
         try place(row, reference, counting: \.damaged, &outcome)
     }
 
-    private func demoteTombstone(id: Int64, _ outcome: inout Outcome) throws(StoreError) {
-        guard let row = try salvagedTombstone(id) else { return }
-        try checkKey(row, -id)
-        outcome.changes.damaged += 1
-        outcome.inserted.append(Placed(reference: try table.storeTombstone(EncodedRow(row), id: id), row: row))
-    }
-
     /// Throws `corrupt` if a damaged row has another key than its index entry: the key under which other nodes have the
-    /// row is then unknown.
-    func checkKey(of reference: Int64) throws(StoreError) {
-        let row = reference < 0 ? try salvagedTombstone(-reference) : try salvagedTodo(reference)
-        if let row { try checkKey(row, reference) }
-    }
-
-    private func checkKey(_ row: Row, _ reference: Int64) throws(StoreError) {
+    /// row is then unknown. Returns what is left of the row.
+    @discardableResult
+    func checkKey(of reference: RowReference) throws(StoreError) -> Row? {
+        guard let row = try lookup.read(reference, { $0.statement.salvagedRow(in: $0.space) }) else { return nil }
         guard row.isValid, try isIndexed(row.key, reference) else {
-            let kind = reference < 0 ? "deleted todo" : "todo"
+            let kind = reference.space == .tombstones ? "deleted todo" : "todo"
             throw .corrupt(
-                path: path, reason: "the key of the \(kind) with id \(abs(reference)) is not the one in its index")
+                path: path, reason: "the key of the \(kind) with id \(reference.id) is not the one in its index")
         }
+        return row
     }
 
     /// Whether the index leads from this key to this row.
-    func isIndexed(_ key: ByteString, _ reference: Int64) throws(StoreError) -> Bool {
-        if reference < 0 {
+    func isIndexed(_ key: ByteString, _ reference: RowReference) throws(StoreError) -> Bool {
+        if reference.space == .tombstones {
             defer { tombstoneEntry.reset() }
             try tombstoneEntry.bind(key.string, at: 1)
-            try tombstoneEntry.bind(-reference, at: 2)
+            try tombstoneEntry.bind(reference.id, at: 2)
             return try tombstoneEntry.step()
         }
         defer { todoEntry.reset() }
         try todoEntry.bind(key.string, at: 1)
-        try todoEntry.bind(reference, at: 2)
+        try todoEntry.bind(reference.id, at: 2)
         return try todoEntry.step()
-    }
-
-    private func salvagedTodo(_ id: Int64) throws(StoreError) -> Row? {
-        defer { stored.reset() }
-        try stored.bind(id, at: 1)
-        return try stored.step() ? stored.salvagedRow() : nil
-    }
-
-    private func salvagedTombstone(_ id: Int64) throws(StoreError) -> Row? {
-        defer { tombstone.reset() }
-        try tombstone.bind(id, at: 1)
-        guard try tombstone.step() else { return nil }
-        return Row(
-            key: tombstone.tombstoneRow().row.key, presence: Register(.deleted, .least), text: nil, completed: nil)
-    }
-
-    /// The row, if it is as this node wrote it; `nil` otherwise.
-    func vouchedRow(_ reference: Int64) throws(StoreError) -> Row? {
-        if reference < 0 {
-            defer { tombstone.reset() }
-            try tombstone.bind(-reference, at: 1)
-            return try tombstone.step() ? try tombstone.vouchedRow(isTombstone: true)?.row : nil
-        }
-        defer { stored.reset() }
-        try stored.bind(reference, at: 1)
-        return try stored.step() ? try stored.vouchedRow(isTombstone: false)?.row : nil
     }
 
     // MARK: Rows
 
     private func place(
-        _ row: Row, _ id: Int64, counting count: WritableKeyPath<OutsideChanges, Int>, _ outcome: inout Outcome
+        _ row: Row, _ reference: RowReference, counting count: WritableKeyPath<OutsideChanges, Int>,
+        _ outcome: inout Outcome
     ) throws(StoreError) {
-        try table.rewrite(EncodedRow(row), id: id)
+        try table.rewrite(EncodedRow(row), at: reference)
         outcome.changes[keyPath: count] += 1
-        outcome.inserted.append(Placed(reference: id, row: row))
+        outcome.inserted.append(Placed(reference: reference, row: row))
     }
 
     private func foreignTodo(_ id: Int64) throws(StoreError) -> ForeignTodo? {
@@ -256,9 +217,7 @@ final class ChangedRows {
     }
 
     private func storedRow(_ id: Int64) throws(StoreError) -> StoredRow? {
-        defer { stored.reset() }
-        try stored.bind(id, at: 1)
-        return try stored.step() ? try stored.todoRow() : nil
+        try lookup.read(RowReference(.todos, id)) { (row) throws(StoreError) in try row.statement.todoRow() }
     }
 
     /// A stamp for a write of this node; `nil`: it would be later than any stamp may be.

@@ -9,7 +9,7 @@ struct IndexMender {
     /// The rows of one table that have the same key.
     private struct Namesakes {
         let key: ByteString
-        var references: [Int64]
+        var references: [RowReference]
     }
 
     private let path: String
@@ -23,28 +23,23 @@ struct IndexMender {
     /// `damaged`: the rows whose checksum does not fit. Throws `corrupt` in three cases: one of these rows has another
     /// key than its index entry, which may be the right one; the file's trees are damaged; or rows with the same key
     /// cannot be told apart. The caller has to read all rows anew afterwards.
-    func mend(_ tables: [String], damaged: [Int64], _ connection: borrowing Connection) throws(StoreError) {
+    func mend(_ spaces: [RowSpace], damaged: [RowReference], _ connection: borrowing Connection) throws(StoreError) {
         for reference in damaged { try rows.checkKey(of: reference) }
         // If a damaged index leads into another tree, emptying the index would destroy that tree.
         let report = try connection.text("PRAGMA quick_check(1)")
         guard report == "ok" else { throw .corrupt(path: path, reason: report) }
-        var merged: [(reference: Int64, row: Row?)] = []
+        var merged: [(reference: RowReference, row: Row?)] = []
         for each in try namesakes(connection) { merged.append(try unite(each)) }
-        for table in tables { try connection.execute("REINDEX \(table)") }
-        for case (let reference, let row?) in merged {
-            if reference > 0 {
-                try rows.table.rewrite(EncodedRow(row), id: reference)
-            } else {
-                _ = try rows.table.storeTombstone(EncodedRow(row), id: -reference)
-            }
-        }
+        for space in spaces { try connection.execute("REINDEX \(space.rawValue)") }
+        for case (let reference, let row?) in merged { try rows.table.rewrite(EncodedRow(row), at: reference) }
         try uniteTables(connection)
     }
 
     /// Finds the rows by scans, since the indexes cannot be trusted.
     private func namesakes(_ connection: borrowing Connection) throws(StoreError) -> [Namesakes] {
         var found: [Namesakes] = []
-        for (table, sign) in [("todos", Int64(1)), ("tombstones", -1)] {
+        for space in RowSpace.allCases {
+            let table = space.rawValue
             let select = try Statement(
                 """
                 SELECT extern_id, id FROM \(table) NOT INDEXED WHERE extern_id IN
@@ -53,7 +48,7 @@ struct IndexMender {
                 """, on: connection)
             var last: ByteString?
             while try select.step() {
-                let (key, reference) = (ByteString(select.text(0)), sign * select.integer(1))
+                let (key, reference) = (ByteString(select.text(0)), RowReference(space, select.integer(1)))
                 if last == key {
                     found[found.count - 1].references.append(reference)
                 } else {
@@ -67,12 +62,14 @@ struct IndexMender {
 
     /// Removes the row that the index leads to. Returns the reference of the other row, and the merged content that it
     /// gets once it is in the index; `nil`: neither row has a fitting checksum.
-    private func unite(_ namesakes: Namesakes) throws(StoreError) -> (reference: Int64, row: Row?) {
-        var (kept, merged) = ([Int64](), Row?.none)
+    private func unite(_ namesakes: Namesakes) throws(StoreError) -> (reference: RowReference, row: Row?) {
+        var (kept, merged) = ([RowReference](), Row?.none)
         for reference in namesakes.references {
-            if let row = try rows.vouchedRow(reference) { merged = merged.map { $0.merged(with: row) } ?? row }
+            if let row = try rows.lookup.verifiedRow(reference)?.row {
+                merged = merged.map { $0.merged(with: row) } ?? row
+            }
             if try rows.isIndexed(namesakes.key, reference) {
-                try remove(reference)
+                try rows.table.remove(reference)
             } else {
                 kept.append(reference)
             }
@@ -84,38 +81,27 @@ struct IndexMender {
         return (kept[0], merged)
     }
 
-    private func remove(_ reference: Int64) throws(StoreError) {
-        if reference > 0 {
-            try rows.table.removeTodo(id: reference)
-        } else {
-            try rows.table.removeTombstone(id: -reference)
-        }
-    }
-
     /// Makes one row of a todo and a tombstone with the same key: a key may be in one of the tables only.
     private func uniteTables(_ connection: borrowing Connection) throws(StoreError) {
         let select = try Statement(
             "SELECT t.id, x.id FROM tombstones x CROSS JOIN todos t ON t.extern_id = x.extern_id", on: connection)
-        var pairs: [(id: Int64, tombstoneID: Int64)] = []
-        while try select.step() { pairs.append((select.integer(0), select.integer(1))) }
+        var pairs: [(todo: RowReference, tombstone: RowReference)] = []
+        while try select.step() {
+            pairs.append((RowReference(.todos, select.integer(0)), RowReference(.tombstones, select.integer(1))))
+        }
         select.reset()
-        for (id, tombstoneID) in pairs {
-            guard let dead = try rows.vouchedRow(-tombstoneID) else {
-                try rows.table.removeTombstone(id: tombstoneID)
+        for (todo, tombstone) in pairs {
+            guard let dead = try rows.lookup.verifiedRow(tombstone) else {
+                try rows.table.remove(tombstone)
                 continue
             }
-            guard let live = try rows.vouchedRow(id) else {
-                try rows.table.removeTodo(id: id)
+            guard let live = try rows.lookup.verifiedRow(todo) else {
+                try rows.table.remove(todo)
                 continue
             }
-            let merged = EncodedRow(live.merged(with: dead))
-            if merged.row.isDeleted {
-                try rows.table.removeTodo(id: id)
-                _ = try rows.table.storeTombstone(merged, id: tombstoneID)
-            } else {
-                try rows.table.removeTombstone(id: tombstoneID)
-                try rows.table.rewrite(merged, id: id)
-            }
+            let merged = EncodedRow(live.row.merged(with: dead.row))
+            try rows.table.remove(merged.row.isDeleted ? todo : tombstone)
+            try rows.table.rewrite(merged, at: merged.row.isDeleted ? tombstone : todo)
         }
     }
 }

@@ -4,18 +4,21 @@ internal import CSQLite
 /// table, for one indexed column. An intact index has the same sum, so a single scan of it suffices. That takes a
 /// fortieth of the time in which SQLite looks up each row (`PRAGMA integrity_check`).
 struct IndexSums {
+    let space: RowSpace
     private var externID: UInt64 = 0
     private var completed: UInt64 = 0
     private var createdAt: UInt64 = 0
     /// For `created_at` of the completed todos alone.
     private var createdAtOfCompleted: UInt64 = 0
 
-    /// Adds the row of `todos` or `tombstones` that a statement of `RowColumns` is on.
-    mutating func note(_ row: borrowing Statement, isTombstone: Bool) {
+    init(_ space: RowSpace) { self.space = space }
+
+    /// Adds the row that a statement of `RowColumns` is on.
+    mutating func note(_ row: borrowing Statement) {
         let id = row.integer(0)
         externID &+= row.fingerprint(1, id: id)
         // The only index of `tombstones` is that of the key.
-        guard !isTombstone else { return }
+        guard space == .todos else { return }
         completed &+= row.fingerprint(3, id: id)
         let created = row.fingerprint(4, id: id)
         createdAt &+= created
@@ -24,11 +27,11 @@ struct IndexSums {
 
     /// Whether all indexes hold what their tables hold. Reads the tables, but makes no rows of them.
     static func areAllSound(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        for (table, columns) in [("todos", ", NULL, completed, created_at"), ("tombstones", "")] {
-            var sums = IndexSums()
-            let rows = try Statement("SELECT id, extern_id\(columns) FROM \(table) NOT INDEXED", on: connection)
-            while try rows.step() { sums.note(rows, isTombstone: table == "tombstones") }
-            guard try sums.faults(of: table, connection).isEmpty else { return false }
+        for space in RowSpace.allCases {
+            var sums = IndexSums(space)
+            let rows = try RowScanner(space, .indexedColumns, on: connection)
+            while try rows.next() { sums.note(rows.statement) }
+            guard try sums.faults(connection).isEmpty else { return false }
         }
         return true
     }
@@ -52,9 +55,10 @@ struct IndexSums {
         condition == "completed" ? createdAtOfCompleted : createdAt &- createdAtOfCompleted
     }
 
-    /// The indexes of `table` that do not hold what the table holds. Indexes on other columns, and partial ones of
+    /// The indexes that do not hold what the table holds. Indexes on other columns, and partial ones of
     /// other programs, are left out, since the store does not read through them.
-    func faults(of table: String, _ connection: borrowing Connection) throws(StoreError) -> [String] {
+    func faults(_ connection: borrowing Connection) throws(StoreError) -> [String] {
+        let table = space.rawValue
         let list = try Statement("SELECT name, partial FROM pragma_index_list(?1)", on: connection)
         try list.bind(table, at: 1)
         var faults: [String] = []

@@ -40,7 +40,7 @@ package struct Scrub: Sendable {
 
     /// One bucket as the tree has it.
     struct Bucket {
-        let references: [Int64]
+        let references: [RowReference]
         let sum: UInt128
         let hasher: RowHasher
     }
@@ -62,8 +62,8 @@ extension Reader {
         var sum: UInt128 = 0
         do throws(StoreError) {
             for reference in bucket.references {
-                guard let row = try row(reference) else { return false }
-                if reference > 0, try todo(externID: row.key.string)?.id != reference { return false }
+                guard let row = try lookup.verifiedRow(reference) else { return false }
+                if reference.space == .todos, try todo(externID: row.key.string)?.id != reference.id { return false }
                 sum &+= bucket.hasher.digest(row).rowHash
             }
         } catch .corrupt {

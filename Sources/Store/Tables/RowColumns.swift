@@ -1,8 +1,41 @@
 internal import Replication
 internal import Transport
 
-/// The columns by which replicated rows are selected. The functions below depend on their order.
+/// The SQL that selects replicated rows. The functions below depend on the order of its columns.
 enum RowColumns {
+    /// The rows that a `RowScanner` reads.
+    enum Selection {
+        case all
+        /// All rows, with only the columns that `IndexSums` needs. They have no state.
+        case indexedColumns
+        /// In the order of their ids.
+        case ids(after: Int64, through: Int64)
+        /// The row whose id is parameter 1.
+        case id
+        /// In the order of their keys, from parameter 1 on.
+        case fromKey
+        /// The rows whose presence has a time up to parameter 1.
+        case upToTime
+    }
+
+    static func select(_ selection: Selection, in space: RowSpace) -> String {
+        let rows = space == .todos ? todos : tombstones
+        switch selection {
+        case .all: return rows
+        case .indexedColumns:
+            return
+                "SELECT id, extern_id\(space == .todos ? ", NULL, completed, created_at" : "") FROM \(space.rawValue) NOT INDEXED"
+        case .ids(let after, let last): return rows + " WHERE t.id > \(after) AND t.id <= \(last) ORDER BY t.id"
+        case .id: return rows + " WHERE t.id = ?1"
+        case .fromKey: return rows + " WHERE t.extern_id >= ?1 ORDER BY t.extern_id"
+        case .upToTime: return rows + " WHERE presence_time BETWEEN 0 AND ?1"
+        }
+    }
+
+    /// Counts the stamps, also those whose row has vanished.
+    static let stampCount = "SELECT count(*) FROM stamps"
+    /// Todos without their stamps.
+    static let values = "SELECT id, extern_id, todo, completed, created_at FROM todos"
     /// Rows of `todos`. A row without stamps was written by another program, and has NULL from column 5 on. Columns 11
     /// and 12 are the row's claim.
     static let todos = """
@@ -13,15 +46,44 @@ enum RowColumns {
     static let tombstones = """
         SELECT id, extern_id, todo, completed, NULL, presence_time, presence_origin,
         text_time, text_origin, completed_time, completed_origin, checksum, 0
-        FROM tombstones
+        FROM tombstones t
         """
 }
 
+/// What a verified row needs in order to be stored in the present form.
+struct RowNormalization {
+    let reference: RowReference
+    /// For a row without a checksum, or with the mark of an edit that was taken back.
+    var checksum: Int64?
+    /// For a `created_at` in another form than the standard one.
+    var createdAtMilliseconds: Int64?
+}
+
 extension Statement {
+    /// The row that a statement of `RowColumns` is on. Throws like `todoRow`.
+    borrowing func storedRow(in space: RowSpace) throws(StoreError) -> StoredRow {
+        guard space == .tombstones else { return try todoRow() }
+        let stored = tombstoneRow()
+        guard stored.row.isValid else { throw .rowChanged(path: databasePath, id: integer(0)) }
+        return stored
+    }
+
+    /// For the verified row that the statement is on; `nil`: it is in the present form.
+    borrowing func normalization(of stored: StoredRow, checksum: Int64) -> RowNormalization? {
+        var needs = RowNormalization(reference: stored.reference)
+        if stored.claim.checksum == nil || !stored.claim.edits.isEmpty { needs.checksum = checksum }
+        if case .created(let milliseconds) = stored.row.presence.value,
+            !withBytes(4, { $0.count == Timestamp.byteCount && $0.last == UInt8(ascii: "Z") })
+        {
+            needs.createdAtMilliseconds = milliseconds
+        }
+        return needs.checksum == nil && needs.createdAtMilliseconds == nil ? nil : needs
+    }
+
     /// The row of `todos` that a statement of `RowColumns.todos` is on. Throws `invalidRow` if another program has
     /// spoilt the row, or has inserted it and it has no stamps yet. Throws `rowChanged` if the row is damaged.
     borrowing func todoRow() throws(StoreError) -> StoredRow {
-        guard !isNull(5) else {
+        guard hasStamps else {
             throw .invalidRow(path: databasePath, id: integer(0), reason: "it was inserted by another program")
         }
         guard let milliseconds = withBytes(4, { Timestamp.parse($0) }) else {
@@ -36,11 +98,14 @@ extension Statement {
             if isStampSpoilt, claim.checksum != nil { throw .rowChanged(path: databasePath, id: integer(0)) }
             throw spoilt("it was changed by another program")
         }
-        return StoredRow(reference: integer(0), row: row, claim: claim)
+        return StoredRow(reference: RowReference(.todos, integer(0)), row: row, claim: claim)
     }
 
     /// The values of a damaged row, changed only as far as a todo cannot hold them.
-    borrowing func salvagedRow() -> Row {
+    borrowing func salvagedRow(in space: RowSpace) -> Row {
+        guard space == .todos else {
+            return Row(key: ByteString(text(1)), presence: Register(.deleted, .least), text: nil, completed: nil)
+        }
         let presence = stamp(5)
         let row = todoRow(createdAtMilliseconds: withBytes(4) { Timestamp.parse($0) } ?? presence.time.milliseconds)
         let range = Row.createdRange
@@ -65,8 +130,7 @@ extension Statement {
         return .invalidRow(path: databasePath, id: integer(0), reason: reason)
     }
 
-    /// Whether another program has inserted or edited the row.
-    var isForeignWrite: Bool { isNull(5) || !claim.edits.isEmpty }
+    var hasStamps: Bool { !isNull(5) }
 
     private var claim: RowClaim {
         RowClaim(checksum: isNull(11) ? nil : integer(11), edits: ForeignEdits(rawValue: integer(12)))
@@ -78,23 +142,7 @@ extension Statement {
             key: ByteString(text(1)), presence: Register(.deleted, stamp(5)),
             text: isNull(7) ? nil : Register(ByteString(text(2)), stamp(7)),
             completed: isNull(9) ? nil : Register(isTrue(3), stamp(9)))
-        return StoredRow(reference: -integer(0), row: row, claim: claim)
-    }
-
-    /// The row that a statement is on, with its encoding, for other nodes; `nil`: the row is not as this program wrote
-    /// it. Such a row has to wait until the writer has taken it over or repaired it, since its
-    /// stamps do not belong to its values.
-    borrowing func vouchedRow(isTombstone: Bool) throws(StoreError) -> EncodedRow? {
-        do throws(StoreError) {
-            let stored = isTombstone ? tombstoneRow() : try todoRow()
-            guard stored.row.isValid else { return nil }
-            let encoded = EncodedRow(stored.row)
-            return stored.claim.finding(RowChecksum.of(encoded)) == .asWritten ? encoded : nil
-        } catch .invalidRow {
-            return nil
-        } catch .rowChanged {
-            return nil
-        }
+        return StoredRow(reference: RowReference(.tombstones, integer(0)), row: row, claim: claim)
     }
 
     /// For the columns id, extern_id, todo, completed, created_at; `nil`: another program has spoilt the row.

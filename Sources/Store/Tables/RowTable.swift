@@ -1,9 +1,9 @@
 internal import Replication
 internal import Transport
 
-/// A row and its reference: its id in `todos`, or its negated id in `tombstones`.
+/// A row as the file has it.
 struct StoredRow {
-    let reference: Int64
+    let reference: RowReference
     let row: Row
     let claim: RowClaim
 }
@@ -28,14 +28,14 @@ final class RowTable {
     private let deleteStamps: Statement
     private let putTombstone: Statement
     private let deleteTombstone: Statement
-    private let oldTombstones: Statement
+    private let oldTombstones: RowScanner
     private let putRescued: Statement
     /// A buffer for encodings that are only hashed.
     private var scratch: [UInt8] = []
 
     init(on connection: borrowing Connection) throws(StoreError) {
         todoByKey = try Statement(RowColumns.todos + " WHERE t.extern_id = ?1", on: connection)
-        todoByID = try Statement(RowColumns.todos + " WHERE t.id = ?1", on: connection)
+        todoByID = try Statement(RowColumns.select(.id, in: .todos), on: connection)
         tombstoneByKey = try Statement(RowColumns.tombstones + " WHERE extern_id = ?1", on: connection)
         insertTodo = try Statement(
             "INSERT INTO todos (extern_id, todo, completed, created_at) VALUES (?1, ?2, ?3, ?4)",
@@ -65,7 +65,7 @@ final class RowTable {
             completed_time, completed_origin, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)
             """, on: connection)
         deleteTombstone = try Statement("DELETE FROM tombstones WHERE id = ?1", on: connection)
-        oldTombstones = try Statement(RowColumns.tombstones + " WHERE presence_time BETWEEN 0 AND ?1", on: connection)
+        oldTombstones = try RowScanner(.tombstones, .upToTime, on: connection)
         putRescued = try Statement(
             "REPLACE INTO rescued SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1",
             on: connection)
@@ -103,10 +103,10 @@ final class RowTable {
 
     /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
-        defer { oldTombstones.reset() }
-        try oldTombstones.bind(Int64(clamping: time.rawValue), at: 1)
-        while try oldTombstones.step() {
-            guard let row = try oldTombstones.vouchedRow(isTombstone: true), row.row.latestStamp.time <= time else {
+        defer { oldTombstones.statement.reset() }
+        try oldTombstones.statement.bind(Int64(clamping: time.rawValue), at: 1)
+        while try oldTombstones.next() {
+            guard let row = oldTombstones.verifiedRow(), row.row.latestStamp.time <= time else {
                 continue
             }
             guard take(row) else { return }
@@ -125,38 +125,39 @@ final class RowTable {
         switch stored.claim.finding(RowChecksum.of(scratch)) {
         case .asWritten: return stored
         // Edits were made writes of this node before any other work, except those that no todo can hold.
-        case .edited: throw .invalidRow(path: path(), id: stored.reference, reason: "it was changed by another program")
-        case .damaged: throw .rowChanged(path: path(), id: stored.reference)
+        case .edited:
+            throw .invalidRow(path: path(), id: stored.reference.id, reason: "it was changed by another program")
+        case .damaged: throw .rowChanged(path: path(), id: stored.reference.id)
         }
     }
 
     // MARK: Storing
 
     /// Writes `row` in place of `old`, which must be the stored row with the same key. Returns its new reference.
-    func store(_ encoded: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> Int64 {
+    func store(_ encoded: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
         let row = encoded.row
         guard case .created(let milliseconds) = row.presence.value else {
-            if let old, old.reference > 0 { try removeTodo(id: old.reference) }
-            return try storeTombstone(encoded, id: old.flatMap { $0.reference < 0 ? -$0.reference : nil })
+            if let old, old.reference.space == .todos { try remove(old.reference) }
+            return try storeTombstone(encoded, id: old?.reference.space == .tombstones ? old?.reference.id : nil)
         }
-        if let old, old.reference > 0 {
+        if let old, old.reference.space == .todos {
             try update(old, to: row, createdAtMilliseconds: milliseconds)
-            try insertStamps(of: encoded, id: old.reference)
+            try insertStamps(of: encoded, id: old.reference.id)
             return old.reference
         }
-        if let old { try removeTombstone(id: -old.reference) }
+        if let old { try remove(old.reference) }
         try insertTodo.bind(row.key.string, at: 1)
         try bindValues(insertTodo, row, milliseconds)
         let id = try insertTodo.insertedID()
         try insertStamps(of: encoded, id: id)
-        return id
+        return RowReference(.todos, id)
     }
 
     /// Writes only the columns that differ.
     private func update(
         _ old: StoredRow, to row: Row, createdAtMilliseconds milliseconds: Int64
     ) throws(StoreError) {
-        let (id, oldRow) = (old.reference, old.row)
+        let (id, oldRow) = (old.reference.id, old.row)
         let hasNewText = oldRow.text?.value != row.text?.value
         let hasNewCompleted = oldRow.completed?.value != row.completed?.value
         if oldRow.presence.value != row.presence.value || hasNewText && hasNewCompleted {
@@ -185,8 +186,10 @@ final class RowTable {
         try putStamps.run()
     }
 
-    /// Writes all columns and stamps of a row of `todos`.
-    func rewrite(_ encoded: EncodedRow, id: Int64) throws(StoreError) {
+    /// Writes all columns and stamps of a row, which stays in its space.
+    func rewrite(_ encoded: EncodedRow, at reference: RowReference) throws(StoreError) {
+        let id = reference.id
+        guard reference.space == .todos else { return _ = try storeTombstone(encoded, id: id) }
         guard case .created(let milliseconds) = encoded.row.presence.value else {
             preconditionFailure("a deleted row in todos: \(encoded.row.presence)")
         }
@@ -213,13 +216,15 @@ final class RowTable {
         try putTimes.run()
     }
 
-    /// Marks a row as written by this node.
-    func setChecksum(_ checksum: Int64, reference: Int64) throws(StoreError) {
-        if reference > 0 {
-            try Self.run(putChecksum, reference, checksum)
-        } else {
-            try Self.run(putTombstoneChecksum, -reference, checksum)
+    func normalize(_ row: RowNormalization) throws(StoreError) {
+        let id = row.reference.id
+        if let checksum = row.checksum {
+            switch row.reference.space {
+            case .todos: try Self.run(putChecksum, id, checksum)
+            case .tombstones: try Self.run(putTombstoneChecksum, id, checksum)
+            }
         }
+        if let milliseconds = row.createdAtMilliseconds { try setCreatedAt(milliseconds, id: id) }
     }
 
     private static func run(
@@ -236,27 +241,28 @@ final class RowTable {
         try updateCreatedAt.run()
     }
 
-    func removeTodo(id: Int64) throws(StoreError) {
-        try deleteTodo.bind(id, at: 1)
-        try deleteTodo.run()
-        try deleteStamps.bind(id, at: 1)
-        try deleteStamps.run()
+    func remove(_ row: RowReference) throws(StoreError) {
+        switch row.space {
+        case .todos:
+            try deleteTodo.bind(row.id, at: 1)
+            try deleteTodo.run()
+            try deleteStamps.bind(row.id, at: 1)
+            try deleteStamps.run()
+        case .tombstones:
+            try deleteTombstone.bind(row.id, at: 1)
+            try deleteTombstone.run()
+        }
     }
 
     /// Moves a todo to `rescued`, in place of an earlier one with its key.
     func rescueTodo(id: Int64) throws(StoreError) {
         try putRescued.bind(id, at: 1)
         try putRescued.run()
-        try removeTodo(id: id)
-    }
-
-    func removeTombstone(id: Int64) throws(StoreError) {
-        try deleteTombstone.bind(id, at: 1)
-        try deleteTombstone.run()
+        try remove(RowReference(.todos, id))
     }
 
     /// Returns the reference. `id`: that of the tombstone that this one replaces; `nil`: there is none.
-    func storeTombstone(_ encoded: EncodedRow, id: Int64?) throws(StoreError) -> Int64 {
+    func storeTombstone(_ encoded: EncodedRow, id: Int64?) throws(StoreError) -> RowReference {
         let row = encoded.row
         if let id { try putTombstone.bind(id, at: 1) } else { try putTombstone.bindNull(at: 1) }
         try putTombstone.bind(row.key.string, at: 2)
@@ -274,7 +280,7 @@ final class RowTable {
             for index in Int32(8)...10 { try putTombstone.bindNull(at: index) }
         }
         try putTombstone.bind(RowChecksum.of(encoded), at: 11)
-        return -(try putTombstone.insertedID())
+        return RowReference(.tombstones, try putTombstone.insertedID())
     }
 
     /// Binds todo, completed and created_at at 2, 3 and 4.

@@ -29,29 +29,18 @@ struct Loader: ~Copyable {
     /// Whether the rows without stamps come from the seed's database.
     var isTakeOver = false
 
-    /// References of the rows that need a change.
-    private struct Exceptions {
-        /// Rows of `todos` without stamps.
-        var unstamped: [Int64] = []
-        /// Rows of `todos` that another program has edited.
-        var edited: [Int64] = []
-        /// Rows of `todos` and of `tombstones`.
-        var damaged: [Int64] = []
-        /// Rows without a checksum, and rows that are marked as edited but are as this node wrote them.
-        var unsealed: [(reference: Int64, checksum: Int64)] = []
-        /// Rows whose `created_at` is not in the standard form.
-        var otherForms: [(id: Int64, milliseconds: Int64)] = []
-        /// Number of rows in `todos` that have stamps.
-        var stampedCount: Int64 = 0
-    }
-
     /// The tables as they were read, before any change.
     private struct Reading {
-        let checksIndexes: Bool
         var loaded = Loaded()
-        var exceptions = Exceptions()
-        var todoSums = IndexSums()
-        var tombstoneSums = IndexSums()
+        /// One for each space, if the indexes are compared.
+        var sums: [IndexSums] = []
+        /// Ids of the todos that other programs have written.
+        var inserted: [Int64] = []
+        var edited: [Int64] = []
+        var damaged: [RowReference] = []
+        var normalizations: [RowNormalization] = []
+        /// Number of todos that have stamps.
+        var stampedCount: Int64 = 0
     }
 
     /// Runs within the caller's transaction. `clock` stamps the writes of other programs. Rebuilds an index that does
@@ -60,31 +49,50 @@ struct Loader: ~Copyable {
         let changed = try ChangedRows(on: connection, path: path, nodeID: nodeID, wall: wall, isTakeOver: isTakeOver)
         var reading = try read(connection, checksIndexes: checksIndexes)
         if !checksIndexes {
-            guard !reading.exceptions.damaged.isEmpty else { return try finish(reading, changed, connection, &clock) }
+            guard !reading.damaged.isEmpty else { return try finish(reading, changed, connection, &clock) }
             // The index entries of a damaged row may differ from its values.
             reading = try read(connection, checksIndexes: true)
         }
-        let ofTodos = try reading.todoSums.faults(of: "todos", connection)
-        let ofTombstones = try reading.tombstoneSums.faults(of: "tombstones", connection)
-        guard !ofTodos.isEmpty || !ofTombstones.isEmpty else {
-            return try finish(reading, changed, connection, &clock)
+        var faults: [(space: RowSpace, count: Int)] = []
+        for sums in reading.sums {
+            let count = try sums.faults(connection).count
+            if count > 0 { faults.append((sums.space, count)) }
         }
-        let damaged = reading.exceptions.damaged
-        let tables = (ofTodos.isEmpty ? [] : ["todos"]) + (ofTombstones.isEmpty ? [] : ["tombstones"])
-        try IndexMender(changed, path: path).mend(tables, damaged: damaged, connection)
+        guard !faults.isEmpty else { return try finish(reading, changed, connection, &clock) }
+        let damaged = reading.damaged
+        try IndexMender(changed, path: path).mend(faults.map(\.space), damaged: damaged, connection)
         var loaded = try finish(try read(connection, checksIndexes: false), changed, connection, &clock)
         // A damaged row differs from its index entries, even if the index is intact.
-        if !damaged.contains(where: { $0 > 0 }) { loaded.changes.damagedIndexes += ofTodos.count }
-        if !damaged.contains(where: { $0 < 0 }) { loaded.changes.damagedIndexes += ofTombstones.count }
+        for (space, count) in faults where !damaged.contains(where: { $0.space == space }) {
+            loaded.changes.damagedIndexes += count
+        }
         return loaded
     }
 
-    private func read(
-        _ connection: borrowing Connection, checksIndexes: Bool
-    ) throws(StoreError) -> Reading {
-        var reading = Reading(checksIndexes: checksIndexes)
-        try readTodos(connection, &reading)
-        try readTombstones(connection, &reading)
+    /// Puts the verified rows into the index, and notes the others.
+    private func read(_ connection: borrowing Connection, checksIndexes: Bool) throws(StoreError) -> Reading {
+        var reading = Reading()
+        for space in RowSpace.allCases {
+            let rows = try RowScanner(space, .all, on: connection)
+            var (sums, count) = (IndexSums(space), Int64(0))
+            while try rows.next() {
+                if checksIndexes { sums.note(rows.statement) }
+                count += 1
+                switch rows.state(hasher) {
+                case .verified(let entry, _, let normalization):
+                    reading.loaded.index.insert(entry)
+                    if let normalization { reading.normalizations.append(normalization) }
+                case .inserted: reading.inserted.append(rows.id)
+                case .edited: reading.edited.append(rows.id)
+                case .damaged: reading.damaged.append(rows.reference)
+                case .invalid(let error):
+                    guard skipsSpoiltRows else { throw error }
+                    reading.loaded.spoiltCount += 1
+                }
+            }
+            if checksIndexes { reading.sums.append(sums) }
+            if space == .todos { reading.stampedCount = count - Int64(reading.inserted.count) }
+        }
         return reading
     }
 
@@ -93,20 +101,21 @@ struct Loader: ~Copyable {
         _ reading: consuming Reading, _ changed: ChangedRows, _ connection: borrowing Connection,
         _ clock: inout HybridClock
     ) throws(StoreError) -> Loaded {
-        let exceptions = reading.exceptions
-        var loaded = reading.loaded
-        for row in exceptions.unsealed { try changed.table.setChecksum(row.checksum, reference: row.reference) }
-        for (id, milliseconds) in exceptions.otherForms { try changed.table.setCreatedAt(milliseconds, id: id) }
-        // Damaged rows come first, since the others are looked up by key. Tombstones, with negative
-        // references, come before todos.
-        for reference in exceptions.damaged.sorted() {
+        // Moved out, so that a change does not copy the index.
+        var loaded = Loaded()
+        swap(&loaded, &reading.loaded)
+        for row in reading.normalizations { try changed.table.normalize(row) }
+        // Damaged rows come first, since the others are looked up by key. For the same reason tombstones come before todos.
+        for reference in reading.damaged.reversed() {
             try note(&loaded) { row throws(StoreError) in try changed.demote(reference, &row) }
         }
-        let vanished = try changed.takeVanished(hasOrphans: try orphanCount(connection, exceptions) > 0, connection)
-        for id in exceptions.edited {
+        // Further stamps belong to rows that have vanished without a trigger.
+        let hasOrphans = try connection.integer(RowColumns.stampCount) > reading.stampedCount
+        let vanished = try changed.takeVanished(hasOrphans: hasOrphans, connection)
+        for id in reading.edited {
             try note(&loaded) { row throws(StoreError) in try changed.restamp(id, &clock, &row) }
         }
-        for id in exceptions.unstamped {
+        for id in reading.inserted {
             try note(&loaded) { row throws(StoreError) in try changed.stamp(id, vanished, &clock, &row) }
         }
         // Removals come last, since a row that was inserted again counts as no removal.
@@ -116,73 +125,6 @@ struct Loader: ~Copyable {
         try CollectionRecord.change(connection) { $0.buried.join(changed.buried) }
         loaded.buried = changed.buried
         return loaded
-    }
-
-    private func readTodos(
-        _ connection: borrowing Connection, _ reading: inout Reading
-    ) throws(StoreError) {
-        let todos = try Statement(RowColumns.todos, on: connection)
-        while try todos.step() {
-            if reading.checksIndexes { reading.todoSums.note(todos, isTombstone: false) }
-            guard !todos.isNull(5) else {
-                reading.exceptions.unstamped.append(todos.integer(0))
-                continue
-            }
-            reading.exceptions.stampedCount += 1
-            do throws(StoreError) {
-                let stored = try todos.todoRow()
-                guard read(stored, &reading) == .asWritten else { continue }
-                let hasOneForm = todos.withBytes(4) {
-                    $0.count == Timestamp.byteCount && $0.last == UInt8(ascii: "Z")
-                }
-                if !hasOneForm, case .created(let milliseconds) = stored.row.presence.value {
-                    reading.exceptions.otherForms.append((stored.reference, milliseconds))
-                }
-            } catch .rowChanged {
-                reading.exceptions.damaged.append(todos.integer(0))
-            } catch .invalidRow where skipsSpoiltRows {
-                reading.loaded.spoiltCount += 1
-            }
-        }
-    }
-
-    private func readTombstones(
-        _ connection: borrowing Connection, _ reading: inout Reading
-    ) throws(StoreError) {
-        let tombstones = try Statement(RowColumns.tombstones, on: connection)
-        while try tombstones.step() {
-            if reading.checksIndexes { reading.tombstoneSums.note(tombstones, isTombstone: true) }
-            let stored = tombstones.tombstoneRow()
-            if stored.row.isValid {
-                _ = read(stored, &reading)
-            } else {
-                reading.exceptions.damaged.append(stored.reference)
-            }
-        }
-    }
-
-    /// Puts an unchanged row into the index, and any other row among the exceptions.
-    private func read(_ stored: StoredRow, _ reading: inout Reading) -> RowClaim.Finding {
-        let digest = hasher.digest(stored.row, scratch: &reading.loaded.scratch)
-        let checksum = RowChecksum.of(reading.loaded.scratch)
-        let finding = stored.claim.finding(checksum)
-        switch finding {
-        case .asWritten:
-            reading.loaded.index.insert(TreeIndex.Entry(digest: digest, reference: stored.reference))
-            if stored.claim.checksum == nil || !stored.claim.edits.isEmpty {
-                reading.exceptions.unsealed.append((stored.reference, checksum))
-            }
-        case .edited: reading.exceptions.edited.append(stored.reference)
-        case .damaged: reading.exceptions.damaged.append(stored.reference)
-        }
-        return finding
-    }
-
-    /// Number of stamps without a row in `todos`: their rows have vanished without a trigger.
-    private func orphanCount(
-        _ connection: borrowing Connection, _ exceptions: Exceptions
-    ) throws(StoreError) -> Int64 {
-        try connection.integer("SELECT count(*) FROM stamps") - exceptions.stampedCount
     }
 
     /// Runs `change` for a row, and puts the result into the index. A spoilt row is counted and left out.

@@ -9,11 +9,11 @@ struct ReferenceList {
     init() {}
 
     /// Takes the `bytes` of another list, and calls `note` with each reference.
-    init(_ bytes: [UInt8], _ note: (Int64) -> Void) {
+    init(_ bytes: [UInt8], _ note: (RowReference) -> Void) {
         self.bytes = bytes
         var last: Int64 = 0
         forEach {
-            last = $0
+            last = $0.rawValue
             note($0)
         }
         self.last = last
@@ -21,27 +21,27 @@ struct ReferenceList {
 
     var isEmpty: Bool { bytes.isEmpty }
 
-    var all: [Int64] {
-        var references: [Int64] = []
+    var all: [RowReference] {
+        var references: [RowReference] = []
         forEach { references.append($0) }
         return references
     }
 
-    mutating func append(_ reference: Int64) {
+    mutating func append(_ reference: RowReference) {
         // An array would double its room, and all lists grow at the same pace.
         if bytes.capacity - bytes.count < 4 { bytes.reserveCapacity(bytes.count + bytes.count / 8 + 8) }
-        let difference = reference &- last
+        let difference = reference.rawValue &- last
         var rest = UInt64(bitPattern: difference << 1 ^ difference >> 63)
         while rest >= 0x80 {
             bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
             rest >>= 7
         }
         bytes.append(UInt8(rest))
-        last = reference
+        last = reference.rawValue
     }
 
     /// Returns `false` if the reference is not in the list.
-    mutating func remove(_ reference: Int64) -> Bool {
+    mutating func remove(_ reference: RowReference) -> Bool {
         var others = Self()
         others.bytes.reserveCapacity(bytes.count)
         var isFound = false
@@ -50,14 +50,14 @@ struct ReferenceList {
         return isFound
     }
 
-    private func forEach(_ body: (Int64) -> Void) {
+    private func forEach(_ body: (RowReference) -> Void) {
         var (reference, value, shift) = (Int64(0), UInt64(0), UInt64(0))
         for byte in bytes {
             value |= UInt64(byte & 0x7f) &<< shift
             shift &+= 7
             guard byte < 0x80 else { continue }
             reference &+= Int64(value >> 1) ^ -Int64(value & 1)
-            body(reference)
+            body(RowReference(rawValue: reference))
             (value, shift) = (0, 0)
         }
     }

@@ -26,12 +26,15 @@ enum SavedTree {
 
     private static let firstChange = Int64(HashTree.fanOut + 1)
 
+    /// The greatest id in a space that a saved tree with this `lastID` covers.
+    static func lastID(in space: RowSpace, _ lastID: Int64) -> Int64 { space == .todos ? lastID : .max }
+
     // MARK: Writing, within the caller's transaction
 
     /// Replaces the saved tree. `shared` must hold the rows of the tables. Returns the last id.
     static func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
         try clear(connection)
-        let lastID = try connection.integer("SELECT max(id) FROM todos")
+        let lastID = try connection.integer("SELECT max(id) FROM \(RowSpace.todos.rawValue)")
         try append(try header(shared.cluster, connection) + bytes(of: lastID), connection)
         for top in 0..<HashTree.fanOut {
             // Only the caller's thread changes the index, so other threads may have the lock in between.
@@ -44,11 +47,11 @@ enum SavedTree {
     static func log(_ changes: [RowChange], lastID: Int64, _ connection: borrowing Connection) throws(StoreError) {
         var part: [UInt8] = []
         func note(_ entry: TreeIndex.Entry?, isInserted: Bool) {
-            guard let entry, entry.reference <= lastID else { return }
+            guard let entry, entry.reference.id <= Self.lastID(in: entry.reference.space, lastID) else { return }
             part.append(isInserted ? 1 : 0)
             part.append(bigEndian: entry.digest.keyHash)
             part.append(bigEndian: entry.digest.rowHash)
-            part.append(bigEndian: UInt64(bitPattern: entry.reference))
+            part.append(bigEndian: UInt64(bitPattern: entry.reference.rawValue))
         }
         for change in changes {
             note(change.old, isInserted: false)
@@ -105,12 +108,11 @@ enum SavedTree {
     ) throws(StoreError) -> Restored? {
         guard var restored = try readParts(of: cluster, connection) else { return nil }
         restored.unread = restored.index.totals
-        let later = try Statement(RowColumns.todos + " WHERE t.id > ?1", on: connection)
-        try later.bind(restored.lastID, at: 1)
+        let later = try RowScanner(.todos, .ids(after: restored.lastID, through: .max), on: connection)
         let hasher = cluster.hasher
-        while try later.step() {
-            guard let row = try later.vouchedRow(isTombstone: false) else { return nil }
-            restored.index.insert(TreeIndex.Entry(digest: hasher.digest(row), reference: later.integer(0)))
+        while try later.next() {
+            guard case .verified(let entry, _, _) = later.state(hasher) else { return nil }
+            restored.index.insert(entry)
             restored.unsavedCount += 1
         }
         return restored
@@ -157,7 +159,8 @@ enum SavedTree {
         while !reader.isAtEnd {
             let isInserted = try reader.integer(UInt8.self) == 1
             let digest = RowDigest(keyHash: try reader.integer(), rowHash: try reader.integer())
-            let entry = TreeIndex.Entry(digest: digest, reference: Int64(bitPattern: try reader.integer()))
+            let reference = RowReference(rawValue: Int64(bitPattern: try reader.integer()))
+            let entry = TreeIndex.Entry(digest: digest, reference: reference)
             // A removal and the insertion after it are one update if they have one key and one reference.
             restored.index.apply(RowChange(old: removed, new: isInserted ? entry : nil))
             removed = isInserted ? nil : entry

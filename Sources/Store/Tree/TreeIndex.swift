@@ -3,10 +3,10 @@ internal import Replication
 /// The hash tree over all rows, and the references of the rows in each bucket. The store keeps it in memory: up to 2 MB,
 /// and about 3.5 bytes per row. A value: do not keep a copy for longer than one read.
 struct TreeIndex {
-    /// A row in the tree: its digest, and its reference (see `StoredRow`).
+    /// A row in the tree: its digest, and its reference.
     struct Entry {
         let digest: RowDigest
-        let reference: Int64
+        let reference: RowReference
     }
 
     /// Two sums over a set of entries. They differ if a row, its bucket or its reference differs.
@@ -24,8 +24,8 @@ struct TreeIndex {
             places &-= Self.place(entry.reference, entry.digest.bucket)
         }
 
-        fileprivate static func place(_ reference: Int64, _ bucket: UInt16) -> UInt64 {
-            UInt64(bitPattern: reference) &* (UInt64(bucket) + 1)
+        fileprivate static func place(_ reference: RowReference, _ bucket: UInt16) -> UInt64 {
+            UInt64(bitPattern: reference.rawValue) &* (UInt64(bucket) + 1)
         }
     }
 
@@ -39,7 +39,7 @@ struct TreeIndex {
         tree.insert(entry.digest)
         lists[entry.digest.bucket].append(entry.reference)
         totals.add(entry)
-        if entry.reference > 0 { todoCount += 1 }
+        if entry.reference.space == .todos { todoCount += 1 }
     }
 
     /// Does nothing if the row is not in the tree. A saved tree may lack a row until `TreeProof` has noticed that.
@@ -47,7 +47,7 @@ struct TreeIndex {
         guard lists[entry.digest.bucket].remove(entry.reference) else { return }
         tree.remove(entry.digest)
         totals.subtract(entry)
-        if entry.reference > 0 { todoCount -= 1 }
+        if entry.reference.space == .todos { todoCount -= 1 }
     }
 
     mutating func apply(_ change: RowChange) {
@@ -72,7 +72,7 @@ struct TreeIndex {
     }
 
     /// In no order.
-    func references(bucket: UInt16) -> [Int64] { lists[bucket].all }
+    func references(bucket: UInt16) -> [RowReference] { lists[bucket].all }
 
     /// The references as `ReferenceList` encodes them; empty for a bucket without rows.
     func encodedReferences(bucket: UInt16) -> [UInt8] { lists[bucket].bytes }
@@ -82,7 +82,7 @@ struct TreeIndex {
         var (count, todos, places) = (0, 0, UInt64(0))
         lists[bucket] = ReferenceList(references) { reference in
             count += 1
-            if reference > 0 { todos += 1 }
+            if reference.space == .todos { todos += 1 }
             places &+= Totals.place(reference, bucket)
         }
         tree.add(sum, ofRows: count, to: bucket)

@@ -97,7 +97,7 @@ final class RowWriter {
         guard let found = try ignoringInvalidRow({ () throws(StoreError) in try table.todo(key: key) }) else {
             return .exists(nil)
         }
-        if let found { return .exists(Todo(id: found.reference, row: found.row)) }
+        if let found { return .exists(Todo(id: found.reference.id, row: found.row)) }
         let tombstone = try table.tombstone(key: key)
         let wall = wallClock()
         let shown = min(
@@ -107,7 +107,7 @@ final class RowWriter {
             key: key, text: text, completed: isCompleted, atMilliseconds: shown,
             stamp: try nextStamp(after: earlier, at: wall))
         if let tombstone { row = row.merged(with: tombstone.row) }
-        let id = try writeLocal(row, over: tombstone)
+        let id = try writeLocal(row, over: tombstone).id
         guard let todo = Todo(id: id, row: row) else {
             preconditionFailure("a create did not supersede what was stored: \(row.presence)")
         }
@@ -119,12 +119,12 @@ final class RowWriter {
         _ address: TodoAddress, text: ByteString?, isCompleted: Bool?, _ condition: TodoCondition?
     ) throws(StoreError) -> Todo? {
         guard let old = try find(address, condition) else { return nil }
-        guard text != nil || isCompleted != nil else { return Todo(id: old.reference, row: old.row) }
+        guard text != nil || isCompleted != nil else { return Todo(id: old.reference.id, row: old.row) }
         let stamp = try nextStamp(after: old.row.latestStamp.time)
         var row = old.row
         if let text { row.text = Register(text, stamp) }
         if let isCompleted { row.completed = Register(isCompleted, stamp) }
-        return Todo(id: try writeLocal(row, over: old), row: row)
+        return Todo(id: try writeLocal(row, over: old).id, row: row)
     }
 
     /// `false`: there is no such todo. Throws the error of the condition before anything is written.
@@ -181,10 +181,10 @@ final class RowWriter {
     func remove(_ key: ByteString, where condition: (Row) -> Bool) throws(StoreError) -> Row? {
         let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: key) }
         guard let stored = found ?? nil, condition(stored.row) else { return nil }
-        if stored.reference < 0 {
-            try table.removeTombstone(id: -stored.reference)
+        if stored.reference.space == .tombstones {
+            try table.remove(stored.reference)
         } else {
-            try table.rescueTodo(id: stored.reference)
+            try table.rescueTodo(id: stored.reference.id)
             noteChange(from: stored, to: nil, origin: nil)
             noteRescuedChange()
         }
@@ -209,7 +209,7 @@ final class RowWriter {
             }
         }
         guard let stored = found ?? nil else { return nil }
-        if let condition, let todo = Todo(id: stored.reference, row: stored.row) { try condition.check(todo) }
+        if let condition, let todo = Todo(id: stored.reference.id, row: stored.row) { try condition.check(todo) }
         return stored
     }
 
@@ -225,7 +225,7 @@ final class RowWriter {
     }
 
     @discardableResult
-    private func writeLocal(_ row: Row, over old: StoredRow?) throws(StoreError) -> Int64 {
+    private func writeLocal(_ row: Row, over old: StoredRow?) throws(StoreError) -> RowReference {
         let encoded = EncodedRow(row)
         let reference = try write(encoded, over: old, from: nil)
         changes.local.append(encoded)
@@ -233,9 +233,10 @@ final class RowWriter {
     }
 
     @discardableResult
-    private func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?) throws(StoreError) -> Int64 {
+    private func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?) throws(StoreError) -> RowReference
+    {
         let reference = try table.store(row, replacing: old)
-        noteChange(from: old, to: Todo(id: reference, row: row.row), origin: origin)
+        noteChange(from: old, to: Todo(id: reference.id, row: row.row), origin: origin)
         let digest = hasher.digest(row)
         let oldEntry = old.map { old in
             let rowHash = hasher.rowHash(old.row, scratch: &scratch)
@@ -248,7 +249,7 @@ final class RowWriter {
     }
 
     private func noteChange(from old: StoredRow?, to new: Todo?, origin: NodeID?) {
-        let old = old.flatMap { Todo(id: $0.reference, row: $0.row) }
+        let old = old.flatMap { Todo(id: $0.reference.id, row: $0.row) }
         if let change = TodoChange(from: old, to: new, origin: origin) { changes.todos.append(change) }
     }
 }

@@ -1,0 +1,87 @@
+internal import Replication
+
+/// Reads the rows of one space, and verifies each against its checksum. Its users need to know no column. For the thread
+/// of its connection.
+final class RowScanner {
+    /// Whether a row is as this program wrote it.
+    enum State {
+        /// `normalization`: `nil` if the row is stored in the present form.
+        case verified(TreeIndex.Entry, latest: HybridTime, normalization: RowNormalization?)
+        /// Another program has inserted the row, so it has no stamps.
+        case inserted
+        case edited
+        case damaged
+        /// Another program has written values that no row can hold.
+        case invalid(StoreError)
+    }
+
+    let space: RowSpace
+    /// Has the columns of `RowColumns`.
+    let statement: Statement
+    /// The encoding of the last row, so that a row costs no buffer.
+    private var scratch: [UInt8] = []
+
+    init(_ space: RowSpace, _ selection: RowColumns.Selection, on connection: borrowing Connection) throws(StoreError) {
+        self.space = space
+        statement = try Statement(RowColumns.select(selection, in: space), on: connection)
+    }
+
+    /// Moves to the next row; `false` at the end.
+    func next() throws(StoreError) -> Bool { try statement.step() }
+
+    var id: Int64 { statement.integer(0) }
+    var reference: RowReference { RowReference(space, id) }
+
+    func state(_ hasher: RowHasher) -> State {
+        guard statement.hasStamps || space == .tombstones else { return .inserted }
+        let stored: StoredRow
+        do throws(StoreError) { stored = try statement.storedRow(in: space) } catch {
+            if case .rowChanged = error { return .damaged }
+            return .invalid(error)
+        }
+        let digest = hasher.digest(stored.row, scratch: &scratch)
+        let checksum = RowChecksum.of(scratch)
+        switch stored.claim.finding(checksum) {
+        case .asWritten:
+            return .verified(
+                TreeIndex.Entry(digest: digest, reference: stored.reference), latest: stored.row.latestStamp.time,
+                normalization: statement.normalization(of: stored, checksum: checksum))
+        case .edited: return .edited
+        case .damaged: return .damaged
+        }
+    }
+
+    /// The row with its encoding, for other nodes; `nil`: it is not as this program wrote it. Such a row has to wait until
+    /// the writer has taken it over or repaired it, since its stamps do not belong to its values.
+    func verifiedRow() -> EncodedRow? {
+        guard let stored = try? statement.storedRow(in: space) else { return nil }
+        let encoded = EncodedRow(stored.row)
+        return stored.claim.finding(RowChecksum.of(encoded)) == .asWritten ? encoded : nil
+    }
+}
+
+/// Finds rows by their references.
+struct RowLookup {
+    private let todos: RowScanner
+    private let tombstones: RowScanner
+
+    init(on connection: borrowing Connection) throws(StoreError) {
+        todos = try RowScanner(.todos, .id, on: connection)
+        tombstones = try RowScanner(.tombstones, .id, on: connection)
+    }
+
+    /// Calls `body` with a scanner that is on the row; `nil`: the row is missing.
+    func read<Value>(
+        _ reference: RowReference, _ body: (RowScanner) throws(StoreError) -> Value?
+    ) throws(StoreError) -> Value? {
+        let rows = reference.space == .todos ? todos : tombstones
+        defer { rows.statement.reset() }
+        try rows.statement.bind(reference.id, at: 1)
+        return try rows.next() ? try body(rows) : nil
+    }
+
+    /// `nil`: the row is missing, or is not as this program wrote it.
+    func verifiedRow(_ reference: RowReference) throws(StoreError) -> EncodedRow? {
+        try read(reference) { $0.verifiedRow() }
+    }
+}
