@@ -109,6 +109,19 @@ struct ImportTests {
         }
     }
 
+    @Test("Replication knows a row by its header and its bytes", arguments: ["Replication", "Cluster"])
+    func rowHeaders(module: String) throws {
+        let exempt = ["Todo/", "Record/RowCodec.swift", "Record/EncodedRow.swift"].map { "Replication/" + $0 }
+        for line in try Sources.lines(of: module) where !exempt.contains(where: line.file.hasPrefix) {
+            let words = line.code.split { !$0.isLetter && !$0.isNumber }
+            let namesType = words.contains { ["Row", "Register", "Presence"].contains($0) }
+            let readsTodo = line.code.ranges(of: ".row").contains {
+                line.code[$0.upperBound...].first?.isLetter != true
+            }
+            #expect(!namesType && !readsTodo, "\(line)")
+        }
+    }
+
     @Test(
         "Only the program, the plugins, and the modules that model or measure plugins name one",
         arguments: Sources.modules)

@@ -54,7 +54,8 @@ struct GuestTests {
         _ = try hosting.accepts(WalkTerms(WalkErrand(), digest: 0, isGuest: true), donor.topSums)
         var merge = MergeOutcome(isNews: [])
         let key = ByteString(String(repeating: "k", count: Row.maxKeyBytes))
-        merge.refused = Array(repeating: .created(key: key, text: "", atMilliseconds: 0, stamp: .least), count: 600)
+        let refused = Row.created(key: key, text: "", atMilliseconds: 0, stamp: .least)
+        merge.refused = Array(repeating: refused.header, count: 600)
         hosting.note(merge)
         #expect(hosting.hasOverflowed)
         #expect(hosting.takeRefusals().joined().count < 520 * Row.maxKeyBytes)
@@ -114,7 +115,7 @@ struct GuestTests {
         var changed = guest
         _ = changed.collect(.forget([]), at: later)
         #expect(changed.collect(.meet(donor.fence.state), at: later) == .outdated)
-        #expect(guest.collect(.meet(donor.fence.state), at: later) == .done(removed: proposal.tombstones.map(\.row)))
+        #expect(guest.collect(.meet(donor.fence.state), at: later) == .done(removed: proposal.tombstones.map(\.header)))
     }
 
     @Test("creates still follow a proposed floor after a lower proposal")

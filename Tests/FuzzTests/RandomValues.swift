@@ -43,7 +43,7 @@ struct RandomValues {
     }
 
     mutating func stamp(atLeast floor: Stamp? = nil) -> Stamp {
-        let latest = HybridTime(milliseconds: Row.latestStampMilliseconds, counter: .max)
+        let latest = HybridTime(milliseconds: Stamp.maxMilliseconds, counter: .max)
         let stamp = Stamp(time: min(HybridTime(rawValue: number()), latest), origin: NodeID(number()))
         return max(stamp, floor ?? stamp)
     }

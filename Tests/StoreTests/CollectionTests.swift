@@ -36,7 +36,7 @@ struct CollectionTests {
         let summary = store.summary
         await store.close()
         store = try Store.open(.test(path))
-        #expect(try await store.merge([row]).refused == [row])
+        #expect(try await store.merge([row]).refused == [row.header])
         #expect(store.summary == summary && summary.count == 1)
         await store.close()
     }
@@ -95,7 +95,7 @@ struct CollectionTests {
             store = try Store.open(.test(path))
         }
         _ = try await store.collectAlone(age: .zero)
-        #expect(try await store.merge([row]).refused == [row])
+        #expect(try await store.merge([row]).refused == [row.header])
         await store.close()
     }
 

@@ -132,7 +132,7 @@ struct ReplicaStoreTests {
                 key: key, text: "x", atMilliseconds: 0,
                 stamp: Stamp(time: HybridTime(milliseconds: milliseconds, counter: .max), origin: NodeID(1)))
         }
-        let last = Row.latestStampMilliseconds
+        let last = Stamp.maxMilliseconds
         let outcome = try await merge([created("last", last), created("beyond", last + 1)], store)
         #expect(outcome == MergeOutcome(isNews: [true, false], passedOverCount: 1))
         await #expect(throws: StoreError.stampsUsedUp) { try await store.update("last", text: "y", isCompleted: nil) }

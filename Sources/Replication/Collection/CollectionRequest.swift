@@ -26,7 +26,7 @@ package enum CollectionRequest: Hashable, Sendable {
 /// The answer to a `CollectionRequest`.
 package enum CollectionAnswer: Hashable, Sendable {
     /// The request is carried out, and has removed these rows.
-    case done(removed: [Row])
+    case done(removed: [RowHeader])
     /// The replica has changed since the ticket. Nothing was done.
     case outdated
     /// The donor has refused this many todos, and they stay.

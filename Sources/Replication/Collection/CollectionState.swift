@@ -74,7 +74,7 @@ package struct CollectionState: Hashable, Sendable {
         case .absences: absences = try VersionVector(from: &reader)
         case .proposed:
             proposed = HybridTime(rawValue: try reader.integer())
-            guard proposed.milliseconds < Row.latestStampMilliseconds else { throw RowCodec.Failure.invalid }
+            guard proposed.milliseconds < Stamp.maxMilliseconds else { throw RowCodec.Failure.invalid }
         }
     }
 

@@ -8,7 +8,7 @@ package protocol FencedRows {
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(Failure)
 
     /// Removes and returns the row with this key if it meets the condition. A todo goes to the rescued ones.
-    mutating func remove(_ key: ByteString, where condition: (Row) -> Bool) throws(Failure) -> Row?
+    mutating func remove(_ key: ByteString, where condition: (EncodedRow) -> Bool) throws(Failure) -> RowHeader?
 }
 
 /// Keeps deleted todos out of a replica after their tombstones are gone. The writer of a store owns the fence, tells it
@@ -66,27 +66,27 @@ package struct Fence: Sendable {
     }
 
     /// Whether `row` stays out. `stored`: the row with its key.
-    package func refuses(_ row: Row, over stored: Row?, _ trust: Trust) -> Bool {
+    package func refuses(_ row: RowHeader, over stored: RowHeader?, _ trust: Trust) -> Bool {
         guard !trust.hasFloor, state.floor.covers(row) else { return false }
         guard let stored else { return true }
-        return stored.isDeleted && !row.isDeleted && stored.presence.stamp < row.presence.stamp
+        return stored.isDeleted && !row.isDeleted && stored.presenceStamp < row.presenceStamp
     }
 
     /// Notes a merge of `row` that has changed `stored`.
-    package mutating func noteMerge(of row: Row, over stored: Row?, _ trust: Trust, at wall: WallReading) {
+    package mutating func noteMerge(of row: RowHeader, over stored: RowHeader?, _ trust: Trust, at wall: WallReading) {
         if let stored {
-            guard stored.presence.stamp != row.presence.stamp else { return }
-            guard stored.presence.stamp < row.presence.stamp else { return bury(row, at: wall) }
+            guard stored.presenceStamp != row.presenceStamp else { return }
+            guard stored.presenceStamp < row.presenceStamp else { return bury(row, at: wall) }
             bury(stored, at: wall)
         }
         if !trust.hasAwaited, !row.isDeleted, awaited.covers(row) { ticket.arrivals += 1 }
     }
 
     /// Notes that a delete or a later create has ended this row.
-    package mutating func bury(_ row: Row, at wall: WallReading) {
+    package mutating func bury(_ row: RowHeader, at wall: WallReading) {
         guard !row.isDeleted else { return }
-        state.buried.raise(to: row.presence.stamp)
-        if !wall.isAhead(row.presence.stamp.time) { timelyBuried.raise(to: row.presence.stamp) }
+        state.buried.raise(to: row.presenceStamp)
+        if !wall.isAhead(row.presenceStamp.time) { timelyBuried.raise(to: row.presenceStamp) }
     }
 
     /// The replica takes over the identity `new`. A cluster that was founded without it has a history in which its floor
@@ -125,7 +125,7 @@ package struct Fence: Sendable {
             }
         case .bury(let buried): state.buried.join(buried)
         case .select(let age):
-            let limit = min(wall.milliseconds, Row.latestStampMilliseconds - 1) - age.wholeNanoseconds / 1_000_000
+            let limit = min(wall.milliseconds, Stamp.maxMilliseconds - 1) - age.wholeNanoseconds / 1_000_000
             return .selected(try select(upTo: HybridTime(milliseconds: limit, counter: .max), rows, at: wall))
         case .prepare(let proposal, let ticket):
             prepared = (proposal, ticket)
@@ -141,7 +141,9 @@ package struct Fence: Sendable {
                 raise(to: floor)
             }
             defer { refused = [:] }
-            return try remove(refused.values.sorted { $0.key < $1.key }, &rows) { $0 == $1 && floor.covers($0) }
+            return try remove(refused.values.sorted { $0.key < $1.key }, &rows) {
+                $0.bytes == $1.bytes && floor.covers($0.header)
+            }
         }
         return .done(removed: [])
     }
@@ -164,7 +166,7 @@ package struct Fence: Sendable {
     ) throws(Rows.Failure) -> CollectionAnswer {
         guard earlier.removals == ticket.removals else { return .outdated }
         raise(to: proposal.floor)
-        return try remove(proposal.tombstones, &rows) { $0.isDeleted && $0 == $1 }
+        return try remove(proposal.tombstones, &rows) { $0.header.isDeleted && $0.bytes == $1.bytes }
     }
 
     /// A member lacks one round at most. A node with more tombstones than two rounds have gives up the others at once.
@@ -174,11 +176,12 @@ package struct Fence: Sendable {
         var kept = refused
         defer { refused = kept }
         return try remove(named, &rows) { [awaited] stored, named in
-            guard stored.presence.stamp == named.presence.stamp, awaited.covers(stored) else { return false }
-            guard stored.isDeleted, kept.count < 2 * Selection.maxCount, stored.maxBodyBytes <= 1_024 else {
+            let header = stored.header
+            guard header.presenceStamp == named.header.presenceStamp, awaited.covers(header) else { return false }
+            guard header.isDeleted, kept.count < 2 * Selection.maxCount, stored.bytes.count <= 1_024 else {
                 return true
             }
-            kept[stored.key] = EncodedRow(stored)
+            kept[stored.key] = stored
             return false
         }
     }
@@ -188,9 +191,9 @@ package struct Fence: Sendable {
         -> CollectionAnswer
     {
         var count = 0
-        for each in named where each.row.presence.stamp != .least {
+        for each in named where each.header.presenceStamp != .least {
             _ = try rows.remove(each.key) { stored in
-                if !stored.isDeleted, stored.presence.stamp == each.row.presence.stamp { count += 1 }
+                if !stored.header.isDeleted, stored.header.presenceStamp == each.header.presenceStamp { count += 1 }
                 return false
             }
         }
@@ -198,12 +201,12 @@ package struct Fence: Sendable {
     }
 
     private mutating func remove<Rows: FencedRows>(
-        _ named: [EncodedRow], _ rows: inout Rows, where isMeant: (_ stored: Row, _ named: Row) -> Bool
+        _ named: [EncodedRow], _ rows: inout Rows, where isMeant: (_ stored: EncodedRow, _ named: EncodedRow) -> Bool
     ) throws(Rows.Failure) -> CollectionAnswer {
         ticket.removals += 1
-        var removed: [Row] = []
+        var removed: [RowHeader] = []
         for each in named {
-            if let row = try rows.remove(each.key, where: { isMeant($0, each.row) }) { removed.append(row) }
+            if let row = try rows.remove(each.key, where: { isMeant($0, each) }) { removed.append(row) }
         }
         return .done(removed: removed)
     }

@@ -28,8 +28,8 @@ package struct Floor: Hashable, Sendable {
 
     /// Whether the row may be a collected tombstone, or a todo that one of them ended. A damaged row has lost its stamps,
     /// so it may be either.
-    package func covers(_ row: Row) -> Bool {
-        guard !isEmpty, stamps.covers(row.presence.stamp) || row.presence.stamp == .least else { return false }
+    package func covers(_ row: RowHeader) -> Bool {
+        guard !isEmpty, stamps.covers(row.presenceStamp) || row.presenceStamp == .least else { return false }
         return !row.isDeleted || row.latestStamp.time <= time
     }
 
@@ -44,12 +44,12 @@ package struct Floor: Hashable, Sendable {
 
     /// The floor after a round of `leader` that collects `tombstones`; `nil`: it would name too many nodes.
     func collecting(_ tombstones: [EncodedRow], buried: VersionVector, by leader: NodeID) -> Self? {
-        let latest = tombstones.reduce(HybridTime.zero) { max($0, $1.row.latestStamp.time) }
+        let latest = tombstones.reduce(HybridTime.zero) { max($0, $1.header.latestStamp.time) }
         var floor = self
         floor.time = max(time, latest)
         floor.rounds.raise(to: Stamp(time: max(latest, rounds[leader]?.successor ?? .zero), origin: leader))
         floor.stamps.join(buried.mapTimes { min($0, latest) })
-        for tombstone in tombstones { floor.stamps.raise(to: tombstone.row.presence.stamp) }
+        for tombstone in tombstones { floor.stamps.raise(to: tombstone.header.presenceStamp) }
         return floor.rounds.isFull || floor.stamps.isFull ? nil : floor
     }
 
@@ -67,7 +67,7 @@ package struct Floor: Hashable, Sendable {
         rounds = try VersionVector(from: &reader)
         stamps = try VersionVector(from: &reader)
         // Creates are stamped after the floor, so later stamps must exist.
-        guard time.milliseconds < Row.latestStampMilliseconds, stamps.mapTimes({ min($0, time) }) == stamps else {
+        guard time.milliseconds < Stamp.maxMilliseconds, stamps.mapTimes({ min($0, time) }) == stamps else {
             throw RowCodec.Failure.invalid
         }
     }

@@ -71,7 +71,7 @@ struct OwnStream: Sendable {
             messages.append(message)
             rest.removeFirst(count)
         }
-        let time = rows.lazy.map(\.row.latestStamp.time).min() ?? .zero
+        let time = rows.lazy.map(\.header.latestStamp.time).min() ?? .zero
         for message in messages { recent.append(message, time: time) }
         return messages
     }

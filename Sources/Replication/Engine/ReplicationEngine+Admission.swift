@@ -60,7 +60,7 @@ extension ReplicationEngine {
     }
 
     /// The store has removed these rows in a walk that this node leads.
-    package mutating func noteRemoved(_ rows: [Row], after donor: NodeID) {
+    package mutating func noteRemoved(_ rows: [RowHeader], after donor: NodeID) {
         if walks.isWalking(donor), rows.contains(where: { !$0.isDeleted }) {
             collection.admission.noteRefusal(by: donor)
         }

@@ -10,6 +10,10 @@ package struct Stamp: Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Earlier than every stamp that a node gives.
     package static let least = Stamp(time: .zero, origin: NodeID(0))
 
+    /// The end of the year 9999. A row with a later stamp is neither written nor accepted, since later writes must
+    /// still find later stamps.
+    package static let maxMilliseconds: Int64 = 253_402_300_799_999
+
     /// Creates a stamp.
     package init(time: HybridTime, origin: NodeID) {
         self.time = time

@@ -9,7 +9,7 @@ package struct MergeOutcome: Hashable, Sendable {
     /// Rows left out, since they break a rule of the table or another program has spoilt the row here.
     package var passedOverCount: Int
     /// Rows that the `Fence` has kept out.
-    package var refused: [Row] = []
+    package var refused: [RowHeader] = []
 
     /// Creates a result, by default without rows that are ahead or were left out.
     package init(isNews: [Bool], aheadCount: Int = 0, furthestAhead: Stamp? = nil, passedOverCount: Int = 0) {

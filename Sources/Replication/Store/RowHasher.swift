@@ -2,7 +2,7 @@ internal import Transport
 
 /// Hashes rows for the tree. All nodes of a cluster must use one key.
 package struct RowHasher: Sendable {
-    private let sipHash: SipHash
+    let sipHash: SipHash
 
     /// `key0` and `key1`: the halves of the secret key that the nodes of a cluster share; see `ClusterIdentity`.
     package init(key0: UInt64, key1: UInt64) { sipHash = SipHash(key0: key0, key1: key1) }
@@ -10,18 +10,6 @@ package struct RowHasher: Sendable {
     /// The digest of a row, from the bytes that are kept with it.
     package func digest(_ row: EncodedRow) -> RowDigest {
         RowDigest(keyHash: keyHash(row.key), rowHash: row.bytes.withUnsafeBytes { sipHash.hash($0) })
-    }
-
-    /// The digest of a row without kept bytes. `scratch` holds them meanwhile, so that many rows cost no allocation.
-    package func digest(_ row: Row, scratch: inout [UInt8]) -> RowDigest {
-        RowDigest(keyHash: keyHash(row.key), rowHash: rowHash(row, scratch: &scratch))
-    }
-
-    /// The part of the digest that differs between versions of one row.
-    package func rowHash(_ row: Row, scratch: inout [UInt8]) -> UInt128 {
-        scratch.removeAll(keepingCapacity: true)
-        RowCodec.append(row, to: &scratch)
-        return sipHash.hash(scratch)
     }
 
     /// The part of the digest that depends on the key alone.

@@ -12,7 +12,7 @@ package import Transport
 ///     completed      stamp unless bit 5                                  only with bit 2
 ///
 ///     stamp          u64 hybrid time, u64 origin
-extension Row: ReplicatedRecord {
+extension Row {
     /// The kind of todos.
     package static let kind: UInt8 = 1
 

@@ -14,11 +14,7 @@ package struct Row: Hashable, Sendable {
     /// Longest text that is stored or accepted, in bytes.
     package static let maxTextBytes = 256 * 1024
     /// 0001-01-01 to 9999-12-31: the dates that `created_at` can show.
-    package static let createdRange: ClosedRange<Int64> = -62_135_596_800_000...253_402_300_799_999
-
-    /// The end of the year 9999. A row with a later stamp is neither written nor accepted, since later writes must
-    /// still find later stamps.
-    package static let latestStampMilliseconds = createdRange.upperBound
+    package static let createdRange: ClosedRange<Int64> = -62_135_596_800_000...Stamp.maxMilliseconds
 
     /// Identifies the todo on every node: its `extern_id`.
     package let key: ByteString
@@ -68,11 +64,16 @@ package struct Row: Hashable, Sendable {
         max(presence.stamp, max(text?.stamp ?? presence.stamp, completed?.stamp ?? presence.stamp))
     }
 
+    /// The row as replication knows it.
+    package var header: RowHeader {
+        RowHeader(key: key, presenceStamp: presence.stamp, isDeleted: isDeleted, latestStamp: latestStamp)
+    }
+
     /// Whether the row keeps its rules and limits.
     package var isValid: Bool {
         guard key.utf8.count <= Self.maxKeyBytes, text.map({ $0.value.utf8.count <= Self.maxTextBytes }) ?? true
         else { return false }
-        guard latestStamp.time.milliseconds <= Self.latestStampMilliseconds else { return false }
+        guard latestStamp.time.milliseconds <= Stamp.maxMilliseconds else { return false }
         switch presence.value {
         case .created(let milliseconds):
             guard let text, let completed else { return false }

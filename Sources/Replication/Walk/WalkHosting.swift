@@ -66,8 +66,7 @@ struct WalkHosting: Sendable {
         guard terms?.isGuest == true else { return }
         for row in merge.refused {
             guard refused.bytes < Self.maxRefusedBytes else { return hasOverflowed = true }
-            let name = EncodedRow(
-                Row(key: row.key, presence: Register(.deleted, row.presence.stamp), text: nil, completed: nil))
+            let name = EncodedRow(naming: row)
             refused.rows.append(name)
             refused.bytes += name.bytes.count
         }

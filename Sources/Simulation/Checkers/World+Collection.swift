@@ -100,10 +100,10 @@ extension World {
     }
 
     /// A guest has given up a row. A node that every round has waited for has no todo to give up.
-    private func noteForgotten(_ row: Row, by node: SimulatedNode) {
+    private func noteForgotten(_ row: RowHeader, by node: SimulatedNode) {
         node.view.forget(row.key)
         if !row.isDeleted { node.rescuedCount += 1 }
-        let isEnded = graveyard.hasEnded(row.key, row.presence.stamp)
+        let isEnded = graveyard.hasEnded(row.key, row.presenceStamp)
         guard !row.isDeleted || !isEnded else { return }
         if node.rescued.insert(row.key).inserted { stats.rescued += 1 }
         say("\(node.name) gives up \(row.key), which \(isEnded ? "was" : "was not") deleted")

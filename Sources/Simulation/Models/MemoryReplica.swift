@@ -75,7 +75,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// Deletes a todo and gives its tombstone; `nil` where the todo does not exist.
     package mutating func delete(_ key: ByteString, at wall: WallReading) -> EncodedRow? {
         guard let row = visible(key) else { return nil }
-        fence.bury(row, at: wall)
+        fence.bury(row.header, at: wall)
         return put(EncodedRow(row.deleted(at: nextStamp(after: row, at: wall))))
     }
 
@@ -174,15 +174,15 @@ package struct MemoryReplica: Replica, Sendable {
         for encoded in incoming {
             let row = encoded.row
             let old = rows[row.key]?.row
-            guard !fence.refuses(row, over: old, trust) else {
+            guard !fence.refuses(row.header, over: old?.header, trust) else {
                 outcome.isNews.append(false)
-                outcome.refused.append(row)
+                outcome.refused.append(row.header)
                 continue
             }
             let merged = old?.merged(with: row) ?? row
             outcome.isNews.append(merged != old)
             guard merged != old else { continue }
-            fence.noteMerge(of: row, over: old, trust, at: wall)
+            fence.noteMerge(of: row.header, over: old?.header, trust, at: wall)
             clock.observe(row.latestStamp.time, at: wall)
             outcome.noteNews(row.latestStamp, over: old?.latestStamp, at: wall)
             put(merged == row ? encoded.compacted : EncodedRow(merged))
@@ -268,14 +268,14 @@ extension MemoryReplica: FencedRows {
     }
 
     /// Keeps no rescued todos: the checkers get them from the answer.
-    package mutating func remove(_ key: ByteString, where condition: (Row) -> Bool) -> Row? {
-        guard let row = rows[key], condition(row.row) else { return nil }
+    package mutating func remove(_ key: ByteString, where condition: (EncodedRow) -> Bool) -> RowHeader? {
+        guard let row = rows[key], condition(row) else { return nil }
         let digest = hasher.digest(row)
         tree.remove(digest)
         buckets[digest.bucket]?.remove(key)
         if buckets[digest.bucket]?.isEmpty == true { buckets[digest.bucket] = nil }
         tombstoneKeys.remove(key)
         rows[key] = nil
-        return row.row
+        return row.header
     }
 }

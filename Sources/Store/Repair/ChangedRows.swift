@@ -223,6 +223,6 @@ final class ChangedRows {
     /// A stamp for a write of this node; `nil`: it would be later than any stamp may be.
     private func nextStamp(after stored: HybridTime, _ clock: inout HybridClock) -> Stamp? {
         let time = clock.next(wall, after: stored)
-        return time.milliseconds <= Row.latestStampMilliseconds ? Stamp(time: time, origin: nodeID) : nil
+        return time.milliseconds <= Stamp.maxMilliseconds ? Stamp(time: time, origin: nodeID) : nil
     }
 }

@@ -34,11 +34,11 @@ final class MergeRequest {
             switch try writer.merge(rows[index], trust, at: wall) {
             case .news(let stored):
                 part.isNews.append(true)
-                part.noteNews(rows[index].row.latestStamp, over: stored, at: wall)
+                part.noteNews(rows[index].header.latestStamp, over: stored, at: wall)
             case .known: part.isNews.append(false)
             case .refused:
                 part.isNews.append(false)
-                part.refused.append(rows[index].row)
+                part.refused.append(rows[index].header)
             case .passedOver:
                 part.isNews.append(false)
                 part.passedOverCount += 1

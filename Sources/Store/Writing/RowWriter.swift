@@ -131,7 +131,7 @@ final class RowWriter {
     func delete(_ address: TodoAddress, _ condition: TodoCondition?) throws(StoreError) -> Bool {
         guard let old = try find(address, condition) else { return false }
         try writeLocal(old.row.deleted(at: try nextStamp(after: old.row.latestStamp.time)), over: old)
-        fence.bury(old.row, at: wallClock())
+        fence.bury(old.row.header, at: wallClock())
         return true
     }
 
@@ -150,23 +150,23 @@ final class RowWriter {
 
     /// Merges one row. A spoilt row stays as it is: an operator has to repair it.
     func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, at wall: WallReading) throws(StoreError) -> Merged {
-        let row = encoded.row
+        let (row, header) = (encoded.row, encoded.header)
         guard row.isValid else { return .passedOver }
         let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: row.key) }
         guard let stored = found else { return .passedOver }
-        guard !fence.refuses(row, over: stored?.row, trust) else { return .refused }
+        guard !fence.refuses(header, over: stored?.row.header, trust) else { return .refused }
         guard let old = stored else {
-            fence.noteMerge(of: row, over: nil, trust, at: wall)
-            clock.observe(row.latestStamp.time, at: wall)
-            try write(encoded, over: nil, from: row.latestStamp.origin)
+            fence.noteMerge(of: header, over: nil, trust, at: wall)
+            clock.observe(header.latestStamp.time, at: wall)
+            try write(encoded, over: nil, from: header.latestStamp.origin)
             return .news(over: nil)
         }
         let merged = old.row.merged(with: row)
         guard merged != old.row else { return .known }
-        fence.noteMerge(of: row, over: old.row, trust, at: wall)
-        clock.observe(row.latestStamp.time, at: wall)
+        fence.noteMerge(of: header, over: old.row.header, trust, at: wall)
+        clock.observe(header.latestStamp.time, at: wall)
         // Mostly the merged row is the one that came, and keeps its bytes.
-        try write(merged == row ? encoded : EncodedRow(merged), over: old, from: row.latestStamp.origin)
+        try write(merged == row ? encoded : EncodedRow(merged), over: old, from: header.latestStamp.origin)
         return .news(over: old.row.latestStamp)
     }
 
@@ -178,9 +178,11 @@ final class RowWriter {
     }
 
     /// See `FencedRows`.
-    func remove(_ key: ByteString, where condition: (Row) -> Bool) throws(StoreError) -> Row? {
+    func remove(_ key: ByteString, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
         let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: key) }
-        guard let stored = found ?? nil, condition(stored.row) else { return nil }
+        guard let stored = found ?? nil else { return nil }
+        let encoded = EncodedRow(stored.row)
+        guard condition(encoded) else { return nil }
         if stored.reference.space == .tombstones {
             try table.remove(stored.reference)
         } else {
@@ -188,9 +190,9 @@ final class RowWriter {
             noteChange(from: stored, to: nil, origin: nil)
             noteRescuedChange()
         }
-        let entry = TreeIndex.Entry(digest: hasher.digest(stored.row, scratch: &scratch), reference: stored.reference)
+        let entry = TreeIndex.Entry(digest: hasher.digest(encoded), reference: stored.reference)
         changes.tree.append(RowChange(old: entry, new: nil))
-        return stored.row
+        return encoded.header
     }
 
     func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity) { fence.noteAdoption(of: new, after: old) }
@@ -220,7 +222,7 @@ final class RowWriter {
 
     private func nextStamp(after earlier: HybridTime, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
         let time = clock.next((wall ?? wallClock()).forWrite(arrivedAt: arrival), after: earlier)
-        guard time.milliseconds <= Row.latestStampMilliseconds else { throw .stampsUsedUp }
+        guard time.milliseconds <= Stamp.maxMilliseconds else { throw .stampsUsedUp }
         return Stamp(time: time, origin: nodeID)
     }
 
