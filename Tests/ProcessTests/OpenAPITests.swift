@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Programs that share no code with the nodes read a node's description of its API, and check the node against it.
-@Suite("OpenAPI", .serialized, .enabled(if: Checkers.areInstalled, "needs scripts/install-missing"))
+@Suite("OpenAPI", .serialized, .enabled(if: Checkers.areInstalled, "needs scripts/install-checkers"))
 struct OpenAPITests {
     @Test("The description is valid OpenAPI 3.1")
     func valid() async throws {
