@@ -15,14 +15,8 @@ enum SlowReader {
         // As on a real network; with the 64 KiB of loopback a small window would hardly open.
         var segment: Int32 = 1400
         setsockopt(descriptor, Int32(IPPROTO_TCP), TCP_MAXSEG, &segment, socklen_t(MemoryLayout<Int32>.size))
-        var address = sockaddr_in()
-        address.sin_family = sa_family_t(AF_INET)
-        address.sin_port = port.bigEndian
-        address.sin_addr.s_addr = inet_addr("127.0.0.1")
-        let status = withUnsafeBytes(of: &address) {
-            connect(
-                descriptor, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self),
-                socklen_t(MemoryLayout<sockaddr_in>.size))
+        let status = try SocketAddress(ipAddress: "127.0.0.1", port: Int(port)).withSockAddr {
+            connect(descriptor, $0, socklen_t($1))
         }
         guard status == 0 else { throw IOError(errnoCode: errno, reason: "connect") }
         let request = Array("GET \(path) HTTP/1.1\r\nHost: x\r\n\r\n".utf8)
