@@ -12,6 +12,7 @@ let strict: [SwiftSetting] = [
 ]
 
 let deques: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let heaps: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 
 /// The compiler inlines and specialises code of a module in the modules above it.
 let inlined: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .when(configuration: .release))]
@@ -120,13 +121,13 @@ let package = Package(
             name: "Cluster", dependencies: ["Keys", "Membership", "Replication", "Transport"], exclude: ["DESIGN.md"],
             swiftSettings: strict + fast),
         .target(
-            name: "Transport", dependencies: [deques, .product(name: "HeapModule", package: "swift-collections")],
+            name: "Transport", dependencies: [deques, heaps],
             exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(
             name: "TransportKit",
             dependencies: [
                 "CSockets", "Keys", "Runtime", "Transport", deques,
-                .product(name: "HeapModule", package: "swift-collections"),
+                heaps,
             ],
             exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(
@@ -171,7 +172,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "CSQLite", "Cluster", "Keys", "Membership", "Replication", "Reports", "Runtime", "Store", "Transport",
-                "TransportKit", "TransportUDP", "ZMQWire", deques,
+                "TransportKit", "TransportUDP", "ZMQWire", deques, heaps,
             ],
             exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(
@@ -334,9 +335,11 @@ let package = Package(
 // For `scripts/build-tests`. The tests need internal declarations, and need no optimisation themselves.
 // Warnings are errors only here: a later compiler or dependency must not break the build of a user.
 if Context.environment["AUTO_CLUSTER_SYNC_TESTABLE"] != nil {
+    // A separate job for the module's interface would expand the macros of all tests a second time.
+    let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
     for target in package.targets {
         let isTest = target.isTest || ["TestSupport", "TransportConformance"].contains(target.name)
-        target.swiftSettings?.append(.unsafeFlags(["-enable-testing"] + (isTest ? ["-Onone"] : [])))
+        target.swiftSettings?.append(.unsafeFlags(["-enable-testing"] + (isTest ? unoptimised : [])))
         target.swiftSettings?.append(.treatAllWarnings(as: .error))
     }
 }

@@ -4,7 +4,7 @@ package import HeapModule
 /// exactly.
 ///
 /// Obsolete timers stay in the queue: the caller checks whether a timer still applies, and `compact` removes the
-/// obsolete ones. Inlinable, so that the simulator gets a queue that is specialised for its events.
+/// obsolete ones.
 package struct TimerQueue<Timer: Sendable>: Sendable {
     /// One timer in the heap.
     @usableFromInline package struct Entry: Comparable, Sendable {

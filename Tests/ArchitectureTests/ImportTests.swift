@@ -60,7 +60,8 @@ struct ImportTests {
         ],
         // The models of these plugins use the plugins' own codecs.
         "Simulation": [
-            "CSQLite", "Cluster", "DequeModule", "Foundation", "Keys", "Membership", "Replication", "Reports",
+            "CSQLite", "Cluster", "DequeModule", "Foundation", "HeapModule", "Keys", "Membership", "Replication",
+            "Reports",
             "Runtime", "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
         "Benchmarks": [

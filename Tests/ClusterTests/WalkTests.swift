@@ -28,6 +28,19 @@ struct WalkTests {
         #expect(result.initiator.isPeerSynced)
     }
 
+    /// Keys of one bucket, of three, and of any.
+    private static let keySets = [keys(5, buckets: 1), keys(40, buckets: 3), keys(300, buckets: 65_536)]
+
+    private static func keys(_ maxCount: Int, buckets: UInt64) -> [ByteString] {
+        let hasher = ClusterIdentity.tested.hasher
+        var keys: [ByteString] = []
+        for number in 0..<400_000 where keys.count < maxCount {
+            let key = ByteString("key \(number)")
+            if hasher.keyHash(key) >> 48 < buckets { keys.append(key) }
+        }
+        return keys
+    }
+
     @Test(
         "Any limit on an answer, and any number of rows in a bucket, leave both replicas equal after one walk",
         arguments: 0..<40)
@@ -35,13 +48,7 @@ struct WalkTests {
         var random = RandomRows(seed: UInt64(seed))
         var left = MemoryReplica(nodeID: NodeID(1))
         var right = MemoryReplica(nodeID: NodeID(2))
-        // Keys of one bucket, of three, or of any.
-        let hasher = ClusterIdentity.tested.hasher
-        let buckets = [1, 3, 65_536][seed % 3]
-        let keys = (0..<400_000).lazy.map { ByteString("key \($0)") }.filter {
-            Int(hasher.keyHash($0) >> 48) % 65_536 < buckets
-        }.prefix([5, 40, 300][seed % 3])
-        for key in keys {
+        for key in Self.keySets[seed % 3] {
             let row = random.row(key: key)
             if random.int(4) > 0 { _ = left.merge([row]) }
             if random.int(4) > 0 { _ = right.merge(random.int(2) > 0 ? [row] : [random.row(key: key)]) }
