@@ -1,6 +1,7 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
 # make bench    tells which transport is faster on this machine
 # make test     runs everything that checks this project
+# make quick    checks the format, and runs the fast tests, which start no node
 # make test-upgrade   upgrades real nodes from the last release, which it builds once
 # make soak     runs chaos in virtual time until stopped
 # make fuzz     tries every decoder with a million inputs
@@ -13,7 +14,7 @@
 #
 # All but clean first install what is missing.
 
-.PHONY: run bench test test-upgrade soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
+.PHONY: run bench test quick test-upgrade soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -23,6 +24,9 @@ bench: build
 
 test: install-for-tests
 	scripts/check
+
+quick: install-for-tests
+	scripts/check-quick
 
 test-upgrade: build
 	AUTO_CLUSTER_SYNC=.build/release/auto-cluster-sync scripts/test-upgrade

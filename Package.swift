@@ -343,3 +343,9 @@ if Context.environment["AUTO_CLUSTER_SYNC_TESTABLE"] != nil {
         target.swiftSettings?.append(.treatAllWarnings(as: .error))
     }
 }
+
+// For `scripts/check-quick`, which starts no processes, and links after each edit.
+if Context.environment["AUTO_CLUSTER_SYNC_QUICK"] != nil {
+    package.targets.removeAll { $0.name == "ProcessTests" }
+    package.targets.first(where: \.isTest)?.linkerSettings = [.unsafeFlags(["-use-ld=lld"])]
+}
