@@ -191,10 +191,19 @@ let package = Package(
                 "CRawLimits", "CSQLite", "CSockets", "Replication", "Reports", "Runtime", "Store", "Transport",
             ], exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
+            name: "AutoClusterSyncNode",
+            dependencies: [
+                "Cluster", "Keys", "Membership", "Replication", "Runtime", "Store", "Transport", "TransportKit",
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ], path: "Sources/Node", exclude: ["DESIGN.md"], swiftSettings: strict),
+        .target(
             name: "AutoClusterSync",
             dependencies: [
-                "Benchmarks", "Cluster", "Commands", "Keys", "Membership", "Operations", "Prometheus", "Replication",
-                "Reports", "Runtime", "SerfRPC", "Store", "Transport", "TransportKit", deques,
+                "AutoClusterSyncNode", "Benchmarks", "Cluster", "Commands", "Keys", "Membership", "Operations",
+                "Prometheus", "Replication", "Reports", "Runtime", "SerfRPC", "Store", "Transport", "TransportKit",
+                deques,
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -223,9 +232,9 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "AutoClusterSync", "Cluster", "Executable", "Keys", "Membership", "Operations", "Replication",
-                "Simulation", "SerfRPC", "Store",
-                "TestSupport", "Transport", "TransportKit", "TransportUDP", "TransportZMQ", "ZMQWire",
+                "AutoClusterSync", "AutoClusterSyncNode", "Cluster", "Executable", "Keys", "Membership", "Operations",
+                "Replication", "Simulation", "SerfRPC", "Store", "TestSupport", "Transport", "TransportKit",
+                "TransportUDP", "TransportZMQ", "ZMQWire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
@@ -254,11 +263,18 @@ let package = Package(
                 "TransportUDP", "TransportZMQ",
             ], swiftSettings: strict),
         .testTarget(
+            name: "NodeTests",
+            dependencies: [
+                "AutoClusterSyncNode", "Store", "TestSupport", "Transport", "TransportInMemory", "TransportKit",
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ], swiftSettings: strict),
+        .testTarget(
             name: "AppTests",
             dependencies: [
-                "AutoClusterSync", "Cluster", "Executable", "Keys", "Membership", "Operations", "Prometheus",
-                "Replication",
-                "Runtime", "Store", "TestSupport", "Transport", "TransportKit", "TransportUDP", "TransportZMQ",
+                "AutoClusterSync", "AutoClusterSyncNode", "Cluster", "Executable", "Keys", "Membership", "Operations",
+                "Prometheus", "Replication", "Runtime", "Store", "TestSupport", "Transport", "TransportKit",
+                "TransportUDP", "TransportZMQ",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
@@ -324,8 +340,8 @@ let package = Package(
         .testTarget(
             name: "ProcessTests",
             dependencies: [
-                "AutoClusterSync", "CSQLite", "Executable", "Membership", "Runtime", "TestSupport", "Transport",
-                "TransportKit",
+                "AutoClusterSync", "CSQLite", "Executable", "Membership", "Prometheus", "Runtime", "TestSupport",
+                "Transport", "TransportKit",
                 .product(name: "Yams", package: "Yams"),
             ], exclude: ["Shims", "delay.py", "schemathesis.toml"],
             swiftSettings: strict),

@@ -1,8 +1,9 @@
+import AutoClusterSyncNode
 import Foundation
 import Keys
 import Logging
-import Store
 import NIOCore
+import Store
 import Testing
 import Transport
 import TransportKit
@@ -167,7 +168,7 @@ struct ConfigurationFaultTests {
         let short = try #require(settingsFaults("cluster: {encrypt_key: abc}").first)
         #expect(short.message.contains("-keygen") && short.message.contains("32 bytes"))
         let key = try ClusterKey(Array(0..<32))
-        var cluster = Settings.Cluster(transport: .udp)
+        var cluster = NodeSettings.Cluster(transport: .udp)
         cluster.encryptKey = key
         var dumped = ""
         dump(Settings(nodeName: "n", cluster: cluster), to: &dumped)

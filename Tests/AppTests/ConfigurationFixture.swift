@@ -1,8 +1,9 @@
+import AutoClusterSyncNode
 import Foundation
 
 @testable import AutoClusterSync
-@testable import Operations
 @testable import Executable
+@testable import Operations
 
 /// Those of the program.
 let transports = TransportRegistry(Main.transports)
@@ -44,7 +45,7 @@ extension RootCommand {
     }
 }
 
-extension Settings.Cluster {
+extension NodeSettings.Cluster {
     var publishAddress: HostAndPort? {
         if case .address(let address) = transportValues["publish_addr"] { address } else { nil }
     }

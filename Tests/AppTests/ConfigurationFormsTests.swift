@@ -1,5 +1,7 @@
+import AutoClusterSyncNode
 import Foundation
 import Keys
+import Runtime
 import Testing
 import TransportKit
 

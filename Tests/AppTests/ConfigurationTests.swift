@@ -1,8 +1,9 @@
+import AutoClusterSyncNode
 import Foundation
 import Keys
 import Logging
-import Store
 import NIOCore
+import Store
 import Testing
 import Transport
 import TransportKit
@@ -26,7 +27,8 @@ struct ConfigurationTests {
         let settings = try Settings.resolve(flagValues(), hostName: "machine")
         #expect(settings == Settings(nodeName: "machine"))
         #expect(settings.http == Settings.HTTP(host: "::", port: 8080))
-        #expect(settings.database == Settings.Database(path: "./todos.db", synchronous: .full))
+        #expect(settings.database.path == "./todos.db" && settings.database.synchronous == .full)
+        #expect(settings.database.collectionInterval == .seconds(10))
         #expect(settings.logLevel == .info && settings.cluster == nil)
     }
 
@@ -74,7 +76,7 @@ struct ConfigurationTests {
               allow_clear: true
             """
         let settings = try readSettings(text).finished(hostName: "machine")
-        var cluster = Settings.Cluster(transport: .zmq)
+        var cluster = NodeSettings.Cluster(transport: .zmq)
         cluster.bindAddress = HostAndPort(host: "::1", port: 0)
         cluster.advertiseAddress = HostAndPort(host: "example.org", port: 7000)
         cluster.transportValues["publish_addr"] = .address(HostAndPort(host: "::", port: 0))
@@ -100,7 +102,7 @@ struct ConfigurationTests {
             tls: Settings.TLSFiles(certificate: "a.pem", key: "b.pem", clientCA: "c.pem"),
             tokens: .file("tokens"),
             limits: limits)
-        expected.database = Settings.Database(path: "/tmp/x y.db", synchronous: .normal)
+        (expected.database.path, expected.database.synchronous) = ("/tmp/x y.db", .normal)
         #expect(settings == expected)
     }
 

@@ -2,11 +2,13 @@ import Cluster
 import Foundation
 import Keys
 import Logging
+import Runtime
 import Testing
 import Transport
 import TransportKit
 
 @testable import AutoClusterSync
+@testable import AutoClusterSyncNode
 
 @Suite("Keys in the configuration and in the keyring file")
 struct KeyringFileTests {
@@ -87,7 +89,7 @@ struct KeyringFileTests {
     func unsaved() async throws {
         let settings = try settings("encrypt_key: \(old.base64), keyring_file: \(temporaryPath())/keys")
         let logger = Logger(label: "keys") { _ in SwiftLogNoOpLogHandler() }
-        let keys = try NodeKeys(settings, try #require(settings.cluster), logger: logger)
+        let keys = try NodeKeys(settings.node, try #require(settings.cluster), logger: logger)
         #expect(await !keys.save(KeyringFile(configured: Keyring(key: new))))
     }
 

@@ -7,6 +7,7 @@ import Testing
 import Transport
 
 @testable import AutoClusterSync
+@testable import AutoClusterSyncNode
 @testable import Membership
 @testable import Operations
 
@@ -102,9 +103,9 @@ struct LogTests {
         logger[metadataKey: "own"] = "1"
         logger.info("two\nlines", metadata: ["more": "2"])
         logger.debug("too fine")
-        logger.error("end")
+        logger.error("end", source: "AutoClusterSyncNode")
         let lines = pipe.read(until: "end\n").split(separator: "\n")
-        #expect(lines.count == 2)
+        #expect(lines.count == 2 && lines.last?.hasSuffix(" [AutoClusterSync] end") == true, "\(lines)")
         #expect(lines.first?.hasSuffix(" info label: more=2 own=1 [AppTests] two\\u{a}lines") == true, "\(lines)")
     }
 

@@ -1,3 +1,4 @@
+import AutoClusterSyncNode
 import HTTPTypes
 import NIOCore
 import Testing

@@ -1,3 +1,4 @@
+import AutoClusterSyncNode
 import Foundation
 import Keys
 import Runtime

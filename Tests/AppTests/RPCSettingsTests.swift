@@ -18,7 +18,7 @@ struct RPCSettingsTests {
         let read = try draft("rpc_addr: '0.0.0.0:7373', rpc_auth: abcdefghijklmnop")
         let settings = read.finished(hostName: "a")
         #expect(read.rpcFault == nil && read.isFileSecret && settings.hasSecrets)
-        #expect(settings.cluster?.rpc?.auth == AccessToken("abcdefghijklmnop"))
+        #expect(settings.rpc?.auth == AccessToken("abcdefghijklmnop"))
         #expect(settingsFaults("node: { transport: { rpc_auth: '' } }").count == 1)
     }
 

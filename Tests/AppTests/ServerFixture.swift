@@ -1,3 +1,4 @@
+import AutoClusterSyncNode
 import NIOSSL
 import Runtime
 import ServiceLifecycle

@@ -1,8 +1,9 @@
+import AutoClusterSyncNode
 import Foundation
 import Keys
 import Logging
-import Store
 import NIOCore
+import Store
 import Testing
 import Transport
 import TransportKit
@@ -17,7 +18,7 @@ struct ShippedConfigurationTests {
     @Test("The file of the original service starts a UDP node unchanged")
     func originalFile() throws {
         let settings = try readSettings(originalText).finished(hostName: "machine")
-        var cluster = Settings.Cluster(transport: .udp)
+        var cluster = NodeSettings.Cluster(transport: .udp)
         cluster.bindAddress = HostAndPort(host: "127.0.0.1", port: 7946)
         cluster.seeds = [HostAndPort(host: "127.0.0.1", port: 7946)]
         var expected = Settings(nodeName: "node-1", cluster: cluster)
@@ -105,7 +106,7 @@ struct ShippedConfigurationTests {
     func referenceFile() throws {
         let path = configs.appending(path: "reference.yaml").path
         #expect(try Settings.resolve(flagValues(config: path), hostName: "m") == Settings(nodeName: "m"))
-        var cluster = Settings.Cluster(transport: .udp)
+        var cluster = NodeSettings.Cluster(transport: .udp)
         cluster.bindAddress = HostAndPort(host: "127.0.0.1", port: 7946)
         #expect(try Settings.resolve(flagValues(config: path, bindAddr: "127.0.0.1:7946")).cluster == cluster)
     }

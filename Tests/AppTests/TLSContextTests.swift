@@ -1,11 +1,11 @@
 import Foundation
 import Logging
 import TestSupport
-import Runtime
 import Testing
 
 @testable import AutoClusterSync
 @testable import Operations
+@testable import Runtime
 
 @Suite("Files of TLS and of tokens")
 struct TLSContextTests {

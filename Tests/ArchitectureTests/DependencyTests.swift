@@ -40,4 +40,15 @@ struct DependencyTests {
         #expect(needed.intersection(zeroMQ.union(["zmq"])) == [])
         #expect(try Self.closure(of: ["Executable"]).isSuperset(of: zeroMQ))
     }
+
+    @Test("A node brings along no HTTP, command line, simulator, benchmark or transport")
+    func node() throws {
+        let needed = try Self.closure(of: ["AutoClusterSyncNode"])
+        #expect(needed.isSuperset(of: ["Cluster", "Store", "CSQLite"]))
+        let program = [
+            "AutoClusterSync", "Operations", "Hummingbird", "SerfRPC", "Prometheus", "ArgumentParser", "Commands",
+            "Simulation", "Benchmarks", "TransportUDP", "TransportZMQ", "ZMQWire", "TransportInMemory",
+        ]
+        #expect(needed.intersection(program) == [])
+    }
 }

@@ -11,13 +11,19 @@ struct ImportTests {
         "Executable": ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
         // All modules but the plugins.
         "App": [
-            "ArgumentParser", "Benchmarks", "Cluster", "Commands", "DequeModule", "Dispatch", "Synchronization",
+            "ArgumentParser", "AutoClusterSyncNode", "Benchmarks", "Cluster", "Commands", "DequeModule", "Dispatch",
+            "Synchronization",
             "Foundation", "Glibc",
             "HTTPTypes", "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL", "Operations",
             "AsyncHTTPClient", "NIOHTTP1", "NIOPosix", "Prometheus",
             "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "SerfRPC", "UnixSignals",
             "CYaml", "Yams",
+        ],
+        // A node without its program. NIOCore lists the machine's interfaces.
+        "Node": [
+            "Cluster", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore", "Replication", "Runtime",
+            "ServiceLifecycle", "Store", "Synchronization", "Transport", "TransportKit",
         ],
         // APIs and their server: neither todos nor clusters.
         "Operations": [
@@ -100,6 +106,17 @@ struct ImportTests {
             #expect(!Self.asksForTime(line.code), "\(line)")
             #expect(!line.code.contains(".random(") || line.code.contains("using:"), "\(line)")
         }
+    }
+
+    @Test("A node leaves its process alone, and has no public declaration")
+    func node() throws {
+        let words = [
+            "public ", "LoggingSystem", "CoreDumps", "OpenFiles", "setrlimit", "CommandLine", "Environment", "getenv",
+            "ProcessInfo", "ignal", "SIG", "exit(", "print(", "STDOUT", "STDERR", "chdir", "umask", "HTTP",
+        ]
+        let lines = try Sources.lines(of: "Node")
+        #expect(!lines.isEmpty)
+        for line in lines { #expect(!words.contains { line.code.contains($0) }, "\(line)") }
     }
 
     /// `.now` of a type or of a call's result reads a clock. `.now` of a value is a time that the engine was given.

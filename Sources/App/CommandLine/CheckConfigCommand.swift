@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import AutoClusterSyncNode
 internal import Commands
 internal import Logging
 internal import Operations
@@ -28,7 +29,7 @@ struct CheckConfigCommand: AsyncParsableCommand {
         logger.noteMissingDirectory(of: settings)
         try await Blocking.run {
             try HTTPCredentials(settings.http, logger: logger).warnOfExposure()
-            _ = try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
+            try settings.node.checkKeys(logger: logger)
         }
         let role = settings.cluster.map { "is a member over \($0.transport.kind)" } ?? "stands alone"
         try result.show(

@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Commands
 internal import Glibc
+internal import Runtime
 
 /// `auto-cluster-sync`. Without a subcommand it runs `ServeCommand`.
 struct RootCommand: AsyncParsableCommand {
@@ -128,7 +129,7 @@ extension RootCommand {
     static func exit(for error: any Error) -> Exit {
         if let error = error as? ConfigurationError { return Exit(status: Exit.usageStatus, text: "\(error)\n") }
         // A reader such as `head` has had enough. Shells report this status for other programs then.
-        if (error as? CommandFailure)?.code == EPIPE { return Exit(status: 128 + SIGPIPE) }
+        if (error as? SystemFailure)?.code == EPIPE { return Exit(status: 128 + SIGPIPE) }
         switch exitCode(for: error) {
         case .success: return Exit(status: 0, text: fullMessage(for: error).endingInNewline)
         case .validationFailure: return Exit(status: Exit.usageStatus, text: fullMessage(for: error).endingInNewline)

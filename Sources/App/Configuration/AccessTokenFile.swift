@@ -1,4 +1,5 @@
 internal import Operations
+internal import Runtime
 
 /// A file with one token in each `SecretLine`.
 enum AccessTokenFile {

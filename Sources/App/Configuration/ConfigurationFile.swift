@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Runtime
 
 /// Reads a configuration file into memory, as a text.
 enum ConfigurationFile {

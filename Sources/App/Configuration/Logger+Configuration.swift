@@ -1,4 +1,6 @@
+internal import AutoClusterSyncNode
 internal import Logging
+internal import Runtime
 
 extension Logger {
     /// Warns of everything in a valid configuration that its author may not have meant.

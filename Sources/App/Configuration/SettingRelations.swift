@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import TransportKit
 
 /// Checks settings that depend on each other.

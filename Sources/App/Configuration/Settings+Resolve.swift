@@ -1,3 +1,5 @@
+internal import AutoClusterSyncNode
+internal import Runtime
 internal import TransportKit
 
 extension Settings {

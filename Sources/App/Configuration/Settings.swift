@@ -1,10 +1,8 @@
+internal import AutoClusterSyncNode
 internal import Keys
 internal import Logging
-internal import Membership
-internal import Store
-internal import Transport
-internal import TransportKit
 internal import Operations
+internal import Transport
 
 /// All settings of a node: flags override the file, and the file overrides the defaults.
 ///
@@ -59,67 +57,6 @@ struct Settings: Sendable, Equatable {
         case file(String)
     }
 
-    struct Database: Sendable, Equatable {
-        var path = "./todos.db"
-        var synchronous = StoreConfiguration.Synchronous.full
-        /// Time between rounds of collection, and the least age of a collected tombstone.
-        var collectionInterval: Duration = .seconds(10)
-    }
-
-    struct Cluster: Sendable, Equatable {
-        /// The default if only seeds are given: every interface, with the port that Serf uses.
-        static let defaultBindAddress = HostAndPort(host: "::", port: 7946)
-        static let maximumSeedCount = 256
-
-        /// Nodes of different names are never members of one cluster.
-        var name = ClusterTag.defaultName
-        var transport: TransportPlugin
-        /// Port 0 takes any free port.
-        var bindAddress = defaultBindAddress
-        /// The address that other nodes dial, if it differs from `bindAddress`.
-        var advertiseAddress: HostAndPort?
-        /// The given settings that only `transport` has, by name.
-        var transportValues: [String: TransportValue] = [:]
-        /// `nil`: the node does not serve Serf's RPC.
-        var rpc: RPC?
-        /// May be empty, and may name the node itself.
-        var seeds: [HostAndPort] = []
-        /// If no other node answers, this one begins the cluster instead of waiting for the others.
-        var isBootstrap = false
-        /// How long a start waits for nodes that do not answer. A node without data also waits for nodes that refuse
-        /// connections.
-        var joinTimeout: Duration = .seconds(10)
-        /// A replica that is down for this long is evicted; `nil`: never.
-        var memberRetention: Duration?
-        /// How long the first sync may make no progress. After that the node opens without it.
-        var syncTimeout: Duration = .seconds(30)
-        /// The node is not ready after it has heard no other node for this long; `nil`: there is no such limit.
-        var maxStaleness: Duration?
-        /// At most one of these two is set. `keyring` combines them.
-        var encryptKey: ClusterKey?
-        var encryptKeys: [Keyring.Entry]?
-        /// `nil`: beside the database.
-        var keyringFile: String?
-        /// Whether a node without a key may have an address that other machines reach.
-        var allowsClear = false
-
-        /// The fault of a cluster that other machines reach and that has no key, unless `allowsClear` permits this.
-        var clearFault: ConfigurationFault? {
-            let others = transportValues.values.compactMap {
-                if case .address(let address) = $0 { address } else { nil }
-            }
-            guard keyring.acceptsClear, !allowsClear,
-                let open = ([bindAddress] + others).first(where: { !$0.isLoopback })
-            else { return nil }
-            let wanted = encryptKeys == nil ? "a key, such as -keygen makes" : "a list without clear"
-            return ConfigurationFault(
-                location: encryptKeys == nil ? "cluster.encrypt_key" : "cluster.encrypt_keys",
-                message:
-                    "expected \(wanted), or cluster.allow_clear: true, with which any host that reaches "
-                    + "\(open) can read and change all todos and stop the node; found neither")
-        }
-    }
-
     var logLevel = Logger.Level.info
     /// The path of the configuration or its key file, if it has a secret and every user of this machine may read it.
     var exposedFile: String?
@@ -127,14 +64,17 @@ struct Settings: Sendable, Equatable {
     var warnings: [ConfigurationFault] = []
     var nodeName: String
     var http = HTTP()
-    var database = Database()
+    var database = NodeSettings.Database()
     /// `nil`: the node stands alone.
-    var cluster: Cluster?
+    var cluster: NodeSettings.Cluster?
+    /// `nil`: the program does not serve Serf's RPC. Only a member of a cluster does.
+    var rpc: RPC?
+
+    var node: NodeSettings { NodeSettings(name: nodeName, database: database, cluster: cluster) }
 
     /// Whether this process has keys or tokens.
     var hasSecrets: Bool {
-        if cluster?.rpc?.auth != nil { return true }
-        return cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil
+        rpc?.auth != nil || cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil
             || http.adminTokens != nil
     }
 }
@@ -160,11 +100,24 @@ extension Settings {
         let addresses = [http.adminAddress, cluster?.bindAddress, cluster?.advertiseAddress]
         return http.hosts + [http.host, ConfigurationFile.hostName()] + addresses.compactMap { $0?.host }
     }
+}
 
-    /// The description of the cluster for the database; `nil` for a node that stands alone.
-    var place: ClusterPlace? {
-        guard let cluster else { return nil }
-        return ClusterPlace(
-            name: cluster.name, leads: cluster.seeds.map(\.description).sorted().joined(separator: " "))
+extension NodeSettings.Cluster {
+    static let maximumSeedCount = 256
+
+    /// The fault of a cluster that other machines reach and that has no key, unless `allowsClear` permits this.
+    var clearFault: ConfigurationFault? {
+        let others = transportValues.values.compactMap {
+            if case .address(let address) = $0 { address } else { nil }
+        }
+        guard keyring.acceptsClear, !allowsClear,
+            let open = ([bindAddress] + others).first(where: { !$0.isLoopback })
+        else { return nil }
+        let wanted = encryptKeys == nil ? "a key, such as -keygen makes" : "a list without clear"
+        return ConfigurationFault(
+            location: encryptKeys == nil ? "cluster.encrypt_key" : "cluster.encrypt_keys",
+            message:
+                "expected \(wanted), or cluster.allow_clear: true, with which any host that reaches "
+                + "\(open) can read and change all todos and stop the node; found neither")
     }
 }

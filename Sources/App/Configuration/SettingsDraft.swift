@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Keys
 internal import Operations
 internal import TransportKit
@@ -5,9 +6,9 @@ internal import TransportKit
 /// Settings while they are being read: the defaults, changed by the file, then by the flags.
 struct SettingsDraft: Sendable, Equatable {
     /// `finished` makes `http.hosts`, `.origins`, `.tls` and `.tokens` and `cluster.seeds`, `.bindAddress` and
-    /// `.transport`, and `cluster.rpc`, from the properties below.
+    /// `.transport`, and `rpc`, from the properties below.
     var settings = Settings(nodeName: "")
-    var cluster: Settings.Cluster
+    var cluster: NodeSettings.Cluster
 
     var nodeName: String?
     var hosts: [String]?
@@ -31,7 +32,7 @@ struct SettingsDraft: Sendable, Equatable {
     /// Whether the file holds a key or a token itself, rather than the name of a file with one.
     var isFileSecret = false
 
-    init(transports: TransportRegistry) { cluster = Settings.Cluster(transport: transports.standard) }
+    init(transports: TransportRegistry) { cluster = NodeSettings.Cluster(transport: transports.standard) }
 
     /// The complete settings. A bind address or a list of seeds, even an empty one, makes the node part of a cluster.
     func finished(hostName: String) -> Settings {
@@ -49,7 +50,7 @@ struct SettingsDraft: Sendable, Equatable {
         cluster.transport = transport ?? cluster.transport
         cluster.bindAddress = bindAddress ?? cluster.bindAddress
         cluster.seeds = seeds ?? []
-        cluster.rpc = rpcAddress.map { Settings.RPC(address: $0, auth: rpcAuth) }
+        settings.rpc = rpcAddress.map { Settings.RPC(address: $0, auth: rpcAuth) }
         settings.cluster = cluster
         return settings
     }

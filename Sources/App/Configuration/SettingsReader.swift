@@ -1,4 +1,5 @@
 internal import Operations
+internal import Runtime
 
 /// Reads the text of a configuration file by the table of settings, and collects every fault.
 ///

@@ -1,5 +1,6 @@
-internal import Cluster
+internal import AutoClusterSyncNode
 internal import Keys
+internal import Runtime
 internal import TransportKit
 
 extension SettingsTable {
@@ -15,7 +16,7 @@ extension SettingsTable {
                 + "cluster goes from clear to sealed or back. \"auto-cluster-sync keys\" changes the keys of a running cluster.",
             \.cluster.encryptKeys),
         Setting(
-            KeyringFile.setting, .path,
+            NodeSettings.keyringFileSetting, .path,
             "The file in which the node keeps its keys once \"auto-cluster-sync keys\" has changed them. The file then overrides "
                 + "encrypt_key and encrypt_keys. Default: the path of the database with .keyring appended."
         ) { $0.cluster.keyringFile = $1 },
@@ -57,14 +58,7 @@ extension SettingsDraft {
     }
 }
 
-extension Settings.Cluster {
-    /// The keys of the configuration. The settings must have no `keyringFault`.
-    var keyring: Keyring {
-        guard let encryptKeys else { return Keyring(key: encryptKey) }
-        guard let ring = Keyring(encryptKeys) else { preconditionFailure("the keys are \(encryptKeys.map(\.name))") }
-        return ring
-    }
-
+extension NodeSettings.Cluster {
     /// The fault of `encryptKeys` as a whole.
     var keyringFault: ConfigurationFault? {
         guard let encryptKeys else { return nil }

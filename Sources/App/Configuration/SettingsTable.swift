@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Operations
 internal import TransportKit
 
@@ -117,7 +118,7 @@ struct SettingsTable: Sendable {
                     + "under another cluster's name keeps its todos and forgets its members, so a backup of one cluster can start as another."
             ) { $0.cluster.name = $1 },
             Setting.list(
-                "cluster.seeds", flag: "seeds", upTo: Settings.Cluster.maximumSeedCount, "addresses",
+                "cluster.seeds", flag: "seeds", upTo: NodeSettings.Cluster.maximumSeedCount, "addresses",
                 .address(ports: 1...UInt16.max, schemes: transports.schemes, isEmptyAbsent: false),
                 "Addresses of nodes to join, up to 256: a list of host:port, or one text with commas. One that answers is enough. The node resolves host names again at every "
                     + "attempt, tries again for ever, and skips its own address.", \.seeds),

@@ -1,3 +1,5 @@
+internal import Runtime
+
 /// Turns the bytes of a file that a person has saved into a text: UTF-8, UTF-16 or UTF-32, with or without a byte
 /// order mark.
 enum TextDecoder {
@@ -55,6 +57,10 @@ enum TextDecoder {
             }
         }
     }
+}
+
+extension SmallFile {
+    var text: String { TextDecoder.decode(bytes) }
 }
 
 extension Unicode.Scalar {

@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import TransportKit
 
 /// The transports of this program, the default first.
@@ -49,12 +50,6 @@ extension TransportRegistry {
     static func with<Value>(_ plugins: [TransportPlugin], _ body: () async throws -> Value) async rethrows -> Value {
         try await $given.withValue(TransportRegistry(plugins), operation: body)
     }
-}
-
-/// The value of a setting that only one transport has.
-enum TransportValue: Sendable, Equatable {
-    case address(HostAndPort)
-    case text(String)
 }
 
 extension TransportOption {

@@ -1,10 +1,12 @@
+internal import AutoClusterSyncNode
 internal import Keys
 internal import Logging
 internal import Membership
+internal import Operations
+internal import Runtime
 internal import Store
 internal import Transport
 internal import TransportKit
-internal import Operations
 
 /// The values that a setting accepts, in the file and as a flag.
 struct ValueRule<Value: Sendable>: Sendable {
@@ -222,7 +224,7 @@ extension ValueRule<HostAndPort> {
 }
 
 extension ValueRule<ClusterKey> {
-    /// No guard, since `Settings.Cluster.clearFault` keeps a node without a key from other machines.
+    /// No guard, since `NodeSettings.Cluster.clearFault` keeps a node without a key from other machines.
     static var clusterKey: Self {
         Self(
             expectation: "base64 of exactly 32 bytes (auto-cluster-sync -keygen makes one)",

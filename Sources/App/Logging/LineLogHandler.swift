@@ -22,8 +22,9 @@ struct LineLogHandler: LogHandler {
         if let parent = TraceParent.current { metadata[LogKey.traceParent.rawValue] = .string(parent.text) }
         if let given = event.metadata { metadata.merge(given) { $1 } }
         if let error = event.error { metadata["error"] = "\(error)" }
+        // Readers of the log know one source for the program and its node.
+        let source = event.source == "AutoClusterSyncNode" ? "AutoClusterSync" : event.source
         return LogLine(
-            level: event.level, label: label, source: event.source, message: event.message.description,
-            metadata: metadata)
+            level: event.level, label: label, source: source, message: event.message.description, metadata: metadata)
     }
 }

@@ -2,29 +2,13 @@ internal import Logging
 
 /// The keys of log metadata. The message is a constant text; variables stand under these keys.
 enum LogKey: String {
-    case clusterName = "cluster.name"
-    case nodeName = "node.name"
-    case nodeID = "node.id"
-    case peerName = "peer.name"
-    case peerCluster = "peer.cluster"
-    case peerAddress = "peer.address"
-    case peerID = "peer.id"
-    case publisherAddress = "publisher.address"
     case clientAddress = "client.address"
-    case transport
-    case keys
-    case lackedKey = "key.lacked"
-    case bindAddress = "bind.address"
-    case advertiseAddress = "advertise.address"
     case rpcAddress = "rpc.address"
     case url
     case reason
-    case seed
-    case cause
     case count
     case seconds
     case date
-    case since
     case repeats
     case path
     case reloaded
@@ -32,20 +16,8 @@ enum LogKey: String {
     case operation = "http.operation"
     case status = "http.status"
     case traceParent = "traceparent"
-    case incarnation = "membership.incarnation"
-    case serfName = "serf.name"
-    case serfBytes = "serf.payload_bytes"
-    case merged = "replication.merged"
-    case roundTrips = "replication.round_trips"
-    case sent = "replication.sent"
-    case received = "replication.received"
-    case aheadMilliseconds = "replication.ahead_ms"
     case durationMilliseconds = "duration_ms"
     case fingerprint = "store.fingerprint"
-    case todoCount = "store.todos"
-    case takenOver = "store.taken_over"
-    case edited = "store.edited"
-    case removed = "store.removed"
 }
 
 extension Logger {

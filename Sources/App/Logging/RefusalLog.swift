@@ -1,8 +1,9 @@
+internal import AutoClusterSyncNode
 internal import Foundation
 internal import Logging
 internal import NIOCore
-internal import Transport
 internal import Operations
+internal import Transport
 
 /// Logs clients that send wrong access tokens. Each client gets one line a minute, with a count. All together get at
 /// most `maximumLines` a minute, however many addresses they have.

@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Operations
 internal import Replication
 internal import Runtime
@@ -21,7 +22,7 @@ struct NodeFigures: Sendable {
 
     let http: HTTPMetrics
     let commits: CommitMetrics
-    let scrubPasses = AtomicCount()
+    var scrubPasses = 0
     /// The kind of the node's transport; `nil` for a node that stands alone.
     var transportKind: String?
     var store = OfStore()
@@ -44,7 +45,8 @@ extension NodeFigures {
         var figures = self
         figures.events = await feed.stream.figures
         figures.certificateEnd = credentials.certificateEnd ?? 0
-        let (store, core) = (parts.store, parts.core)
+        let (store, node) = (parts.store, parts.node)
+        figures.scrubPasses = node.scrubPassCount
         if let store {
             figures.store = OfStore(
                 todos: store.todoCount, summary: store.summary, waitingWrites: store.waitingWriteCount,
@@ -54,10 +56,10 @@ extension NodeFigures {
         figures.replication.holdups = store?.holdupsAlone ?? []
         figures.isReady = parts.isServing
         figures.isSynced = store?.syncWaitsAlone == []
-        if let core {
-            if let found = await core.driver?.replicationFigures() { figures.replication = found }
-            if let found = await core.driver?.membershipFigures() { figures.membership = found }
-            figures.transport = core.transport.stats
+        if let transport = node.transport {
+            if let found = await node.driver?.replicationFigures() { figures.replication = found }
+            if let found = await node.driver?.membershipFigures() { figures.membership = found }
+            figures.transport = transport.stats
             figures.isSynced = figures.replication.isSynced
         }
         do {

@@ -116,7 +116,7 @@ enum NodeMetrics {
         },
         .counter("acs_store_scrub_passes_total", "Passes in which the scrub has compared all rows with the hash tree.")
         {
-            $0.scrubPasses.value
+            $0.scrubPasses
         },
         .counter(
             "acs_store_scrub_mismatches_total",

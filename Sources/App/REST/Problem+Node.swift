@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Operations
 internal import Store
@@ -18,7 +19,7 @@ extension Problem {
     static let notReady = Problem(
         status: .serviceUnavailable, detail: "the node is not ready; /health/ready says why",
         headers: [.retryAfter: "1"])
-    static func notReady(_ readiness: Readiness) -> Self {
+    static func notReady(_ readiness: NodeReadiness) -> Self {
         Self(status: .serviceUnavailable, detail: readiness.message, headers: [.retryAfter: "1"])
     }
     static let unavailable = Problem(

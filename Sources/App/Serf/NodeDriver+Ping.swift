@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Membership
 internal import Runtime
 

@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Glibc
 internal import Logging
 internal import Operations
@@ -34,7 +35,7 @@ struct RPCService: Service {
                 throw StartError.unknownHost(address.host, key: "node.transport.rpc_addr")
             }
             let reason = code == EADDRINUSE ? "the address is already in use" : String(cString: strerror(code))
-            throw StartError.rpc(address, reason: reason)
+            throw StartError("cannot listen for Serf's RPC on \(address): \(reason)")
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Cluster
 internal import Glibc
 internal import Logging
@@ -15,7 +16,7 @@ struct SerfAgent: RPCNode {
     let isEncrypted: Bool
     let logger: Logger
 
-    private var driver: NodeDriver? { parts.core?.driver }
+    private var driver: NodeDriver? { parts.node.driver }
 
     func hasStarted() async -> Bool {
         let deadline = ContinuousClock.now + Self.startWait

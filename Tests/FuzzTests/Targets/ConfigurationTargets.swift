@@ -1,9 +1,10 @@
+import AutoClusterSyncNode
 import Foundation
 import Keys
 
 @testable import AutoClusterSync
-@testable import Operations
 @testable import Executable
+@testable import Operations
 
 extension FuzzTarget {
     static let configuration = [

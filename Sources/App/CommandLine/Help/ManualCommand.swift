@@ -2,6 +2,7 @@ internal import ArgumentParser
 internal import Commands
 internal import Foundation
 internal import Operations
+internal import Runtime
 
 /// Writes the man pages, for packages.
 ///
@@ -15,7 +16,7 @@ struct ManualCommand: ParsableCommand {
     @Argument(help: "An existing directory.", completion: .directory) var directory: String
 
     func run() throws {
-        guard access(directory + "/.", W_OK) == 0 else { throw CommandFailure.cannot("write into \(directory)") }
+        guard access(directory + "/.", W_OK) == 0 else { throw SystemFailure(cannot: "write into \(directory)") }
         guard case .object(let tool) = try JSONValue(parsing: RootCommand._dumpHelp().utf8) else {
             preconditionFailure("the description of the commands is no object")
         }

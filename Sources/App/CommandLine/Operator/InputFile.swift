@@ -1,5 +1,6 @@
 internal import Glibc
 internal import NIOCore
+internal import Runtime
 
 /// A file or the standard input, read in pieces or in lines. Reading blocks.
 final class InputFile {
@@ -15,7 +16,7 @@ final class InputFile {
     /// `-` is the standard input.
     init(_ path: String) throws {
         let descriptor = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
-        guard descriptor >= 0 else { throw CommandFailure.cannot("open \(path)") }
+        guard descriptor >= 0 else { throw SystemFailure(cannot: "open \(path)") }
         (self.path, self.descriptor) = (path, descriptor)
     }
 
@@ -28,7 +29,7 @@ final class InputFile {
             while true {
                 let count = read(descriptor, room.baseAddress, room.count)
                 if count >= 0 { return count }
-                guard errno == EINTR else { throw CommandFailure.cannot("read \(path)") }
+                guard errno == EINTR else { throw SystemFailure(cannot: "read \(path)") }
             }
         }
         return piece.readableBytes > 0 ? piece : nil

@@ -1,9 +1,11 @@
 internal import ArgumentParser
+internal import AutoClusterSyncNode
 internal import Commands
 internal import Foundation
 internal import Keys
 internal import NIOCore
 internal import Operations
+internal import Runtime
 
 /// Shows and changes the keys of a running cluster, through one of its nodes.
 struct KeysCommand: ParsableCommand {

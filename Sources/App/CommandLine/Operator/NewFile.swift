@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Glibc
 internal import NIOCore
+internal import Runtime
 internal import Store
 
 /// A file that gets its name only when it is complete and on the disk. It replaces no other file.
@@ -15,7 +16,7 @@ final class NewFile {
         try Self.checkFree(path)
         let draftPath = "\(path).\(String(UInt32.random(in: 0...UInt32.max), radix: 16)).partial"
         let descriptor = open(draftPath, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-        guard descriptor >= 0 else { throw CommandFailure.cannot("create \(path)") }
+        guard descriptor >= 0 else { throw SystemFailure(cannot: "create \(path)") }
         (self.path, self.draftPath, self.descriptor) = (path, draftPath, descriptor)
     }
 
@@ -29,7 +30,7 @@ final class NewFile {
     /// `suffix` is added to the name.
     func finish(suffix: String = "") throws {
         let path = path + suffix
-        guard fsync(descriptor) == 0 else { throw CommandFailure.cannot("write \(path)") }
+        guard fsync(descriptor) == 0 else { throw SystemFailure(cannot: "write \(path)") }
         try Self.checkFree(path)
         try SystemFiles().rename(draftPath, to: path)
     }
@@ -46,11 +47,6 @@ final class NewFile {
 extension ByteBuffer {
     /// Writes all readable bytes. Blocks. `name` is for the error.
     func write(to descriptor: Int32, named name: String) throws {
-        var rest = self
-        while rest.readableBytes > 0 {
-            let count = rest.withUnsafeReadableBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            guard count >= 0 || errno == EINTR else { throw CommandFailure.cannot("write \(name)") }
-            rest.moveReaderIndex(forwardBy: Swift.max(0, count))
-        }
+        try withUnsafeReadableBytes { try $0.write(to: descriptor, named: name) }
     }
 }

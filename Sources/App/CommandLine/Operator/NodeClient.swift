@@ -6,6 +6,7 @@ internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
 internal import Operations
+internal import Runtime
 
 /// Calls the operations of a running node. The description of each error is a sentence for the operator.
 struct NodeClient {
@@ -70,7 +71,7 @@ struct NodeClient {
         let totalBytes = response.headers.first(name: "Content-Length").flatMap { Int($0) }
         do {
             for try await piece in response.body { try take(piece, totalBytes) }
-        } catch let error where !(error is CommandFailure) {
+        } catch let error where !(error is CommandFailure || error is SystemFailure) {
             throw CommandFailure("the answer of \(url) broke off: \(Self.reason(error))")
         }
         return response.headers.first(name: HTTPField.Name.mayLackWrites.rawName)

@@ -1,4 +1,5 @@
 internal import Glibc
+internal import Runtime
 
 /// The abilities of the place where output goes.
 struct Terminal: Sendable {

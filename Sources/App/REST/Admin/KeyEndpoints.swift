@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Cluster
 internal import HTTPTypes
 internal import Hummingbird
@@ -31,8 +32,8 @@ struct KeyEndpoints: Sendable {
     }
 
     private func roll(_ change: KeyChange?, isForced: Bool = false) async throws -> Response {
-        if case .complete(_, .none) = parts.stage { throw Problem.noKeys }
-        guard let driver = parts.core?.driver else { throw Problem.notReady }
+        if parts.node.standsAlone, parts.store != nil { throw Problem.noKeys }
+        guard let driver = parts.node.driver else { throw Problem.notReady }
         do {
             let rollout = try await turns.run { try await driver.rollKeys(change, isForced: isForced) }
             let lacked = await driver.look { core, _ in core.keys.lacked }

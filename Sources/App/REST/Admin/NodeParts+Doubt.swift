@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Cluster
 internal import Replication
 internal import Store
@@ -8,8 +9,8 @@ extension NodeParts {
     var doubt: String? {
         get async {
             let notSynced = "the node was not synced"
-            guard let core else { return store?.syncWaitsAlone == [] ? nil : notSynced }
-            guard let driver = core.driver, let own = store?.nodeID else { return notSynced }
+            guard !node.standsAlone else { return store?.syncWaitsAlone == [] ? nil : notSynced }
+            guard let driver = node.driver, let own = store?.nodeID else { return notSynced }
             return await driver.look { core, moment -> String? in
                 guard core.isSynced(at: moment) else { return notSynced }
                 let holdups = core.replication.holdups(at: moment.time)

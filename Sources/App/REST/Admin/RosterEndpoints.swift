@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Cluster
 internal import HTTPTypes
 internal import Hummingbird
@@ -22,7 +23,7 @@ struct RosterEndpoints: Sendable {
     }
 
     private func leave() async throws -> Response {
-        switch await parts.core?.driver?.retire() ?? .noHeir {
+        switch await parts.node.driver?.retire() ?? .noHeir {
         case .noHeir: throw Problem.noHeir
         case .hasRescued: throw Problem.hasRescued
         case .unconfirmed: throw Problem.handOverFailed
@@ -35,7 +36,7 @@ struct RosterEndpoints: Sendable {
         let store = try parts.opened
         let roster: Roster
         do throws(EvictionRefusal) {
-            if let driver = parts.core?.driver {
+            if let driver = parts.node.driver {
                 roster = try await driver.evict(name, isForced: isForced)
             } else {
                 roster = try store.collection.state.roster.evicting(name, isForced: isForced, on: store.nodeID)

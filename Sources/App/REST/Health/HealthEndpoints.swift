@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
 internal import Membership
@@ -55,7 +56,7 @@ extension Schema {
                 .optional(
                     "activity",
                     string().noted("The reason why the node is not ready. Missing while it is.")
-                        .example(.string(Readiness.opening.message))),
+                        .example(.string(NodeReadiness.opening.message))),
                 .optional(
                     "unreachable",
                     string().noted("The address that this node announces, while no other node reaches it there.")
@@ -108,7 +109,7 @@ extension Operation {
         id: "health-ready", method: .get, path: "/health/ready", tag: healthTag, summary: "Whether the node is ready",
         note: "While the node is not ready, the answer names the reason. A node that was told to stop is not ready.",
         answer: Answer(status: .ok, note: "The node is ready.", schema: .ready),
-        errors: Readiness.allCases.filter { $0 != .ready }.map { .notReady($0) }, isAlwaysServed: true,
+        errors: NodeReadiness.allCases.filter { $0 != .ready }.map { .notReady($0) }, isAlwaysServed: true,
         reportsHealth: true,
         isOpen: true)
 
@@ -124,7 +125,7 @@ extension Operation {
 
 /// Reports the health of the node, from the first moment.
 struct HealthEndpoints: Sendable {
-    let readiness: @Sendable () -> Readiness
+    let readiness: @Sendable () -> NodeReadiness
     let status: @Sendable () async -> NodeStatus
     /// The kind of this node's transport; `nil` for a node that stands alone.
     var transport: String?

@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Membership
 
 /// The content of `/health/info`.
@@ -28,7 +29,7 @@ struct NodeStatus: Sendable, Equatable {
     }
 
     var nodeName: String
-    var readiness: Readiness
+    var readiness: NodeReadiness
     /// The address that this node announces, if no other node reaches it there.
     var unreachableAddress: String?
     /// See `ReplicationEngine.isSynced`.

@@ -1,0 +1,67 @@
+internal import AutoClusterSyncNode
+internal import Cluster
+internal import Membership
+internal import Replication
+internal import Transport
+
+extension NodeDriver {
+    /// Membership's counts since the start, and its current state.
+    func membershipFigures() -> MembershipFigures {
+        look { core, _ in
+            let engine = core.membership
+            let counts = MemberStatus.allCases.map { ($0, engine.confirmedCount(of: $0)) }
+            return MembershipFigures(
+                stats: engine.stats, malformedMessages: core.malformedMembershipMessages,
+                members: Dictionary(uniqueKeysWithValues: counts), unconfirmedMembers: engine.unconfirmedCount,
+                localHealth: engine.localHealth, roundTrips: engine.roundTrips,
+                names: Dictionary(
+                    engine.livingMembers.compactMap { member in member.nodeID.map { ($0, member.name) } }
+                ) { first, _ in first })
+        }
+    }
+
+    /// Replication's counts since the start, and its current state.
+    func replicationFigures() -> ReplicationFigures {
+        look { core, moment in
+            ReplicationFigures(
+                stats: core.replication.stats, isReady: core.isReady, isSynced: core.isSynced(at: moment),
+                openGaps: core.replication.openGapCount, traffic: core.traffic,
+                peers: core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time),
+                clock: core.clockState, obstacles: core.replication.obstacles,
+                holdups: core.replication.holdups(at: moment.time))
+        }
+    }
+}
+
+/// Membership's part of the metrics.
+struct MembershipFigures: Sendable {
+    var stats = MembershipStats()
+    /// Unreadable messages, and unreadable questions in exchanges.
+    var malformedMessages = 0
+    /// Confirmed members with each status, this node among them.
+    var members: [MemberStatus: Int] = [:]
+    /// Members that this node has heard of but not reached yet.
+    var unconfirmedMembers = 0
+    /// Lifeguard's multiplier, 0 when healthy.
+    var localHealth = 0
+    /// By the names of living members.
+    var roundTrips: [String: Duration] = [:]
+    /// The names of living members whose `NodeID` is known.
+    var names: [NodeID: String] = [:]
+}
+
+/// Replication's part of the metrics.
+struct ReplicationFigures: Sendable {
+    var stats = ReplicationStats()
+    var isReady = false
+    var isSynced = false
+    /// Gaps in the streams of peers.
+    var openGaps = 0
+    var traffic = ExchangeTraffic()
+    /// How far this node is behind each peer.
+    var peers: [PeerReplicationStatus] = []
+    var clock = ClockState.alone
+    /// Peers that this node cannot sync with, by cause.
+    var obstacles: [Obstacle: Int] = [:]
+    var holdups: [Holdup] = []
+}

@@ -1,0 +1,40 @@
+internal import AutoClusterSyncNode
+internal import Membership
+internal import ServiceLifecycle
+internal import Transport
+
+/// Runs the node once the listeners have their ports, and connects it to metrics and events.
+struct NodeService: Service {
+    let settings: Settings
+    let parts: NodeParts
+    /// The listeners, REST first. The node binds no transport and creates no file before they have their ports.
+    let listeners: [ListeningPort]
+    let commits: CommitMetrics
+    let feed: EventFeed
+
+    func run() async throws {
+        var ports: [UInt16] = []
+        for listener in listeners {
+            guard let port = await listener.port() else { return }
+            ports.append(port)
+        }
+        var hooks = NodeHooks()
+        hooks.isStopping = { [parts] in parts.isStopping }
+        hooks.tags = { [ports] in tags(at: $0, httpPort: ports[0]) }
+        hooks.onCommit = { [commits] in commits.record($0) }
+        hooks.onTodoChanges = { [feed] in feed.note($0) }
+        hooks.onMembershipEvent = { [feed] in feed.note($0) }
+        try await parts.node.run(hooks)
+    }
+
+    /// If the API listens on all interfaces, its URL has the address that the node announces to the cluster.
+    private func tags(at announced: PeerAddress, httpPort: UInt16) -> [String: String] {
+        let http = settings.http
+        var tags = [MemberTags.Key.version: BuildInfo.version, MemberTags.Key.role: "todo"]
+        if settings.rpc != nil { tags[MemberTags.Key.rpc] = "on" }
+        tags[MemberTags.Key.http] =
+            ["0.0.0.0", "::"].contains(http.host)
+            ? http.url(announced.with(port: httpPort)) : http.url(HostAndPort(host: http.host, port: httpPort))
+        return tags
+    }
+}

@@ -1,0 +1,192 @@
+internal import AutoClusterSyncNode
+internal import Glibc
+internal import Keys
+internal import Logging
+internal import Operations
+internal import Runtime
+internal import ServiceLifecycle
+internal import Store
+internal import Transport
+internal import TransportKit
+internal import UnixSignals
+
+/// How long a node may take to finish requests and say farewell after it was told to stop.
+private let shutdownLimit: Duration = .seconds(4)
+/// How long the store may take after that. Then the process ends anyway.
+private let closingLimit: Duration = .seconds(2)
+
+extension StopSignals {
+    /// The stop signals of a node. Make them before anything else.
+    static func ofNode() -> StopSignals {
+        StopSignals(exitAfter: shutdownLimit + closingLimit) {
+            LineWriter.standardError.write(
+                LogLine(level: .warning, message: "Stopped before all work was finished").text(for: .standardError))
+            LineWriter.standardError.flush(within: .milliseconds(200))
+            _exit(0)
+        }
+    }
+}
+
+/// Runs a node until SIGTERM or SIGINT. Throws an error whose description is one sentence for the operator.
+func serve(_ settings: Settings, _ signals: StopSignals) async throws {
+    // Without this, SIGHUP would end the process. A signal that arrives early waits in the sequence.
+    let hangups = await UnixSignalsSequence(trapping: .sighup)
+    if settings.hasSecrets { CoreDumps.forbid() }
+    LoggingSystem.bootstrap { LineLogHandler(label: $0, writer: .standardError) }
+    var logger = Logger(label: "auto-cluster-sync")
+    logger.logLevel = settings.logLevel
+    let tap: LogTap? = settings.rpc == nil ? nil : LogTap()
+    if let tap {
+        let base = LineLogHandler(label: logger.label, writer: .standardError, logLevel: settings.logLevel)
+        logger.handler = TappedLogHandler(base, tap: tap)
+    }
+    logger.noteWarnings(of: settings)
+
+    let (http, logging) = (settings.http, logger)
+    let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
+    let parts = NodeParts(Node(settings.node, logger: logger), signals: signals)
+    do {
+        try await run(settings, ReloadService(credentials, hangups), parts, signals, tap, logger)
+    } catch {
+        await parts.node.close()
+        throw error
+    }
+    await parts.node.close()
+    logger.info("Stopped")
+}
+
+private func run(
+    _ settings: Settings, _ reload: ReloadService, _ parts: NodeParts, _ signals: StopSignals, _ tap: LogTap?,
+    _ logger: Logger
+) async throws {
+    let status = StatusReporter(settings: settings, parts: parts)
+    let health = HealthEndpoints(
+        readiness: { parts.readiness }, status: { await status.report() },
+        transport: settings.cluster?.transport.kind)
+    let (limits, credentials) = (try limits(settings.http.limits, logger), reload.credentials)
+    let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
+    let wantsToken = credentials.tokens != nil
+    let feed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
+    var api = API.node(
+        parts, health: health, further: [feed.endpoint] + AdminEndpoints(parts, logger: logger).all, unsent: unsent,
+        basePath: settings.http.basePath, isReady: { parts.isServing })
+    api.endpoints +=
+        KeyEndpoints(parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]
+    api.tags.append(AdminEndpoints.tag)
+    api.adminTokens = credentials.adminTokens
+    api = api.documented(limits: limits, wantsToken: wantsToken)
+    let figures = NodeFigures(
+        http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
+        transportKind: settings.cluster?.transport.kind)
+    let collector = MetricsCollector { await figures.read(parts, credentials, feed) }
+    api.endpoints.append(collector.endpoint)
+    let observer = NodeObserver(metrics: figures.http, logger: logger)
+    let listening = ListeningPort()
+    let http = HTTPServer(
+        api, host: MachineAddresses.usable(settings.http.host), port: settings.http.port, limits: limits,
+        tls: credentials.tls,
+        browsers: settings.browserRules, tokens: credentials.tokens, unsent: unsent, isTight: { Descriptors.isTight },
+        observer: observer, logger: logger,
+        onListening: { port in
+            let address = HostAndPort(host: settings.http.host, port: port)
+            logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address.forLocalClient)])
+            credentials.warnOfExposure()
+            listening.announce(port)
+        })
+    // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
+    var services: [ServiceGroupConfiguration.ServiceConfiguration] = [
+        .init(service: reload, serviceName: "reload")
+    ]
+    var listeners = [listening]
+    if let address = settings.http.adminAddress {
+        let listening = ListeningPort()
+        listeners.append(listening)
+        let admin = HTTPServer.admin(
+            at: address, health.all + [collector.endpoint], browsers: settings.adminBrowserRules,
+            observer: observer, logger: logger
+        ) { port in
+            let address = HostAndPort(host: address.host, port: port)
+            logger.log(.info, "Listening for probes", [.url: "http://\(address.forLocalClient)"])
+            listening.announce(port)
+        }
+        // This service comes before the others, so it ends after them.
+        services.append(
+            .init(
+                service: HTTPService(server: admin, limit: .milliseconds(200)),
+                failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "probes"))
+    }
+    if let cluster = settings.cluster, let rpc = settings.rpc, let tap {
+        let agent = SerfAgent(parts: parts, tap: tap, isEncrypted: !cluster.keyring.acceptsClear, logger: logger)
+        let service = RPCService(settings: rpc, node: agent, logger: logger)
+        listeners.append(service.listening)
+        // This service ends after the node, so a monitor sees the farewell.
+        services.append(
+            .init(service: service, failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "rpc"))
+    }
+    let node = NodeService(settings: settings, parts: parts, listeners: listeners, commits: figures.commits, feed: feed)
+    services += [
+        .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"),
+        .init(
+            service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup,
+            serviceName: "http"),
+        .init(service: RateService(history: health.rates, http: figures.http, feed: feed), serviceName: "rates"),
+        // This service ends before the server, which would wait for the readers.
+        .init(service: feed.stream, serviceName: "events"),
+    ]
+    if let service = NotifyService(parts: parts) { services.append(.init(service: service, serviceName: "notify")) }
+    var configuration = ServiceGroupConfiguration(services: services, logger: quiet(logger))
+    configuration.maximumGracefulShutdownDuration = shutdownLimit
+    let group = ServiceGroup(configuration: configuration)
+    let drain = settings.http.drain
+    signals.set(
+        StopSignals.Actions(
+            drain: {
+                // A node that does not serve todos has no clients to wait for.
+                guard drain > .zero, parts.isServing else { return .zero }
+                logger.log(
+                    .info, "Told to stop: serving on until clients have turned away", [.seconds: drain.inSeconds])
+                return drain
+            },
+            stop: { Task { await group.triggerGracefulShutdown() } }))
+    do {
+        try await group.run()
+    } catch {
+        // The group cancels everything that still runs after the limit. That is no failure of a node that was told to
+        // stop.
+        guard signals.isStopping, !(error is HTTPServerError), !(error is StartError), !(error is StoreError)
+        else {
+            throw error
+        }
+        logger.warning("Stopped before all requests were finished")
+    }
+}
+
+extension HostAndPort {
+    /// A browser cannot open the address that stands for every interface.
+    fileprivate var forLocalClient: Self {
+        ["::", "0.0.0.0"].contains(host) ? Self(host: "localhost", port: port) : self
+    }
+}
+
+/// The configured limits, with fewer connections if the process may not open enough files.
+private func limits(_ configured: HTTPLimits, _ logger: Logger) throws(StartError) -> HTTPLimits {
+    guard let share = OpenFiles.connectionShare else {
+        throw StartError(
+            "this process may open \(OpenFiles.limit) files, and a node needs \(OpenFiles.leastLimit) here: raise the limit (ulimit -n)"
+        )
+    }
+    guard configured.maximumConnections > share else { return configured }
+    logger.log(
+        .warning, "This process may open too few files for node.http.limits.connections: fewer are let in",
+        [.count: share])
+    var limits = configured
+    limits.maximumConnections = share
+    return limits
+}
+
+/// A logger without the service group's own messages, which repeat those of the node.
+private func quiet(_ logger: Logger) -> Logger {
+    var logger = logger
+    if logger.logLevel > .debug { logger.logLevel = .error }
+    return logger
+}

@@ -1,0 +1,377 @@
+package import Cluster
+internal import Logging
+package import Membership
+package import Replication
+internal import Runtime
+internal import Store
+internal import Transport
+internal import TransportKit
+
+/// Drives a node core: awaits an input, calls the core, and carries out its effects.
+///
+/// One function, which does not suspend, calls the core and hands off the effects. Work that takes time (a dial, an
+/// exchange, a look-up) runs in a task of its own, and its result comes back as an input. The task that brought rows
+/// awaits their merge, so a slow disk fills the transport's bounded queue and nothing else.
+package actor NodeDriver {
+    typealias Merge = (token: ReplicationEngine.MergeToken, rows: [EncodedRow])
+
+    private enum Job {
+        case dial(ExchangeID, PeerAddress)
+        case serve(ExchangeID, any Exchange)
+        case resolve(String)
+        case adopt(ClusterIdentity)
+        case collect(CollectionRequest)
+        case saveKeys(KeyringFile)
+    }
+
+    private var core: NodeCore
+    private let transport: any Transport
+    private let keys: NodeKeys
+    private let store: Store
+    private let clock: EngineClock
+    private let heldClock: HeldClock
+    private let alarm: WakeTimer
+    private let gate: ServingGate
+    private var log: NodeLog
+    /// The exchanges that the core has at a time, and the seeds, bound the number of jobs.
+    private let jobs = BatchQueue<Job>(maxCount: 8_192)
+    private let saves = BatchQueue<[KnownMember]>(maxCount: 1)
+    private let farewells = BatchQueue<Void>(maxCount: 1)
+    private var watchers: [ObjectIdentifier: @Sendable (MembershipEvent) -> Void]
+    /// Callers that wait for the end of a retirement.
+    private var retirements: [BatchQueue<RetirementEnd>] = []
+    /// The core's answer to the order `evict`, until its caller takes it.
+    private var eviction: Result<Roster, EvictionRefusal>?
+    /// The caller that waits for the end of a rollout.
+    private var rollouts: BatchQueue<Result<KeyRollout, KeyRollout.Refusal>>?
+    private var links: [ExchangeID: ExchangeLink] = [:]
+    private var acceptedCount: UInt64 = 0
+    /// The deadline until which the timer sleeps.
+    private var armedDeadline = EngineInstant.zero
+
+    init(
+        core: NodeCore, transport: any Transport, keys: NodeKeys, store: Store, clock: HeldClock, gate: ServingGate,
+        onEvent: @escaping @Sendable (MembershipEvent) -> Void, logger: Logger
+    ) throws {
+        self.core = core
+        self.transport = transport
+        self.keys = keys
+        self.store = store
+        self.clock = clock.engine
+        heldClock = clock
+        self.gate = gate
+        watchers = [ObjectIdentifier(gate): onEvent]
+        alarm = try WakeTimer(clock: clock.engine)
+        log = NodeLog(logger: logger, cluster: core.membership.local.cluster?.name ?? "")
+    }
+
+    /// Looks for `seeds` and for the members of an earlier run. Runs until cancelled.
+    func run(seeds: [String]) async {
+        await feed(.begin(seeds: seeds, knownMembers: await knownMembers()))
+        await withDiscardingTaskGroup { group in
+            for channel in Channel.allCases {
+                group.addTask { await self.receiveArrivals(on: channel) }
+                group.addTask { await self.acceptExchanges(on: channel) }
+            }
+            group.addTask { await self.announceCommits() }
+            group.addTask { await self.reportEvents() }
+            group.addTask { await self.keepTime() }
+            group.addTask { await self.keepMembers() }
+            group.addTask { await self.runJobs() }
+        }
+    }
+
+    /// Makes sure that other nodes have this node's changes, says farewell, and gives the farewell time to spread. The
+    /// core has a deadline for this.
+    func leave() async {
+        await feed(.leave)
+        _ = await farewells.next()
+        try? await Task.sleep(for: NodeCore.farewell)
+    }
+
+    /// Leaves the roster, and waits until another node has everything. If the task is cancelled, the node stays.
+    package func retire() async -> RetirementEnd {
+        let ends = BatchQueue<RetirementEnd>(maxCount: 1)
+        retirements.append(ends)
+        defer { retirements.removeAll { $0 === ends } }
+        await feed(.retire)
+        if let end = await ends.next()?.first { return end }
+        if retirements.count == 1 { await feed(.stay) }
+        return .unconfirmed
+    }
+
+    /// The roster without the member `name`, for the store to note.
+    package func evict(_ name: String, isForced: Bool) throws(EvictionRefusal) -> Roster {
+        _ = take(.evict(name, isForced: isForced))
+        guard let answer = eviction.take() else { preconditionFailure("the core has not answered an eviction") }
+        return try answer.get()
+    }
+
+    /// Runs a command on the keys of the cluster, for one caller at a time. Throws `KeyRollout.Refusal`. If the task is
+    /// cancelled, the command goes on until the next one.
+    package func rollKeys(_ change: KeyChange?, isForced: Bool) async throws -> KeyRollout {
+        let ends = BatchQueue<Result<KeyRollout, KeyRollout.Refusal>>(maxCount: 1)
+        rollouts?.finish()
+        rollouts = ends
+        await feed(.rollKeys(change, isForced: isForced))
+        guard let end = await ends.next()?.first else { throw CancellationError() }
+        return try end.get()
+    }
+
+    /// Announces another address of this node from now on.
+    func move(to place: LocalMember) async { await feed(.moved(place)) }
+
+    /// Makes a failed member `left` on all members.
+    package func forceLeave(_ name: String, prune: Bool) async { await feed(.serf(.forceLeave(name, prunes: prune))) }
+
+    /// Reports the events of membership until the task is cancelled. The watcher sees all results of `command`.
+    package func watchMembers(
+        after command: SerfCommand? = nil, _ onEvent: @escaping @Sendable (MembershipEvent) -> Void
+    ) async {
+        let cancellation = BatchQueue<Void>(maxCount: 1)
+        watchers[ObjectIdentifier(cancellation)] = onEvent
+        if let command { await feed(.serf(command)) }
+        _ = await cancellation.next()
+        watchers[ObjectIdentifier(cancellation)] = nil
+    }
+
+    /// Reads the current state of the core.
+    package func look<Answer: Sendable>(_ read: @Sendable (NodeCore, Moment) -> Answer) -> Answer { read(core, moment) }
+
+    // MARK: - Inputs
+
+    private var moment: Moment {
+        // This comes before the root. An older root with a newer count would pass for the repair of the damage.
+        let damageCount = store.damageCount
+        let (collection, tombstoneCount) = store.collection
+        return Moment(
+            time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
+            collection: collection, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
+            damageCount: damageCount)
+    }
+
+    /// Hands one input to the core, and awaits the merges that it asks for.
+    private func feed(_ input: NodeCore.Input) async {
+        for merge in take(input) {
+            do {
+                let outcome = try await store.merge(merge.rows)
+                await feed(.merged(merge.token, outcome))
+            } catch {
+                log.noteStoreFailure(error, at: clock.now)
+                await feed(.mergeFailed(merge.token))
+            }
+        }
+    }
+
+    private func receiveArrivals(on channel: Channel) async {
+        let arrivals = transport.arrivals(on: channel)
+        // `feed` returns when the merges of the last batch are over, so the core wants more.
+        while let batch = await arrivals.next(limit: core.wantedArrivals(on: channel)) {
+            await feed(.arrived(batch, on: channel))
+        }
+    }
+
+    private func announceCommits() async {
+        while let rows = await store.committed.next(limit: 4_096) { await feed(.committed(rows)) }
+    }
+
+    private func reportEvents() async {
+        while let events = await transport.events.next() {
+            for event in events { log.note(event, at: clock.now) }
+            if events.contains(where: { if case .connected = $0 { true } else { false } }) { await feed(.connected) }
+        }
+    }
+
+    private func keepTime() async {
+        while !Task.isCancelled {
+            armedDeadline = Self.nextDeadline(of: &core)
+            await alarm.wait(until: armedDeadline)
+            guard !Task.isCancelled else { return }
+            await takeWaiting()
+            await feed(.tick)
+        }
+    }
+
+    /// Handles the membership messages that wait now, before the timers. After a pause of the process, both are due: an
+    /// answer that has arrived must count before the time-out of its question. The messages come in parts, so other
+    /// inputs have their turns.
+    private func takeWaiting() async {
+        let arrivals = transport.arrivals(on: .membership)
+        var count = arrivals.waiting.count
+        while count > 0, !Task.isCancelled {
+            let batch = arrivals.takeNow(limit: min(count, core.wantedArrivals(on: .membership)))
+            guard !batch.isEmpty else { return }
+            await feed(.arrived(batch, on: .membership))
+            count -= batch.count
+            await Task.yield()
+        }
+    }
+
+    // MARK: - Effects
+
+    /// Calls the core and hands off its effects. Returns the merges, which the caller awaits.
+    private func take(_ input: NodeCore.Input) -> [Merge] {
+        var merges: [Merge] = []
+        let moment = moment
+        var movesGate = !gate.isOpen
+        for effect in core.handle(input, at: moment) {
+            switch effect {
+            case .send(let message, let channel, let peer): transport.send(message, on: channel, to: peer)
+            case .broadcast(let message, let channel, let options):
+                transport.broadcast(message, on: channel, options: options)
+            case .setPeers(let peers): transport.setPeers(peers)
+            case .introduce(let peer, let isForeign): transport.introduce(peer, isForeign: isForeign)
+            case .saveKeys(let file): jobs.append([.saveKeys(file)])
+            case .setKeys(let ring): keys.shared.replace(with: ring)
+            case .keysRolled(let end): rollouts.take()?.append([end])
+            case .dial(let id, let peer):
+                links[id] = ExchangeLink()
+                jobs.append([.dial(id, peer)])
+            case .exchange(let id, let step): links[id]?.follow(step)
+            case .abandon(let id): links[id]?.abandon()
+            case .farewellSaid: farewells.append([()])
+            case .holdClock(let hold): heldClock.set(hold)
+            case .merge(let token, let rows): merges.append((token, rows))
+            case .resolve(let seed): jobs.append([.resolve(seed)])
+            case .adopt(let cluster): jobs.append([.adopt(cluster)])
+            case .collect(let request): jobs.append([.collect(request)])
+            case .saveMembers(let members): saves.append([members])
+            case .eviction(let answer): eviction = answer
+            case .openAPI: gate.set(Self.closure(of: &core, at: moment))
+            case .emit(let event):
+                if case .replication(.closed) = event { movesGate = true }
+                if case .replication(.retirementEnded(let end)) = event {
+                    for ends in retirements { ends.append([end]) }
+                }
+                if case .membership(let event) = event { for watcher in watchers.values { watcher(event) } }
+                log.note(event, at: clock.now)
+            }
+        }
+        if movesGate { gate.set(Self.closure(of: &core, at: moment)) }
+        let deadline = Self.nextDeadline(of: &core)
+        // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
+        let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
+        if deadline < armedDeadline || (mayBeAck && deadline > armedDeadline) {
+            armedDeadline = deadline
+            alarm.move(to: deadline)
+        }
+        return merges
+    }
+
+    /// Without `inout` the compiler copies the whole core for this question.
+    @inline(never)
+    private static func nextDeadline(of core: inout NodeCore) -> EngineInstant { core.nextDeadline }
+
+    @inline(never)
+    private static func closure(of core: inout NodeCore, at moment: Moment) -> Closure? { core.closure(at: moment) }
+
+    private func runJobs() async {
+        await withDiscardingTaskGroup { group in
+            while let batch = await jobs.next() {
+                for job in batch { group.addTask { await self.run(job) } }
+            }
+            group.cancelAll()
+        }
+    }
+
+    private func run(_ job: Job) async {
+        switch job {
+        case .resolve(let seed): await feed(.resolved(seed, await Resolver.shared.addresses(of: seed)))
+        case .serve(let id, let exchange): await converse(id, over: exchange)
+        case .saveKeys(let file): await feed(.keysSaved(isDone: await keys.save(file)))
+        case .adopt(let cluster):
+            // The core asks again if this fails.
+            do { try await store.adopt(cluster) } catch { log.noteStoreFailure(error, at: clock.now) }
+        case .collect(let request):
+            var answer: CollectionAnswer?
+            do { answer = try await store.collect(request) } catch { log.noteStoreFailure(error, at: clock.now) }
+            await feed(.collected(request, answer))
+        case .dial(let id, let peer):
+            do throws(ExchangeError) {
+                let exchange = try await transport.exchange(on: id.channel, with: peer)
+                links[id]?.attach(exchange)
+                await feed(.exchange(id, .opened))
+                await converse(id, over: exchange)
+            } catch {
+                links[id] = nil
+                await feed(.exchange(id, .ended(error)))
+            }
+        }
+    }
+
+    // MARK: - Exchanges
+
+    private func acceptExchanges(on channel: Channel) async {
+        while let batch = await transport.exchanges(on: channel).next() {
+            for exchange in batch {
+                acceptedCount += 1
+                let id = ExchangeID.accepted(acceptedCount, on: channel)
+                let link = ExchangeLink()
+                link.attach(exchange)
+                links[id] = link
+                await feed(.accepted(id, from: exchange.peer))
+                jobs.append([.serve(id, exchange)])
+            }
+        }
+    }
+
+    /// Carries out the core's steps on one exchange, until the exchange is over.
+    private func converse(_ id: ExchangeID, over exchange: any Exchange) async {
+        var end: ExchangeError?
+        if let link = links[id] {
+            do throws(ExchangeError) {
+                while let step = await link.nextStep() {
+                    guard try await follow(step, id, over: exchange) else { break }
+                }
+            } catch { end = error }
+        }
+        exchange.close()
+        links[id] = nil
+        await feed(.exchange(id, .ended(end)))
+    }
+
+    /// Carries out one step. Returns `false` when the exchange is over.
+    private func follow(
+        _ step: ExchangeStep, _ id: ExchangeID, over exchange: any Exchange
+    ) async throws(ExchangeError) -> Bool {
+        for message in step.messages {
+            try await exchange.send(message)
+            await feed(.exchange(id, .sent(byteCount: message.count)))
+        }
+        switch step.next {
+        case .close: return false
+        case .receive:
+            guard let message = try await exchange.receive() else { return false }
+            await feed(.exchange(id, .received(message)))
+        case .ask(let question):
+            do {
+                let answer = try await store.answer(question)
+                await feed(.exchange(id, .answered(answer)))
+            } catch {
+                log.noteStoreFailure(error, at: clock.now)
+                await feed(.exchange(id, .storeFailed))
+            }
+        }
+        return true
+    }
+
+    // MARK: - Members of earlier runs
+
+    private func knownMembers() async -> [KnownMember] {
+        do {
+            return try await store.knownMembers()
+        } catch {
+            log.noteMembersFailure(error, at: clock.now)
+            return []
+        }
+    }
+
+    /// Saves the members that the core wants to keep. Nothing else waits for this.
+    private func keepMembers() async {
+        while let members = await saves.next()?.last {
+            do {
+                try await store.saveKnownMembers(members)
+            } catch { log.noteMembersFailure(error, at: clock.now) }
+        }
+    }
+}

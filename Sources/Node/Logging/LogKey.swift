@@ -1,0 +1,48 @@
+internal import Logging
+
+/// The keys of log metadata. The message is a constant text; variables stand under these keys.
+enum LogKey: String {
+    case clusterName = "cluster.name"
+    case nodeName = "node.name"
+    case nodeID = "node.id"
+    case peerName = "peer.name"
+    case peerCluster = "peer.cluster"
+    case peerAddress = "peer.address"
+    case peerID = "peer.id"
+    case publisherAddress = "publisher.address"
+    case transport
+    case keys
+    case lackedKey = "key.lacked"
+    case bindAddress = "bind.address"
+    case advertiseAddress = "advertise.address"
+    case reason
+    case seed
+    case cause
+    case count
+    case since
+    case repeats
+    case path
+    case incarnation = "membership.incarnation"
+    case serfName = "serf.name"
+    case serfBytes = "serf.payload_bytes"
+    case merged = "replication.merged"
+    case roundTrips = "replication.round_trips"
+    case sent = "replication.sent"
+    case received = "replication.received"
+    case aheadMilliseconds = "replication.ahead_ms"
+    case durationMilliseconds = "duration_ms"
+    case todoCount = "store.todos"
+    case takenOver = "store.taken_over"
+    case edited = "store.edited"
+    case removed = "store.removed"
+}
+
+extension Logger {
+    /// Logs a constant text with variables under keys from one list.
+    func log(_ level: Level, _ message: Message, _ metadata: KeyValuePairs<LogKey, any CustomStringConvertible>) {
+        guard level >= logLevel else { return }
+        var values = Metadata()
+        for (key, value) in metadata { values[key.rawValue] = .string(value.description) }
+        log(level: level, message, metadata: values)
+    }
+}

@@ -1,0 +1,172 @@
+internal import Cluster
+internal import Keys
+internal import Logging
+internal import Membership
+internal import Replication
+internal import Runtime
+internal import ServiceLifecycle
+internal import Store
+internal import Transport
+
+/// The parts of a node that make it a member: transport, membership and replication.
+final class MemberService: Sendable {
+    /// How a serving node is connected to the other nodes.
+    struct Contact: Sendable {
+        /// The address that this node announces, if no other node reaches it there.
+        var unreachableAddress: PeerAddress?
+        /// How long this node has heard nothing from other nodes, although there should be some.
+        var silence = Duration.zero
+    }
+
+    let transport: any Transport
+    let gate = ServingGate()
+    /// Updated once a second.
+    let contact = LockedBox(Contact())
+
+    /// The bound address, if this machine does not have it any more.
+    private let goneAddress = LockedBox<PeerAddress?>(nil)
+    private let driverBox = LockedBox<NodeDriver?>(nil)
+    private let settings: NodeSettings
+    private let cluster: NodeSettings.Cluster
+    private let keys: NodeKeys
+    private let store: Store
+    private let clock: HeldClock
+    private let hooks: NodeHooks
+    private let logger: Logger
+
+    init(
+        _ settings: NodeSettings, _ cluster: NodeSettings.Cluster, transport: any Transport, keys: NodeKeys,
+        store: Store, clock: HeldClock, hooks: NodeHooks, logger: Logger
+    ) {
+        self.settings = settings
+        self.cluster = cluster
+        self.keys = keys
+        self.store = store
+        self.clock = clock
+        self.hooks = hooks
+        self.logger = logger
+        self.transport = transport
+        if cluster.keyring.acceptsClear, !transport.boundAddress.isLoopback {
+            logger.log(
+                .warning,
+                "No cluster.encrypt_key, or clear among the keys: any host that reaches this address can read and change all todos",
+                [.bindAddress: transport.boundAddress])
+        }
+    }
+
+    /// `nil` until the node has begun to look for others.
+    var driver: NodeDriver? { driverBox.value }
+
+    var readiness: NodeReadiness {
+        let (reason, contact) = (gate.readiness, contact.value)
+        if reason != .ready { return reason }
+        if contact.unreachableAddress != nil { return .unreachable }
+        if let maxStaleness = cluster.maxStaleness, contact.silence > maxStaleness { return .stale }
+        return .ready
+    }
+
+    /// Runs until told to stop. Then the node says farewell before any part ends.
+    func run() async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask { try await self.runTransport() }
+            group.addTask { try await self.runEngines() }
+            // The first task to end cancels the other one: the node has said farewell, or the transport has failed.
+            defer { group.cancelAll() }
+            try await group.next()
+        }
+    }
+
+    private func runTransport() async throws {
+        do {
+            try await transport.run()
+        } catch {
+            throw StartError.transport(error)
+        }
+    }
+
+    private func runEngines() async throws {
+        var watch = AnnouncedAddressWatch(
+            bound: transport.boundAddress, configured: cluster.advertiseAddress, logger: logger)
+        // `false`: the node was told to stop before the name of its own address was resolved.
+        guard await watch.begin(towards: cluster.seeds) else { return }
+        let driver = try makeDriver(at: watch)
+        driverBox.value = driver
+        let seeds = cluster.seeds.map(\.description)
+        await withTaskGroup(of: Void.self) { [watch] group in
+            group.addTask { await driver.run(seeds: seeds) }
+            group.addTask { await self.keepPlace(watch, of: driver) }
+            group.addTask { await self.keepContact(of: driver) }
+            try? await gracefulShutdown()
+            await driver.leave()
+            group.cancelAll()
+        }
+    }
+
+    /// Checks once a second whether the node has another address, and announces it. A check may wait for the name
+    /// service.
+    private func keepPlace(_ watch: AnnouncedAddressWatch, of driver: NodeDriver) async {
+        var watch = watch
+        while await SecondTick.next() {
+            let others = await driver.look { core, _ in
+                AnnouncedAddressFinder.Others(
+                    addresses: core.membership.soughtAddresses, seenHosts: core.membership.seenHosts,
+                    cannotReach: core.membership.isUnreachable, isInVain: core.membership.isAddressInVain)
+            }
+            if await watch.look(others), let place = try? localMember(at: watch) { await driver.move(to: place) }
+            goneAddress.value = watch.isGone ? watch.address : nil
+        }
+    }
+
+    private func keepContact(of driver: NodeDriver) async {
+        while await SecondTick.next() {
+            let (unreachable, silence) = await driver.look { core, moment in
+                (
+                    core.membership.isUnreachable ? core.membership.local.address : nil,
+                    core.silence(at: moment.time)
+                )
+            }
+            contact.value = Contact(unreachableAddress: goneAddress.value ?? unreachable, silence: silence)
+        }
+    }
+
+    private func makeDriver(at watch: AnnouncedAddressWatch) throws -> NodeDriver {
+        let local = try localMember(at: watch)
+        var membership = MembershipConfiguration()
+        membership.joining.joinTimeout = cluster.joinTimeout
+        membership.joining.isBootstrap = cluster.isBootstrap
+        var replication = ReplicationConfiguration()
+        replication.syncTimeout = cluster.syncTimeout
+        replication.collectionInterval = settings.database.collectionInterval
+        replication.memberRetention = cluster.memberRetention
+        replication.maxMessageBytes = transport.maxMessageBytes
+        let core = NodeCore(
+            local, start: store.streamStart, membership: membership, replication: replication, keys: keys.configuration,
+            seed: (.random(in: .min ... .max), .random(in: .min ... .max)), at: clock.engine.now)
+        logger.log(
+            .info, "Starting as a member",
+            [
+                .clusterName: cluster.name, .nodeName: settings.name, .nodeID: store.nodeID,
+                .transport: transport.kind,
+                .bindAddress: transport.boundAddress, .advertiseAddress: local.address, .todoCount: store.todoCount,
+            ])
+        return try NodeDriver(
+            core: core, transport: transport, keys: keys, store: store, clock: clock, gate: gate,
+            onEvent: hooks.onMembershipEvent,
+            logger: logger)
+    }
+
+    private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {
+        var tags = MemberTags.node
+        tags.values.merge(hooks.tags(watch.address)) { $1 }
+        tags.values[MemberTags.Key.transport] = transport.kind
+        do throws(LocalMemberError) {
+            return try LocalMember(
+                name: settings.name, nodeID: store.nodeID, address: watch.address, otherAddresses: watch.all,
+                tags: tags,
+                cluster: ClusterTag(
+                    name: cluster.name, id: store.cluster.id, stage: store.cluster.stage))
+        } catch {
+            throw StartError("the node cannot present itself to others: \(error)")
+        }
+    }
+}

@@ -1,0 +1,157 @@
+package import Logging
+internal import Replication
+internal import Runtime
+internal import ServiceLifecycle
+package import Store
+internal import Synchronization
+package import Transport
+
+/// A store with its upkeep and, in a cluster, with a transport and a driver.
+///
+/// The parts appear one after the other while `run` starts the node. Every property answers from the first moment,
+/// long before a large database is read.
+package final class Node: Sendable {
+    private final class Parts: Sendable {
+        let store: Store
+        /// `nil` for a node that stands alone.
+        let member: MemberService?
+
+        init(_ store: Store, _ member: MemberService?) { (self.store, self.member) = (store, member) }
+    }
+
+    private let settings: NodeSettings
+    private let logger: Logger
+    private let clock = HeldClock()
+    private let scrubPasses = AtomicCount()
+    private let isOpening = AtomicFlag()
+    /// Each request of a client reads this several times, so it takes no lock.
+    private let parts = AtomicLazyReference<Parts>()
+
+    /// Opens and binds nothing.
+    package init(_ settings: NodeSettings, logger: Logger) { (self.settings, self.logger) = (settings, logger) }
+
+    /// Whether the settings have no cluster.
+    package var standsAlone: Bool { settings.cluster == nil }
+    /// `nil` until the database is open.
+    package var store: Store? { parts.load()?.store }
+    /// `nil` until the database is open, and for a node that stands alone.
+    package var transport: (any Transport)? { parts.load()?.member?.transport }
+    /// `nil` until the node has begun to look for others.
+    package var driver: NodeDriver? { parts.load()?.member?.driver }
+    /// The address that this node announces, if no other node reaches it there.
+    package var unreachableAddress: PeerAddress? { parts.load()?.member?.contact.value.unreachableAddress }
+    /// The passes of the scrub that have ended.
+    package var scrubPassCount: Int { scrubPasses.value }
+    /// Whether clients may read and write the store.
+    package var isServing: Bool { parts.load().map { $0.member?.gate.isOpen ?? true } ?? false }
+
+    /// Never `stopping`, which only the caller knows.
+    package var readiness: NodeReadiness {
+        guard let parts = parts.load() else { return isOpening.isSet ? .opening : .starting }
+        return parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
+    }
+
+    /// Starts the node, and runs it until the graceful shutdown of its `ServiceGroup`. Call this once, and `close`
+    /// afterwards. The description of an error is one sentence for the operator.
+    package func run(_ hooks: NodeHooks = NodeHooks()) async throws {
+        // The transport is bound before the database is opened. The system accepts connections from then on, so other
+        // nodes do not take this one for absent while it reads a large database.
+        let keys = try await Blocking.run { [settings, logger] in
+            try settings.cluster.map { try NodeKeys(settings, $0, logger: logger) }
+        }
+        var transport: (any Transport)?
+        if let keys { transport = try await settings.cluster?.bindTransport(with: keys.shared) }
+        isOpening.set(true)
+        guard let store = try await openStore(hooks) else { return }
+        logger.note(store.outsideChanges)
+        let schedule = UpkeepSchedule(collectionInterval: standsAlone ? settings.database.collectionInterval : nil)
+        let upkeep = Upkeep(store: store, schedule: schedule, passes: scrubPasses, logger: logger)
+        async let _ = upkeep.run()
+        if let cluster = settings.cluster, let transport, let keys {
+            let member = MemberService(
+                settings, cluster, transport: transport, keys: keys, store: store, clock: clock, hooks: hooks,
+                logger: logger)
+            _ = parts.storeIfNil(Parts(store, member))
+            try await member.run()
+        } else {
+            _ = parts.storeIfNil(Parts(store, nil))
+            logger.log(.info, "Node is ready, standing alone", [.path: store.path, .todoCount: store.todoCount])
+            try? await gracefulShutdown()
+        }
+    }
+
+    /// Repairs what other programs have just done to the files, and closes the store. Call this after `run`, also after
+    /// its failure.
+    package func close() async {
+        do throws(StoreError) { try await store?.repair(after: nil) } catch {
+            logger.log(
+                .error, "The node stops with a fault of its database: writes may be lost here", [.reason: "\(error)"])
+        }
+        await store?.close()
+    }
+
+    /// `nil` if the node was told to stop first. The file is unchanged then.
+    private func openStore(_ hooks: NodeHooks) async throws -> Store? {
+        var configuration = StoreConfiguration(path: settings.database.path)
+        configuration.wallClock = { [clock] in clock.reading }
+        configuration.synchronous = settings.database.synchronous
+        configuration.isCancelled = hooks.isStopping
+        configuration.place = settings.cluster.map {
+            ClusterPlace(name: $0.name, leads: $0.seeds.map(\.description).sorted().joined(separator: " "))
+        }
+        configuration.onCommit = hooks.onCommit
+        configuration.onTodoChanges = hooks.onTodoChanges
+        configuration.onOutsideChanges = { [logger] in logger.note($0) }
+        let final = configuration
+        do {
+            return try await Blocking.run { [logger] in
+                let store = try Store.open(final)
+                logger.noteReaders(of: store.path)
+                return store
+            }
+        } catch StoreError.cancelled {
+            return noteStop()
+        } catch StoreError.busy where hooks.isStopping() {
+            // The wait for another program's lock does not check whether the node must stop.
+            return noteStop()
+        }
+    }
+
+    private func noteStop() -> Store? {
+        logger.info("Told to stop while the database was being opened: it is as it was")
+        return nil
+    }
+}
+
+extension Logger {
+    /// Warns if every user of this machine can read the database file or its log. Files that the node creates are for
+    /// their owner alone.
+    fileprivate func noteReaders(of path: String) {
+        guard ["", "-wal"].contains(where: { SmallFile.isReadableByAll(path + $0) }) else { return }
+        log(
+            .warning, "Every user of this machine can read the database: chmod 600 this file, and its -wal and -shm",
+            [.path: path])
+    }
+
+    /// Logs rows that differ from what this node had written.
+    fileprivate func note(_ changes: OutsideChanges) {
+        if changes.takenOver + changes.edited + changes.removed > 0 {
+            log(
+                .info, "Took over todos written by another program",
+                [.takenOver: changes.takenOver, .edited: changes.edited, .removed: changes.removed])
+        }
+        if changes.recoveredFiles > 0 {
+            warning("A file of the database was removed: the node has written the database anew, with all todos")
+        }
+        if changes.damaged > 0 {
+            log(
+                .warning, "Rows of the database file were damaged: copies on other nodes replace them",
+                [.count: changes.damaged])
+        }
+        if changes.damagedIndexes > 0 {
+            log(
+                .warning, "Indexes of the database file were damaged: made anew of the rows",
+                [.count: changes.damagedIndexes])
+        }
+    }
+}

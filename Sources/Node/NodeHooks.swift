@@ -1,0 +1,20 @@
+package import Membership
+package import Store
+package import Transport
+
+/// What a node asks the code around it, and tells it. No hook may block.
+package struct NodeHooks: Sendable {
+    /// Whether the opening of the database is to be given up. A thread outside of the pool asks again and again.
+    package var isStopping: @Sendable () -> Bool = { false }
+    /// Further tags that other members see, for the address that the node announces.
+    package var tags: @Sendable (PeerAddress) -> [String: String] = { _ in [:] }
+    /// See `StoreConfiguration.onCommit`.
+    package var onCommit: @Sendable (CommitReport) -> Void = { _ in }
+    /// See `StoreConfiguration.onTodoChanges`.
+    package var onTodoChanges: @Sendable ([TodoChange]?) -> Void = { _ in }
+    /// The driver calls this with each event, in their order.
+    package var onMembershipEvent: @Sendable (MembershipEvent) -> Void = { _ in }
+
+    /// Hooks that do nothing.
+    package init() {}
+}

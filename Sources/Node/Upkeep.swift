@@ -1,0 +1,82 @@
+internal import Logging
+internal import Runtime
+internal import Store
+internal import Transport
+
+/// Looks after an open store: runs the jobs of its `UpkeepSchedule` on the real clock, watches its disk, and logs
+/// failures and findings.
+struct Upkeep: Sendable {
+    let store: Store
+    let schedule: UpkeepSchedule
+    /// Counts the passes of the scrub that have ended.
+    let passes: AtomicCount
+    let logger: Logger
+
+    /// Runs until cancelled.
+    func run() async {
+        async let _ = watchDisk()
+        if await SecondTick.next() { await runJobs() }
+    }
+
+    private func runJobs() async {
+        var (schedule, scrub, hasSavedTree) = (schedule, Scrub(), false)
+        var failures = RepeatedLog(interval: .seconds(60))
+        func note(_ message: Logger.Message, reason: String) {
+            guard let repeats = failures.note("\(message) \(reason)", at: SecondTick.now) else { return }
+            logger.log(.error, message, [.reason: reason, .repeats: repeats])
+        }
+        while !Task.isCancelled {
+            guard let job = schedule.nextJob(store.upkeepStatus, at: SecondTick.now) else {
+                await SecondTick.sleep(until: schedule.nextDeadline)
+                continue
+            }
+            let mismatchCount = store.outsideChanges.mismatchedBuckets
+            let (result, duration) = await store.perform(job, &scrub)
+            let outcome = (try? result.get()) ?? .failed
+            schedule.note(outcome, of: job, duration: duration, at: SecondTick.now)
+            passes.add(scrub.passCount - passes.value)
+            if case .failure(let error) = result, let message = Self.message(for: error, of: job) {
+                note(message, reason: "\(error)")
+            }
+            if store.outsideChanges.mismatchedBuckets > mismatchCount {
+                note("The scrub has found damage: check the disk", reason: "\(store.path) differs from its hash tree")
+            }
+            // A store that has read all rows at its start is proved by the first step.
+            if job == .prove, outcome == .unfinished { hasSavedTree = true }
+            if job == .prove, outcome == .done, hasSavedTree {
+                logger.info("The node has started from its saved hash tree, and has now checked all rows")
+            }
+        }
+    }
+
+    private static func message(for error: StoreError, of job: UpkeepSchedule.Job) -> Logger.Message? {
+        switch (job, error) {
+        case (.collect, _), (.shrink, _): "The room of deleted todos could not be freed"
+        // The next pass finds the same buckets. `watchDisk` reports a disk that hangs.
+        case (.scrub, _), (_, .overloaded), (_, .diskHangs): nil
+        case (.prove, _), (.repair, _): "The database has a fault that the node cannot repair"
+        }
+    }
+
+    /// Lets the store look once a second whether its disk hangs. Never waits for the disk.
+    private func watchDisk() async {
+        var (wasHanging, wasOversized) = (false, false)
+        while await SecondTick.next() {
+            store.watchDisk()
+            let (isHanging, isOversized) = (store.diskFault == .hanging, store.isLogOversized)
+            if isHanging, !wasHanging {
+                logger.log(
+                    .error, "The disk does not answer: writes fail, and this node is not ready until it does",
+                    [.path: store.path])
+            }
+            if wasHanging, !isHanging { logger.log(.info, "The disk answers again", [.path: store.path]) }
+            if isOversized, !wasOversized {
+                logger.log(
+                    .warning,
+                    "The write-ahead log is far larger than usual, and grows until the disk is full: a backup or another program keeps a read transaction open",
+                    [.path: store.path + "-wal"])
+            }
+            (wasHanging, wasOversized) = (isHanging, isOversized)
+        }
+    }
+}
