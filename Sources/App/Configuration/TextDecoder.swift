@@ -8,39 +8,9 @@ enum TextDecoder {
     static let invalid = Unicode.Scalar(UInt32(0xFDEF)) ?? "\u{FFFD}"
 
     static func decode(_ bytes: [UInt8]) -> String {
-        let (width, isBigEndian) = layout(of: bytes)
-        func units<Unit: FixedWidthInteger>() -> [Unit] {
-            stride(from: 0, to: bytes.count - bytes.count % width, by: width).map { start in
-                let unit = bytes[start..<start + width].reduce(0) { $0 << 8 | Unit($1) }
-                return isBigEndian ? unit : unit.byteSwapped
-            }
-        }
-        let text =
-            switch width {
-            case 4: decode(units(), by: UTF32())
-            case 2: decode(units(), by: UTF16())
-            default: decode(bytes, by: UTF8())
-            }
-        return bytes.count % width == 0 ? text : text + String(invalid)
-    }
-
-    /// The bytes of a code unit, and their order: YAML 1.2 §5.2.
-    private static func layout(of bytes: [UInt8]) -> (width: Int, isBigEndian: Bool) {
-        if bytes.starts(with: [0, 0, 0xfe, 0xff]) { return (4, true) }
-        if bytes.starts(with: [0xff, 0xfe, 0, 0]) { return (4, false) }
-        if bytes.starts(with: [0xfe, 0xff]) { return (2, true) }
-        if bytes.starts(with: [0xff, 0xfe]) { return (2, false) }
-        // Without a mark, the zeros of the first character tell. A stray zero in UTF-8 must not count.
-        let zeros = bytes.prefix(4).map { $0 == 0 }
-        guard zeros.contains(true), bytes.count(where: { $0 == 0 }) * 8 >= bytes.count else { return (1, true) }
-        if zeros == [true, true, true, false] { return (4, true) }
-        if zeros == [false, true, true, true] { return (4, false) }
-        if zeros.starts(with: [true, false]) { return (2, true) }
-        return zeros.starts(with: [false, true]) ? (2, false) : (1, true)
-    }
-
-    private static func decode<Codec: UnicodeCodec>(_ units: [Codec.CodeUnit], by codec: Codec) -> String {
-        var (codec, units) = (codec, units.makeIterator())
+        var (raw, utf8) = (bytes, [UInt8]())
+        encoding(of: bytes).transcode(&raw, into: &utf8, isLast: true)
+        var (codec, units) = (UTF8(), utf8.makeIterator())
         var text = String.UnicodeScalarView()
         var isLineStart = true
         while true {
@@ -56,6 +26,17 @@ enum TextDecoder {
             case .emptyInput: return String(text)
             }
         }
+    }
+
+    /// Without a mark, the zeros of the first character tell: YAML 1.2 §5.2. A stray zero in UTF-8 must not count.
+    private static func encoding(of bytes: [UInt8]) -> TextEncoding {
+        if let marked = TextEncoding.marked(in: bytes[...]) { return marked }
+        let zeros = bytes.prefix(4).map { $0 == 0 }
+        guard zeros.contains(true), bytes.count(where: { $0 == 0 }) * 8 >= bytes.count else { return .utf8 }
+        if zeros == [true, true, true, false] { return .utf32(isBigEndian: true) }
+        if zeros == [false, true, true, true] { return .utf32(isBigEndian: false) }
+        if zeros.starts(with: [true, false]) { return .utf16(isBigEndian: true) }
+        return zeros.starts(with: [false, true]) ? .utf16(isBigEndian: false) : .utf8
     }
 }
 

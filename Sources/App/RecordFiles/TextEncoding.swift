@@ -14,8 +14,8 @@ enum TextEncoding: Sendable, Equatable {
         if let kind = Self.otherFiles.first(where: { head.starts(with: $0.magic) }) {
             throw RecordFault("the input is \(kind.description)")
         }
-        if let mark = Self.marks.first(where: { head.starts(with: $0.bytes) }) {
-            self = mark.encoding
+        if let marked = Self.marked(in: head) {
+            self = marked
             return
         }
         // Names and separators are ASCII, so the wide encodings have zeros at regular places.
@@ -31,6 +31,9 @@ enum TextEncoding: Sendable, Equatable {
         default: self = otherwise
         }
     }
+
+    /// The encoding whose byte order mark begins `head`.
+    static func marked(in head: ArraySlice<UInt8>) -> Self? { marks.first { head.starts(with: $0.bytes) }?.encoding }
 
     /// Moves the whole characters of `raw` to `text`, as UTF-8; with `isLast` the rest too. What is no character
     /// becomes the byte 0xFF, which UTF-8 never has. So the fault shows in its record, with its line.

@@ -28,12 +28,7 @@ struct BenchOutput: ParsableArguments {
             defer { progress.clear() }
             let signals = await UnixSignalsSequence(trapping: [.sigint, .sigterm, .sighup])
             return try await withThrowingTaskGroup(of: BenchmarkReport?.self) { group in
-                group.addTask {
-                    try await body { text in
-                        progress.clear()
-                        progress.show(text)
-                    }
-                }
+                group.addTask { try await body { progress.replace(with: $0) } }
                 group.addTask {
                     for await _ in signals { break }
                     return nil
