@@ -1,16 +1,13 @@
 internal import AutoClusterSyncNode
-internal import Foundation
 internal import Logging
+internal import Runtime
 internal import Transport
 
 /// A `RepeatedLog` for many tasks at once. Requests that fail in the same way get one line a minute, with a count.
-///
-/// `@unchecked Sendable`: the state is accessed only under `lock`.
-final class FailureLog: @unchecked Sendable {
-    private let lock = NSLock()
+final class FailureLog: Sendable {
     private let clock = EngineClock()
     private let logger: Logger
-    private var repeated = RepeatedLog(interval: .seconds(60))
+    private let repeated = LockedBox(RepeatedLog(interval: .seconds(60)))
 
     init(logger: Logger) { self.logger = logger }
 
@@ -27,5 +24,5 @@ final class FailureLog: @unchecked Sendable {
     }
 
     /// The number of earlier events to report with this one; `nil`: this one is only counted.
-    private func repeats(_ key: String) -> Int? { lock.withLock { repeated.note(key, at: clock.now) } }
+    private func repeats(_ key: String) -> Int? { repeated.update { $0.note(key, at: clock.now) } }
 }

@@ -24,7 +24,7 @@ extension NodeDriver {
     func replicationFigures() -> ReplicationFigures {
         look { core, moment in
             ReplicationFigures(
-                stats: core.replication.stats, isReady: core.isReady, isSynced: core.isSynced(at: moment),
+                stats: core.replication.stats, isSynced: core.isSynced(at: moment),
                 openGaps: core.replication.openGapCount, traffic: core.traffic,
                 peers: core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time),
                 clock: core.clockState, obstacles: core.replication.obstacles,
@@ -53,7 +53,6 @@ struct MembershipFigures: Sendable {
 /// Replication's part of the metrics.
 struct ReplicationFigures: Sendable {
     var stats = ReplicationStats()
-    var isReady = false
     var isSynced = false
     /// Gaps in the streams of peers.
     var openGaps = 0

@@ -108,11 +108,7 @@ package struct CompareBenchmark: Sendable {
             }
             let samples = try PairedSamples(rounds: rounds, isTime: false) { (program, round) throws(BenchmarkError) in
                 let end = HTTPLoad.End.after(.seconds(Self.burstSeconds))
-                let result = try clients[program].run(until: end) { load.request(round, $0) }
-                guard result.unexpectedCount == 0 else {
-                    throw .failed("\(name): \(result.unexpectedCount) other answers")
-                }
-                return result.perSecond
+                return try clients[program].run(until: end) { load.request(round, $0) }.perSecond
             }
             table.add(name, samples.figures)
         }
@@ -160,7 +156,7 @@ package struct CompareBenchmark: Sendable {
         ]
         let creates = [1, 16, 64].map { connections in
             Load(name: "create", connections: connections, status: 201) { round, number in
-                HTTPRequestText.create("\(connections)-\(round)-\(number)", "Buy groceries and cook dinner")
+                HTTPRequestText.create("\(connections)-\(round)-\(number)")
             }
         }
         // Creates come last, since they make the list longer.

@@ -133,9 +133,8 @@ final class HTTPConnection {
 enum HTTPRequestText {
     static func get(_ path: String) -> [UInt8] { Array("GET \(path) HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8) }
 
-    static func create(_ externID: String, _ text: String) -> [UInt8] {
-        let body = "{\"extern_id\":\"\(externID)\",\"todo\":\"\(text)\"}"
-        return write("POST", "/todos", body)
+    static func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") -> [UInt8] {
+        write("POST", "/todos", "{\"extern_id\":\"\(externID)\",\"todo\":\"\(text)\"}")
     }
 
     static func complete(_ externID: String, _ isCompleted: Bool = true) -> [UInt8] {

@@ -9,8 +9,6 @@ final class HTTPLoad {
         var seconds: Double
         /// Latency of each answer, sorted.
         var milliseconds: [Double]
-        /// Number of answers with another status than expected.
-        var unexpectedCount: Int
 
         var perSecond: Double { Double(count) / seconds }
     }
@@ -45,7 +43,8 @@ final class HTTPLoad {
     deinit { close(poller) }
 
     /// `request` makes the request with the given number, which counts from 0 over all connections. Blocks until the last
-    /// answer. Throws when a connection fails, or when no answer arrives for 30 s; the load cannot be used again then.
+    /// answer. Throws when a connection fails, when an answer has another status than expected, or when no answer arrives
+    /// for 30 s; the load cannot be used again then.
     func run(until end: End, _ request: (Int) -> [UInt8]) throws(BenchmarkError) -> Result {
         let start = Stopwatch()
         let deadline: Double
@@ -56,7 +55,7 @@ final class HTTPLoad {
         }
         var sentAt = [Double](repeating: 0, count: clients.count)
         var (sent, open) = (0, 0)
-        var result = Result(count: 0, seconds: 0, milliseconds: [], unexpectedCount: 0)
+        var result = Result(count: 0, seconds: 0, milliseconds: [])
         for (index, client) in clients.enumerated() where sent < maxRequests {
             sentAt[index] = start.seconds
             try client.send(request(sent))
@@ -73,7 +72,7 @@ final class HTTPLoad {
                 let now = start.seconds
                 result.milliseconds.append((now - sentAt[index]) * 1_000)
                 result.count += 1
-                if status != expectedStatus { result.unexpectedCount += 1 }
+                guard status == expectedStatus else { throw .failed("an answer has the status \(status)") }
                 guard now < deadline, sent < maxRequests else {
                     open -= 1
                     continue

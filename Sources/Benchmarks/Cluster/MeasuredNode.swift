@@ -47,7 +47,7 @@ final class MeasuredNode {
     static func alone(_ name: String, in fleet: Fleet) throws(BenchmarkError) -> MeasuredNode {
         let node = MeasuredNode(name, in: fleet, port: 0, httpPort: try Fleet.freePorts(1)[0], Options())
         try node.start()
-        try waitUntil(30, "\(name) ready") { () throws(BenchmarkError) in try node.isReady() }
+        try node.waitUntilReady()
         return node
     }
 
@@ -111,6 +111,10 @@ final class MeasuredNode {
         } catch {
             return false
         }
+    }
+
+    func waitUntilReady() throws(BenchmarkError) {
+        try waitUntil(30, "\(name) ready") { () throws(BenchmarkError) in try isReady() }
     }
 
     func info() throws(BenchmarkError) -> Info {

@@ -26,13 +26,8 @@ struct SingleNodeBenchmark {
 
     /// The measurements alternate in each round.
     func run(_ progress: (String) -> Void) throws -> (table: BenchmarkReport.Table, chart: Chart) {
-        let ports = try Fleet.freePorts(4)
-        let reader = MeasuredNode("reader", in: fleet, port: ports[0], httpPort: ports[1], MeasuredNode.Options())
-        let writer = MeasuredNode("writer", in: fleet, port: ports[2], httpPort: ports[3], MeasuredNode.Options())
-        for node in [reader, writer] {
-            try node.start()
-            try waitUntil(30, "\(node.name) ready") { () throws(BenchmarkError) in try node.isReady() }
-        }
+        let reader = try MeasuredNode.alone("reader", in: fleet)
+        let writer = try MeasuredNode.alone("writer", in: fleet)
         defer { for node in [reader, writer] { node.stop() } }
         for index in 0..<Self.listCount { try reader.create("todo-\(index)") }
         let one = try BareHandler(like: reader, "/todos/1", in: fleet)
@@ -45,9 +40,7 @@ struct SingleNodeBenchmark {
         ) throws(BenchmarkError) {
             progress(name)
             let load = try HTTPLoad(port: port, connections: connections, expectedStatus: status)
-            let result = try load.run(until: .after(.seconds(secondsPerPoint)), request)
-            guard result.unexpectedCount == 0 else { throw .failed("\(name): \(result.unexpectedCount) other answers") }
-            samples[name, default: Samples()].note(result)
+            samples[name, default: Samples()].note(try load.run(until: .after(.seconds(secondsPerPoint)), request))
         }
         for round in 0..<rounds {
             let (single, all) = (HTTPRequestText.get("/todos/1"), HTTPRequestText.get("/todos"))
@@ -70,7 +63,7 @@ struct SingleNodeBenchmark {
             for connections in [1, 16, 64] {
                 try measure(
                     "create, \(connections) connection\(connections == 1 ? "" : "s")", writer.httpPort, connections,
-                    { HTTPRequestText.create("round-\(round)-\(connections)-\($0)", "Buy groceries and cook dinner") },
+                    { HTTPRequestText.create("round-\(round)-\(connections)-\($0)") },
                     status: 201)
             }
             try measure("bare handler, 1 connection", one.port, 1, { _ in single })

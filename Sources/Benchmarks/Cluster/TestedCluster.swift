@@ -23,9 +23,7 @@ struct TestedCluster {
         let cluster = TestedCluster(nodes: Array(nodes[..<count]))
         let stopwatch = Stopwatch()
         for node in cluster.nodes { try node.start() }
-        for node in cluster.nodes {
-            try waitUntil(30, "\(node.name) ready") { () throws(BenchmarkError) in try node.isReady() }
-        }
+        for node in cluster.nodes { try node.waitUntilReady() }
         for node in cluster.nodes {
             try waitUntil(30, "\(node.name) sees all") { () throws(BenchmarkError) in
                 try node.info().members.count { $0.status == "alive" } == count
@@ -71,10 +69,7 @@ struct TestedCluster {
         answeredSeconds: Double, equalSeconds: Double
     ) {
         let load = try HTTPLoad(port: nodes[0].httpPort, connections: 64, expectedStatus: 201)
-        let result = try load.run(until: .requests(count)) {
-            HTTPRequestText.create("burst-\(existing + $0)", "Buy groceries and cook dinner")
-        }
-        guard result.unexpectedCount == 0 else { throw .failed("\(result.unexpectedCount) creates failed") }
+        let result = try load.run(until: .requests(count)) { HTTPRequestText.create("burst-\(existing + $0)") }
         return (result.seconds, try untilEqual(count: existing + count, within: 60))
     }
 

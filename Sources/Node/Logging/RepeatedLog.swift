@@ -2,7 +2,7 @@ package import Transport
 
 /// Thins out repeated events. The first one is logged at once. Further ones are only counted until the interval is
 /// over; the next line has the count. So a peer with a wrong key makes one line, not one a second.
-package struct RepeatedLog {
+package struct RepeatedLog: Sendable {
     /// The most kinds of events at a time. Beyond that the oldest is forgotten, and would be logged again.
     private static let maxKeys = 256
 
