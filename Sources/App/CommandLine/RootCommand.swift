@@ -140,7 +140,8 @@ extension RootCommand {
 }
 
 extension String {
-    fileprivate func padded(to width: Int) -> String {
+    /// The text with at least one blank behind it.
+    func padded(to width: Int) -> String {
         self + String(repeating: " ", count: max(1, width - utf8.count))
     }
 

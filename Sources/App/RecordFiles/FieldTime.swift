@@ -33,7 +33,7 @@ struct FieldTime: Sendable, Equatable {
     }
 
     private static func date(_ rest: inout ArraySlice<UInt8>, order: DateOrder?) throws(Fault) -> String {
-        let isYearFirst = rest.prefix(while: \.isDecimalDigit).count == 4
+        let isYearFirst = rest.prefix(while: \.isDigit).count == 4
         let first = try rest.digits(isYearFirst ? 4...4 : 1...2)
         guard let mark = ["-", "/", "."].first(where: { rest.take($0) }) else { throw .unknownForm }
         let second = try rest.digits(1...2)
@@ -53,8 +53,8 @@ struct FieldTime: Sendable, Equatable {
         if rest.take(":") {
             second = try rest.digits(2...2)
             if rest.take(".") || rest.take(",") {
-                guard rest.first?.isDecimalDigit == true else { throw .unknownForm }
-                let fraction = rest.prefix(while: \.isDecimalDigit)
+                guard rest.first?.isDigit == true else { throw .unknownForm }
+                let fraction = rest.prefix(while: \.isDigit)
                 second += "." + String(decoding: fraction.prefix(9), as: UTF8.self)
                 rest = rest[fraction.endIndex...]
             }
@@ -79,10 +79,6 @@ struct FieldTime: Sendable, Equatable {
     }
 }
 
-extension UInt8 {
-    fileprivate var isDecimalDigit: Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(self) }
-}
-
 extension ArraySlice<UInt8> {
     /// Removes `text` from the front, if it stands there.
     fileprivate mutating func take(_ text: String) -> Bool {
@@ -93,7 +89,7 @@ extension ArraySlice<UInt8> {
 
     /// Removes the digits from the front, and returns them. A single digit gets a zero before it.
     fileprivate mutating func digits(_ counts: ClosedRange<Int>) throws(FieldTime.Fault) -> String {
-        let digits = prefix(while: \.isDecimalDigit)
+        let digits = prefix(while: \.isDigit)
         guard counts.contains(digits.count) else { throw .unknownForm }
         self = self[digits.endIndex...]
         return (digits.count == 1 ? "0" : "") + String(decoding: digits, as: UTF8.self)

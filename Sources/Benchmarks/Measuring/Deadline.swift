@@ -1,4 +1,4 @@
-internal import class Foundation.NSLock
+internal import Transport
 
 /// A measurement waited in vain for something.
 struct NotInTime: Error, CustomStringConvertible {
@@ -13,49 +13,17 @@ struct NotInTime: Error, CustomStringConvertible {
 func within<Value: Sendable>(
     _ limit: Duration, _ what: String, _ body: @escaping @Sendable () async throws -> Value
 ) async throws -> Value {
-    let first = FirstOutcome<Value>()
+    let outcomes = BatchQueue<Result<Value, any Error>>(maxCount: 2)
     let work = Task { try await body() }
-    Task { first.set(await work.result) }
+    Task { outcomes.append([await work.result]) }
     let alarm = Task {
         try await Task.sleep(for: limit)
-        first.set(.failure(NotInTime(what: what, limit: limit)))
+        outcomes.append([.failure(NotInTime(what: what, limit: limit))])
     }
     defer {
         work.cancel()
         alarm.cancel()
     }
-    return try await withTaskCancellationHandler {
-        try await first.value().get()
-    } onCancel: {
-        first.set(.failure(CancellationError()))
-    }
-}
-
-/// Keeps the first of several outcomes.
-///
-/// `@unchecked Sendable`: the state is touched under `lock` only.
-private final class FirstOutcome<Value: Sendable>: @unchecked Sendable {
-    private let lock = NSLock()
-    private var outcome: Result<Value, any Error>?
-    private var waiter: CheckedContinuation<Result<Value, any Error>, Never>?
-
-    func set(_ result: Result<Value, any Error>) {
-        let waiting = lock.withLock {
-            if outcome != nil { return nil as CheckedContinuation<Result<Value, any Error>, Never>? }
-            outcome = result
-            defer { waiter = nil }
-            return waiter
-        }
-        waiting?.resume(returning: result)
-    }
-
-    func value() async -> Result<Value, any Error> {
-        await withCheckedContinuation { continuation in
-            let ready = lock.withLock {
-                if outcome == nil { waiter = continuation }
-                return outcome
-            }
-            if let ready { continuation.resume(returning: ready) }
-        }
-    }
+    guard let first = await outcomes.next()?.first else { throw CancellationError() }
+    return try first.get()
 }

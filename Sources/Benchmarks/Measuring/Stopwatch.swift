@@ -6,8 +6,5 @@ package struct Stopwatch: Sendable {
     package init() {}
 
     /// Seconds since the start.
-    package var seconds: Double {
-        let (seconds, attoseconds) = (ContinuousClock.now - start).components
-        return Double(seconds) + Double(attoseconds) / 1e18
-    }
+    package var seconds: Double { (ContinuousClock.now - start) / .seconds(1) }
 }

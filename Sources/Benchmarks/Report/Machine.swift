@@ -28,11 +28,11 @@ package struct Machine: Encodable, Sendable {
 
     /// Describes this machine. `directory`: where the databases are put. `version`: the version of this program.
     package init(directory: String, version: String) {
-        processor = Self.value("model name", in: "/proc/cpuinfo", separator: ":") ?? "unknown"
+        processor = String(KernelFile.value(of: "model name\t:", in: "/proc/cpuinfo") ?? "unknown")
         cores = sysconf(Int32(_SC_NPROCESSORS_ONLN))
         memoryMegabytes = sysconf(Int32(_SC_PHYS_PAGES)) / ((1 << 20) / sysconf(Int32(_SC_PAGESIZE)))
         kernel = KernelFile.text(of: "/proc/sys/kernel/osrelease")
-        system = Self.value("PRETTY_NAME", in: "/etc/os-release", separator: "=")?.filter { $0 != "\"" } ?? "unknown"
+        system = String(KernelFile.value(of: "PRETTY_NAME=", in: "/etc/os-release") ?? "unknown").filter { $0 != "\"" }
         fileSystem = Self.fileSystem(of: directory)
         self.version = version
         swift = Self.swiftVersion
@@ -56,17 +56,6 @@ package struct Machine: Encodable, Sendable {
         #else
         "6.2"
         #endif
-    }
-
-    private static func value(_ name: String, in path: String, separator: Character) -> String? {
-        for line in KernelFile.text(of: path).split(separator: "\n") {
-            let parts = line.split(separator: separator, maxSplits: 1)
-            guard parts.count == 2, parts[0].filter({ $0 != "\t" }).drop(while: { $0 == " " }).hasPrefix(name) else {
-                continue
-            }
-            return String(parts[1].drop { $0 == " " })
-        }
-        return nil
     }
 
     /// The type of the innermost mount that contains `directory`.

@@ -86,7 +86,7 @@ struct ClockReport {
             let count = String(group.count)
             let own = group.origin == survey.nodeID ? "*" : " "
             lines.append(
-                Self.padded(group.kind.rawValue, 10) + " \(group.origin)\(own) "
+                group.kind.rawValue.padded(to: 11) + "\(group.origin)\(own) "
                     + String(repeating: " ", count: max(0, 10 - count.utf8.count)) + count + "  "
                     + moment(group.latest))
         }
@@ -105,10 +105,6 @@ struct ClockReport {
         guard lead > 0 else { return shown }
         let seconds = Duration.milliseconds(lead).formattedLead
         return shown + ", ahead by \(seconds)"
-    }
-
-    private static func padded(_ text: String, _ width: Int) -> String {
-        text + String(repeating: " ", count: max(0, width - text.utf8.count))
     }
 }
 

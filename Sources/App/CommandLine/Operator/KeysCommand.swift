@@ -131,10 +131,8 @@ struct KeysCommand: ParsableCommand {
     private static let incompleteStatus: Int32 = 3
 
     private static func described(_ name: String, _ abstract: String, _ discussion: String) -> CommandConfiguration {
-        CommandConfiguration(
-            commandName: name, abstract: abstract,
-            discussion: "\(discussion)\n\nExit status: 0 after success; 1 if the node refuses or does not answer; "
-                + "2 for wrong arguments; \(incompleteStatus) if a member has not answered or not followed.",
-            helpNames: CommandLineNames.help)
+        .ofOperator(
+            name, abstract, discussion, failure: "the node refuses or does not answer",
+            more: "\(incompleteStatus) if a member has not answered or not followed")
     }
 }
