@@ -156,11 +156,8 @@ let package = Package(
             exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
             name: "TransportUDP",
-            dependencies: [
-                "CSockets", "CSodium", "Keys", "Transport", "TransportKit", deques,
-                .product(name: "NIOCore", package: "swift-nio"),
-                .product(name: "NIOPosix", package: "swift-nio"),
-            ], exclude: ["DESIGN.md"], swiftSettings: strict),
+            dependencies: ["CSockets", "CSodium", "Keys", "Transport", "TransportKit", deques],
+            exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
             name: "SerfRPC",
             dependencies: [

@@ -37,6 +37,8 @@ public final class StreamConnection {
         /// How long the peer's system may leave sent bytes unacknowledged: see `StreamSocket.limitUnacknowledged`.
         /// `nil` leaves it to the system. Not for a connection whose peer may make the sender wait.
         public var unacknowledged: Duration?
+        /// From the attempt to the connection, if that is less than `handshake`.
+        package var connect: Duration?
 
         /// The defaults suit a local network.
         public init(
@@ -65,17 +67,18 @@ public final class StreamConnection {
     var followsReset = false
     /// Whether the connection was reset before any byte.
     private(set) var isResetUnheard = false
+    package private(set) var session: any ConnectionSession
 
     private let socket: StreamSocket
     private let poller: Poller
     private let limits: Limits
     private let accept: ([UInt8]) -> ExchangePipe?
-    private var session: StreamSession
-    private var writer: StreamWriter?
+    private var writer: (any FrameEncoder)?
     private var pipe: ExchangePipe?
     private var phase: Phase
     private var flow = Flow()
     private var since = ContinuousClock.now
+    private var lookTime: ContinuousClock.Instant?
     /// The progress of a connection without an exchange. With an exchange, the pipe keeps it.
     private var progress = Progress()
 
@@ -88,6 +91,10 @@ public final class StreamConnection {
         var endsAfter = false
         var isReadPaused = false
         var hasPeerEnded = false
+        /// A write has failed. It may have taken the error that the next read would give.
+        var isBroken = false
+        /// The poller reports an error again and again, so the socket leaves it until reading goes on.
+        var isParked = false
         var interest = (read: true, write: false)
 
         var unsentBytes: Int { unsent.count - position }
@@ -117,10 +124,19 @@ public final class StreamConnection {
     /// Takes over `socket`. `isConnecting`: the dialler's socket is not connected yet. `pipe`: the exchange that is
     /// dialled. For an acceptor, `accept` returns a pipe when the opening asks for an exchange, and `nil` for other
     /// openings. Throws `failed` when the poller cannot take the socket.
-    public init(
+    public convenience init(
         _ socket: StreamSocket, peer: PeerAddress, session: StreamSession, isConnecting: Bool,
         pipe: ExchangePipe? = nil,
         limits: Limits, poller: Poller, tag: UInt64, accept: @escaping ([UInt8]) -> ExchangePipe? = { _ in nil }
+    ) throws(TransportError) {
+        try self.init(
+            socket, peer: peer, speaking: session, isConnecting: isConnecting, pipe: pipe, limits: limits,
+            poller: poller, tag: tag, accept: accept)
+    }
+
+    init(
+        _ socket: StreamSocket, peer: PeerAddress, speaking session: any ConnectionSession, isConnecting: Bool,
+        pipe: ExchangePipe?, limits: Limits, poller: Poller, tag: UInt64, accept: @escaping ([UInt8]) -> ExchangePipe?
     ) throws(TransportError) {
         (self.socket, self.peer, self.session, self.pipe) = (socket, peer, session, pipe)
         (self.limits, self.poller, self.tag, self.accept) = (limits, poller, tag, accept)
@@ -128,7 +144,7 @@ public final class StreamConnection {
         flow.interest.write = isConnecting
         if let limit = limits.unacknowledged { socket.limitUnacknowledged(to: limit) }
         try poller.add(socket.descriptor, tag: tag, wantsWrite: isConnecting)
-        if !isConnecting { _ = self.session.start() }
+        if !isConnecting { _ = self.session.handle(.start) }
     }
 
     /// Whether messages can be sent.
@@ -155,7 +171,12 @@ public final class StreamConnection {
             // The user has closed the exchange in the meantime, so no answer is needed.
             if pipe?.phase == .over { return close(events) }
             phase = .handshake
-            apply(session.start(), &events)
+            apply(.start, &events)
+        }
+        if ready.hasError, flow.hasPeerEnded { return close(events) }
+        if ready.hasError, pipe?.hasRoom == false {
+            poller.remove(socket.descriptor)
+            flow.isParked = true
         }
         if ready.isReadable || ready.hasError, phase != .gone { read(&events) }
         return settle(events)
@@ -206,8 +227,9 @@ public final class StreamConnection {
     /// When the owner has to call `expire`.
     public var deadline: ContinuousClock.Instant? {
         switch phase {
-        case .connecting, .handshake: since + limits.handshake
-        case .established: lastProgress + limits.idle
+        case .connecting: since + min(limits.connect ?? limits.handshake, limits.handshake)
+        case .handshake: since + limits.handshake
+        case .established: lookTime ?? lastProgress + limits.idle
         case .farewell: since + limits.linger
         case .gone: nil
         }
@@ -216,6 +238,11 @@ public final class StreamConnection {
     /// Ends the connection if its deadline has passed. The owner must first read the bytes that have arrived.
     public func expire(at now: ContinuousClock.Instant) -> [Event] {
         guard let deadline, deadline <= now else { return [] }
+        if phase == .established, lookTime.take() != nil {
+            var events: [Event] = []
+            apply(.look, &events)
+            return settle(events)
+        }
         let error = phase == .established ? ExchangeError.closed : .noAnswer
         guard phase != .farewell else { return close([]) }
         pipe?.fail(error)
@@ -242,23 +269,23 @@ extension StreamConnection {
                 progress.noteReceiving()
                 pipe?.noteReceiving()
                 // Bytes that arrive after the farewell are read and dropped.
-                if phase != .farewell { apply(session.receive(bytes), &events) }
+                if phase != .farewell { apply(.bytes(bytes), &events) }
             case .wouldBlock: return
-            case .ended:
+            case .ended where !flow.isBroken:
                 flow.hasPeerEnded = true
-                if phase != .farewell { apply(session.receiveEnd(), &events) }
-            case .broken:
+                if phase != .farewell { apply(.end(isReset: false), &events) }
+            case .ended, .broken:
                 flow.hasPeerEnded = true
                 isResetUnheard = session.hasHeardNothing
-                if phase != .farewell { apply(session.receiveEnd(isReset: !(isResetUnheard && followsReset)), &events) }
+                if phase != .farewell { apply(.end(isReset: !(isResetUnheard && followsReset)), &events) }
                 flow.drop()
             }
         }
     }
 
-    private func apply(_ outputs: [StreamSession.Output], _ events: inout [Event]) {
+    private func apply(_ input: SessionInput, _ events: inout [Event]) {
         var messages: [[UInt8]] = []
-        for output in outputs {
+        for output in session.handle(input) {
             switch output {
             case .write(let bytes): flow.unsent += bytes
             case .established(let opening, let writer):
@@ -269,10 +296,10 @@ extension StreamConnection {
                 if pipe == nil { pipe = accept(opening) }
                 if let pipe, !pipe.open(prepare: { writer.frame($0) }) { beginFarewell() }
             case .message(let message): messages.append(message)
-            case .ended:
+            case .ended(let isWhole):
                 deliver(&messages, &events)
-                pipe?.end()
-                beginFarewell(isSaid: true)
+                pipe?.end(isWhole: isWhole)
+                if isWhole { beginFarewell(isSaid: true) }
             case .failed(let error, let refusal, let reply):
                 deliver(&messages, &events)
                 pipe?.fail(error)
@@ -282,6 +309,7 @@ extension StreamConnection {
             }
         }
         deliver(&messages, &events)
+        if lookTime == nil, let delay = session.lookDelay { lookTime = .now + delay }
     }
 
     private func deliver(_ messages: inout [[UInt8]], _ events: inout [Event]) {
@@ -335,6 +363,10 @@ extension StreamConnection {
         let wanted = (
             read: !flow.hasPeerEnded && (phase != .established || !flow.isReadPaused), write: flow.unsentBytes > 0
         )
+        if flow.isParked, wanted.read {
+            guard (try? poller.add(socket.descriptor, tag: tag)) != nil else { return close(events) }
+            (flow.isParked, flow.interest) = (false, (true, false))
+        }
         if wanted != flow.interest {
             flow.interest = wanted
             poller.change(socket.descriptor, tag: tag, wantsRead: wanted.read, wantsWrite: wanted.write)
@@ -355,6 +387,7 @@ extension StreamConnection {
         case .ended, .broken:
             // The next read gives the error, after the bytes that arrived before it.
             flow.drop()
+            flow.isBroken = true
             return false
         }
     }

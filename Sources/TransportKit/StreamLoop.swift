@@ -48,8 +48,7 @@ public final class StreamLoop<Purpose> {
     private static var maxResetting: Int { 256 }
 
     private let wire: StreamProtocol
-    private let cluster: ClusterName
-    private let key: Subkey?
+    private let makeSession: (StreamSession.Role) -> any ConnectionSession
     private let wakeup: Wakeup
     private let events: EventSink
     private let poller: Poller
@@ -72,15 +71,27 @@ public final class StreamLoop<Purpose> {
     /// Above the limit a peer is told so, and the refusal is reported to `events`. A connection counts once its
     /// handshake is done; until then it has a separate place (`Places`). Throws `failed` when the system is out of
     /// descriptors.
-    public init(
+    public convenience init(
         _ listener: StreamSocket, protocol wire: StreamProtocol, cluster: ClusterName, key: Subkey?, wakeup: Wakeup,
         events: EventSink, maxAccepted: Int, accepted: Purpose, limits: StreamConnection.Limits = .init(),
         makePipe: @escaping ([UInt8]) -> ExchangePipe?
     ) throws(TransportError) {
-        (self.wire, self.cluster, self.key, self.wakeup, self.events) = (wire, cluster, key, wakeup, events)
-        poller = try Poller()
         let places = Places<UInt64>(
             maxHandshakes: Self.maxHandshakes, maxMembers: maxAccepted, maxMembersPerSite: maxAccepted)
+        try self.init(
+            listener, protocol: wire, wakeup: wakeup, events: events, places: places, accepted: accepted,
+            limits: limits,
+            makeSession: { StreamSession(role: $0, protocol: wire, cluster: cluster, key: key) }, makePipe: makePipe)
+    }
+
+    package init(
+        _ listener: StreamSocket, protocol wire: StreamProtocol, wakeup: Wakeup, events: EventSink,
+        places: Places<UInt64>, accepted: Purpose, limits: StreamConnection.Limits,
+        makeSession: @escaping (StreamSession.Role) -> any ConnectionSession,
+        makePipe: @escaping ([UInt8]) -> ExchangePipe?
+    ) throws(TransportError) {
+        (self.wire, self.makeSession, self.wakeup, self.events) = (wire, makeSession, wakeup, events)
+        poller = try Poller()
         acceptor = Acceptor(listener: listener, purpose: accepted, limits: limits, makePipe: makePipe, places: places)
         try poller.add(listener.descriptor, tag: Self.listenerTag)
         try poller.add(wakeup.descriptor, tag: Self.wakeupTag)
@@ -119,6 +130,8 @@ public final class StreamLoop<Purpose> {
     /// The connection with this tag; `nil` when it is gone.
     public subscript(tag: UInt64) -> StreamConnection? { table.entries[tag]?.connection }
 
+    package var count: Int { table.entries.count }
+
     /// Changes the purpose of the connection.
     public func set(_ purpose: Purpose, of tag: UInt64) { table.entries[tag]?.purpose = purpose }
 
@@ -129,8 +142,16 @@ public final class StreamLoop<Purpose> {
         _ peer: PeerAddress, from source: PeerAddress, opening: [UInt8], for purpose: Purpose,
         pipe: ExchangePipe? = nil, limits: StreamConnection.Limits
     ) throws(ExchangeError) -> UInt64 {
+        let session = makeSession(.dialler(opening: opening))
+        return try dial(peer, from: source, session: session, for: purpose, pipe: pipe, limits: limits)
+    }
+
+    package func dial(
+        _ peer: PeerAddress, from source: PeerAddress?, session: any ConnectionSession, for purpose: Purpose,
+        pipe: ExchangePipe?, limits: StreamConnection.Limits
+    ) throws(ExchangeError) -> UInt64 {
         let socket = try StreamSocket.connect(to: peer, from: source)
-        guard let tag = add(socket, peer, .dialler(opening: opening), purpose, pipe, limits) else { throw .busy }
+        guard let tag = add(socket, peer, dialling: session, purpose, pipe, limits) else { throw .busy }
         self[tag]?.followsReset = table.resetting.remove(peer) != nil
         return tag
     }
@@ -159,6 +180,10 @@ public final class StreamLoop<Purpose> {
         }
         if events.isEmpty { return [] }
         return [News(tag: tag, connection: connection, purpose: entry.purpose, events: events)]
+    }
+
+    package func actOnAll(_ body: (StreamConnection) -> [StreamConnection.Event]) -> [News] {
+        Array(table.entries.keys).flatMap { act(on: $0, body) }
     }
 
     /// Stops accepting and ends every connection. Unsent bytes are still sent, but an exchange that its user has not
@@ -205,7 +230,7 @@ public final class StreamLoop<Purpose> {
         }
         let descriptor = socket.descriptor
         // If the poller has no room, the socket is closed.
-        guard let tag = add(socket, peer, .acceptor, acceptor.purpose, nil, acceptor.limits) else { return [] }
+        guard let tag = add(socket, peer, dialling: nil, acceptor.purpose, nil, acceptor.limits) else { return [] }
         let isTight = Descriptors.isTight(newest: descriptor)
         if isTight { events.refusedForDescriptors() }
         return acceptor.places.add(tag, from: peer.host, isTight: isTight).flatMap { act(on: $0) { $0.abort() } }
@@ -213,14 +238,14 @@ public final class StreamLoop<Purpose> {
 
     /// `nil` when the system has no memory for the connection.
     private func add(
-        _ socket: StreamSocket, _ peer: PeerAddress, _ role: StreamSession.Role, _ purpose: Purpose,
+        _ socket: StreamSocket, _ peer: PeerAddress, dialling session: (any ConnectionSession)?, _ purpose: Purpose,
         _ pipe: ExchangePipe?, _ limits: StreamConnection.Limits
     ) -> UInt64? {
         table.lastTag += 1
-        let (tag, isAccepted) = (table.lastTag, role == .acceptor)
-        let session = StreamSession(role: role, protocol: wire, cluster: cluster, key: key)
+        let (tag, isAccepted) = (table.lastTag, session == nil)
         let connection = try? StreamConnection(
-            socket, peer: peer, session: session, isConnecting: !isAccepted, pipe: pipe, limits: limits,
+            socket, peer: peer, speaking: session ?? makeSession(.acceptor), isConnecting: !isAccepted, pipe: pipe,
+            limits: limits,
             poller: poller, tag: tag, accept: acceptor.makePipe)
         guard let connection else { return nil }
         table.entries[tag] = Entry(connection: connection, isAccepted: isAccepted, purpose: purpose)

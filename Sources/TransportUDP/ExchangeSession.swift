@@ -88,6 +88,8 @@ struct ExchangeSession {
         }
     }
 
+    var isEncryptedStream: Bool { if case .encrypted = stream { true } else { false } }
+
     /// Must be called once, when the connection is established.
     mutating func start() -> [Output] {
         let labelling: [Output] = label.header.isEmpty ? [] : [.write(label.header)]

@@ -1,7 +1,7 @@
 import TransportKit
 
 /// Encodes the messages of one direction of an established exchange.
-enum FrameWriter: Sendable {
+enum FrameWriter: FrameEncoder {
     /// A membership exchange in clear: memberlist's messages need no frame, and the stream has no end mark.
     case bare
     /// A membership exchange with a foreign agent that has a key. It has no end mark either.

@@ -33,8 +33,8 @@ package final class UDPTransport: Transport {
         port = try DatagramPort(
             descriptor: sockets.takeDatagram(), bound: sockets.address, configuration: configuration, inlets: inlets,
             directory: directory)
-        hub = ExchangeHub(
-            listener: sockets.takeStream(), configuration: configuration, inlets: inlets, directory: directory)
+        hub = try ExchangeHub(
+            listener: sockets.listener, configuration: configuration, inlets: inlets, directory: directory)
     }
 
     /// Binds UDP and TCP on one port and listens. No messages move before `run`; connections wait in the system's

@@ -47,7 +47,7 @@ struct ImportTests {
         ],
         "TransportInMemory": ["Foundation", "Transport", "TransportKit"],
         "TransportUDP": [
-            "CSockets", "CSodium", "DequeModule", "Foundation", "Glibc", "Keys", "NIOCore", "NIOPosix", "Transport",
+            "CSockets", "CSodium", "DequeModule", "Foundation", "Glibc", "Keys", "Transport",
             "TransportKit",
         ],
         "TransportZMQ": [
