@@ -55,16 +55,7 @@ package final class SteppedStore {
 
     /// Answers a question of a walk that changes nothing. The others are requests of their own.
     package func answer(_ question: WalkQuestion) throws(StoreError) -> WalkAnswer {
-        switch question {
-        case .merge, .adopt, .collect: preconditionFailure("a change was asked of a reader")
-        case .topSums: .topSums(opened.rows.shared.topSums)
-        case .bucketSums(let tops): .bucketSums(opened.rows.bucketSums(tops: tops))
-        case .digests(let buckets, let limit): .digests(try opened.rows.digests(buckets, limit, reader))
-        case .compare(let theirs, let limit): .compare(try opened.rows.compare(theirs, limit, reader))
-        case .rows(let wants, let limit): .rows(try opened.rows.rows(wants, limit, reader))
-        case .rest(let places, let limit): .rest(try opened.rows.rows(at: places, limit, reader))
-        case .page(let after, let maxBytes): .page(try reader.page(after: after, maxBytes: maxBytes))
-        }
+        try opened.rows.answer(question, reader)
     }
 
     /// The first fault that SQLite finds in the database (https://sqlite.org/pragma.html#pragma_integrity_check);

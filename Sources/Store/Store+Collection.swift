@@ -4,7 +4,7 @@ extension Store {
     /// Roster and floor, and the number of tombstones. Read from memory.
     package var collection: (state: CollectionState, tombstoneCount: Int) { rows.shared.collection }
 
-    /// See `ReplicaStore`.
+    /// Carries out the request in one transaction.
     package func collect(_ request: CollectionRequest) async throws(StoreError) -> CollectionAnswer {
         try await write { (core) throws(StoreError) in try core.rows.collect(request) }
     }

@@ -21,9 +21,6 @@ extension Store {
         } catch {
             throw .cannotOpen(path: opened.path, reason: error.description)
         }
-        return Store(
-            path: opened.path, files: configuration.files, nodeID: opened.nodeID, streamStart: opened.streamStart,
-            committed: opened.committed, rows: opened.rows, writer: writer, readers: pool,
-            wallClock: configuration.wallClock)
+        return Store(opened, configuration, writer: writer, readers: pool)
     }
 }

@@ -10,45 +10,25 @@ extension Store {
         return try result.get()
     }
 
-    /// See `ReplicaStore`. Writes wait meanwhile, readers do not.
+    /// See `WalkQuestion.adopt`. Writes wait meanwhile, for a second per million rows. Readers do not.
     package func adopt(_ cluster: ClusterIdentity) async throws(StoreError) {
         try await write { (core) throws(StoreError) in try core.adopt(cluster) }
     }
 
-    /// See `ReplicaStore`. Answered from memory.
-    package func topSums() -> TopSums { rows.shared.topSums }
-
-    /// See `ReplicaStore`. Answered from memory.
-    package func bucketSums(tops: [UInt8]) -> [[UInt64]] { rows.bucketSums(tops: tops) }
-
-    /// See `ReplicaStore`. Reads on the reader threads, as do the functions below.
-    package func digests(buckets: [UInt16], limit: WalkLimit) async throws(StoreError) -> [BucketDigests] {
-        let rows = rows
-        return try await readers.read(.walk) { (reader) throws(StoreError) in try rows.digests(buckets, limit, reader) }
-    }
-
-    /// See `ReplicaStore`.
-    package func compare(_ theirs: [BucketDigests], limit: WalkLimit) async throws(StoreError) -> Comparison {
-        let rows = rows
-        return try await readers.read(.walk) { (reader) throws(StoreError) in try rows.compare(theirs, limit, reader) }
-    }
-
-    /// See `ReplicaStore`.
-    package func rows(_ wants: [BucketWant], limit: WalkLimit) async throws(StoreError) -> RowBatch {
-        let rows = rows
-        return try await readers.read(.walk) { (reader) throws(StoreError) in try rows.rows(wants, limit, reader) }
-    }
-
-    /// See `ReplicaStore`.
-    package func rows(at places: [RowPlace], limit: WalkLimit) async throws(StoreError) -> RowBatch {
-        let rows = rows
-        return try await readers.read(.walk) { (reader) throws(StoreError) in try rows.rows(at: places, limit, reader) }
-    }
-
-    /// See `ReplicaStore`.
-    package func page(after: ByteString?, maxBytes: Int) async throws(StoreError) -> RowPage {
-        try await readers.read(.walk) { (reader) throws(StoreError) in
-            try reader.page(after: after, maxBytes: maxBytes)
+    /// Sums come from memory, and rows from the readers' threads.
+    package func answer(_ question: WalkQuestion) async throws(StoreError) -> WalkAnswer {
+        switch question {
+        case .merge(let rows, let floor): return .merge(try await merge(rows, from: floor))
+        case .collect(let request): return .collect(try await collect(request))
+        case .adopt(let cluster):
+            try await adopt(cluster)
+            return .adopted
+        case .topSums: return .topSums(rows.shared.topSums)
+        case .bucketSums(let tops): return .bucketSums(rows.bucketSums(tops: tops))
+        case .digests, .compare, .rows, .rest, .page:
+            return try await readers.read(.walk) { [rows] (reader) throws(StoreError) in
+                try rows.answer(question, reader)
+            }
         }
     }
 }

@@ -6,7 +6,7 @@ package import Transport
 ///
 /// One thread writes, and shares each commit among all waiting requests. Other threads read, and never wait for the
 /// writer. A write is carried out even if its task is cancelled. It is stamped with the time of its arrival.
-package final class Store: ReplicaStore, Sendable {
+package final class Store: Sendable {
     /// The random id of this database, which it has from the beginning. It is the origin in all stamps of this node.
     package let nodeID: NodeID
     /// The number of this start. It is greater at each start of this database.
@@ -23,17 +23,10 @@ package final class Store: ReplicaStore, Sendable {
     let writer: Writer
     let readers: ReaderPool
 
-    init(
-        path: String, files: any FileSystem, nodeID: NodeID, streamStart: UInt64, committed: BatchQueue<EncodedRow>,
-        rows: IndexedRows, writer: Writer, readers: ReaderPool, wallClock: @escaping @Sendable () -> WallReading
-    ) {
-        self.wallClock = wallClock
-        self.path = path
-        self.files = files
-        self.nodeID = nodeID
-        self.streamStart = streamStart
-        self.committed = committed
-        self.rows = rows
+    init(_ opened: OpenedStore, _ configuration: StoreConfiguration, writer: Writer, readers: ReaderPool) {
+        (path, nodeID, streamStart) = (opened.path, opened.nodeID, opened.streamStart)
+        (committed, rows) = (opened.committed, opened.rows)
+        (files, wallClock) = (configuration.files, configuration.wallClock)
         self.writer = writer
         self.readers = readers
     }
@@ -139,9 +132,6 @@ package final class Store: ReplicaStore, Sendable {
     /// date; as of the last write. They are hidden and not replicated. Repair them with `sqlite3` before the next
     /// start, which refuses them.
     package var spoiltCount: Int { rows.shared.spoiltCount }
-
-    /// Counts of the writer since the start.
-    package var commitStatistics: CommitStatistics { rows.shared.commitStatistics }
 
     /// Local writes and merges that wait for the writer now. Read from memory.
     package var waitingWriteCount: Int { writer.queue.waitingCount }

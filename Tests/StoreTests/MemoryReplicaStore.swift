@@ -45,27 +45,7 @@ final class MemoryReplicaStore: ReplicaStore, @unchecked Sendable {
         lock.withLock { replica.merge(rows, from: floor, at: wallClock()) }
     }
 
-    func collect(_ request: CollectionRequest) -> CollectionAnswer {
-        lock.withLock { replica.collect(request, at: wallClock()) }
-    }
-    func adopt(_ cluster: ClusterIdentity) { lock.withLock { replica.adopt(cluster) } }
-    func topSums() -> TopSums { lock.withLock { replica.topSums } }
-    func bucketSums(tops: [UInt8]) -> [[UInt64]] { lock.withLock { replica.bucketSums(tops: tops) } }
-    func digests(buckets: [UInt16], limit: WalkLimit) -> [BucketDigests] {
-        lock.withLock { replica.digests(buckets: buckets, limit: limit) }
-    }
-    func compare(_ theirs: [BucketDigests], limit: WalkLimit) -> Comparison {
-        lock.withLock { replica.compare(theirs, limit: limit) }
-    }
-    func rows(_ wants: [BucketWant], limit: WalkLimit) -> RowBatch {
-        lock.withLock { replica.rows(wants, limit: limit) }
-    }
-    func rows(at places: [RowPlace], limit: WalkLimit) -> RowBatch {
-        lock.withLock { replica.rows(at: places, limit: limit) }
-    }
-    func page(after: ByteString?, maxBytes: Int) -> RowPage {
-        lock.withLock { replica.page(after: after, maxBytes: maxBytes) }
-    }
+    func answer(_ question: WalkQuestion) -> WalkAnswer { lock.withLock { replica.answer(question, at: wallClock()) } }
 
     private func write(_ body: (inout MemoryReplica, WallReading) -> EncodedRow?) -> Bool {
         lock.withLock {
@@ -74,9 +54,4 @@ final class MemoryReplicaStore: ReplicaStore, @unchecked Sendable {
             return true
         }
     }
-}
-
-extension ReplicaStore {
-    /// Merges rows that came by broadcast.
-    func merge(_ rows: [EncodedRow]) async throws -> MergeOutcome { try await merge(rows, from: Floor()) }
 }

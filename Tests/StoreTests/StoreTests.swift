@@ -94,19 +94,22 @@ struct StoreTests {
         #expect(done == 1)
     }
 
-    @Test("The store reports each commit that changed a row, and tells waiting writes and file sizes")
-    func commitReports() async throws {
-        let reports = BatchQueue<CommitReport>(maxCount: 100)
+    private func reportingStore() throws -> (Store, BatchQueue<CommitReport>) {
+        let reports = BatchQueue<CommitReport>(maxCount: 100_000)
         var configuration = StoreConfiguration.test(directory.file("reports.db"), clock: clock)
         configuration.onCommit = { reports.append([$0]) }
-        let store = try Store.open(configuration)
+        return (try Store.open(configuration), reports)
+    }
+
+    @Test("The store reports each commit that changed a row, and tells waiting writes and file sizes")
+    func commitReports() async throws {
+        let (store, reports) = try reportingStore()
         _ = try await store.created("a", "milk")
         _ = try await store.update(.externID("a"), text: "bread")
         #expect(try await !store.create(externID: "a", text: "again").isNew)
         let told = reports.takeNow()
         #expect(told.map(\.rowCount) == [1, 1])
         #expect(told.allSatisfy { $0.duration > .zero && $0.duration < .seconds(60) })
-        #expect(store.commitStatistics.commitCount == 2 && store.commitStatistics.rowCount == 2)
         #expect(store.waitingWriteCount == 0)
         let (database, log) = store.fileSizes()
         #expect(database >= 4_096 && log > 0)
@@ -241,6 +244,7 @@ struct StoreTests {
 
     @Test("Concurrent writes share commits, and one that fails does not fail the others")
     func groupCommit() async throws {
+        let (store, reports) = try reportingStore()
         let tasks = 64
         let outcomes = try await withThrowingTaskGroup(of: [CreateOutcome].self) { group in
             for task in 0..<tasks {
@@ -258,23 +262,26 @@ struct StoreTests {
         }
         #expect(outcomes.count { $0.isNew } == 20 + tasks * 20)
         #expect(store.todoCount == 20 + tasks * 20)
-        let statistics = store.commitStatistics
-        #expect(statistics.rowCount == store.todoCount)
-        #expect(statistics.commitCount < statistics.rowCount / 2, "\(statistics)")
-        #expect(statistics.largestBatch > 1)
-        #expect(store.committed.takeNow().count == statistics.rowCount)
+        let counts = reports.takeNow().map(\.rowCount)
+        #expect(counts.reduce(0, +) == store.todoCount)
+        #expect(counts.count < store.todoCount / 2, "\(counts)")
+        #expect(store.committed.takeNow().count == store.todoCount)
+        await store.close()
     }
 
     @Test("A merge of 20,000 rows is split, and each part takes local writes along")
     func bulkMerge() async throws {
+        let (store, reports) = try reportingStore()
         // The writer may finish a merge while this task gets no processor. Such a try shows nothing.
         var createdDuring = 0
-        for attempt in 0..<5 where createdDuring <= 1 { createdDuring = try await createDuringMerge(attempt) }
+        for attempt in 0..<5 where createdDuring <= 1 { createdDuring = try await createDuringMerge(attempt, store) }
         #expect(createdDuring > 1)
+        #expect(reports.takeNow().allSatisfy { $0.rowCount <= 3_100 })
+        await store.close()
     }
 
     /// Returns the number of todos that were created, one at a time, until most rows of a merge were stored.
-    private func createDuringMerge(_ attempt: Int) async throws -> Int {
+    private func createDuringMerge(_ attempt: Int, _ store: Store) async throws -> Int {
         let rows = (0..<20_000).map { number in
             Row.created(
                 key: ByteString("bulk \(attempt) \(number)"), text: "text", atMilliseconds: clock.milliseconds,
@@ -290,7 +297,6 @@ struct StoreTests {
         }
         #expect(try await merge.isNews.allSatisfy { $0 })
         #expect(store.todoCount == before + 20_000 + createdDuring)
-        #expect(store.commitStatistics.largestBatch <= 3_100)
         #expect(try await allRows(of: store, maxBytes: 64 << 10).count == before + 20_000 + createdDuring)
         #expect(try await store.merge(rows).isNews.allSatisfy { !$0 })
         return createdDuring

@@ -52,7 +52,8 @@ extension WalkMessage {
         case 5:
             var wants: [BucketWant] = []
             while !reader.isAtEnd {
-                let (bucket, count) = try readBucketHeader(&reader, entryBytes: 8)
+                let (bucket, count) = (try reader.integer(UInt16.self), Int(try reader.integer(UInt32.self)))
+                guard count <= reader.remaining / 8 else { throw Failure.malformed }
                 var hashes: [UInt64] = []
                 hashes.reserveCapacity(count)
                 for _ in 0..<count { hashes.append(try reader.integer()) }
@@ -137,16 +138,5 @@ extension WalkMessage {
         let count = Int(number & ~partFlag)
         guard count <= reader.remaining / 16 else { throw Failure.malformed }
         return (bucket, count, span)
-    }
-
-    /// A bucket and the number of entries that follow. The number is checked against the remaining
-    /// bytes before memory is reserved.
-    private static func readBucketHeader(
-        _ reader: inout ByteReader, entryBytes: Int
-    ) throws -> (bucket: UInt16, count: Int) {
-        let bucket = try reader.integer(UInt16.self)
-        let count = Int(try reader.integer(UInt32.self))
-        guard count <= reader.remaining / entryBytes else { throw Failure.malformed }
-        return (bucket, count)
     }
 }

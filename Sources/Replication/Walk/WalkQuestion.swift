@@ -1,16 +1,25 @@
-/// What a walk asks the store of its node. A walk is without I/O, so the calls of `ReplicaStore` are data here. The
-/// driver of the walk makes the call (`ReplicaStore.answer` in `Store`).
+/// What replication asks of the rows of one node. A walk is without I/O, so its driver puts the question to the store.
+/// `Store` answers with SQLite, the simulator's model from memory. Both pass the same tests.
+///
+/// The first three change the store, and are durable before the answer.
 package enum WalkQuestion: Hashable, Sendable {
-    /// Rows, and the floor of their sender.
+    /// Rows, and the floor of their sender: see `Fence.trust(in:)`. After a failure some rows may be merged.
     case merge([EncodedRow], from: Floor)
     case collect(CollectionRequest)
+    /// Take over this identity if the store's own gives way to it. With another key all rows are hashed anew.
     case adopt(ClusterIdentity)
     case topSums
+    /// The 256 bucket sums below each of these tops.
     case bucketSums(tops: [UInt8])
+    /// This question and the next two are answered for the first few buckets: at least one, and as many as the limit allows.
     case digests(buckets: [UInt16], WalkLimit)
+    /// How the rows here differ from a peer's digests.
     case compare([BucketDigests], WalkLimit)
+    /// The rows that a peer wants, without those that are gone.
     case rows([BucketWant], WalkLimit)
+    /// The first of the rows that did not fit into an earlier answer, at least one, without those that have gone or moved.
     case rest([RowPlace], WalkLimit)
+    /// Rows of one moment in key order, tombstones among them: at least one row, and no more than `maxBytes` otherwise.
     case page(after: ByteString?, maxBytes: Int)
 }
 

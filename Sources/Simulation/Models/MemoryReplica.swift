@@ -1,7 +1,7 @@
 package import Replication
 package import Transport
 
-/// The rows of one node in memory, with the answers of a `ReplicaStore` in their simplest form. Tests compare the real
+/// The rows of one node in memory, with the answers of a store in their simplest form. Tests compare the real
 /// store with it, and simulated nodes use it as their database.
 package struct MemoryReplica: Replica, Sendable {
     /// The node that its writes are stamped with.

@@ -73,9 +73,7 @@ final class ReaderPool: @unchecked Sendable {
 
     /// Fails the reads of walks if the long jobs stand still. Call this once in each `StallWatch.interval`.
     func watch() {
-        condition.lock()
-        let givenUp = stall.look(hasWork: longJobsRunning + longJobs.count > 0)
-        condition.unlock()
+        let givenUp = condition.withLock { stall.look(hasWork: longJobsRunning + longJobs.count > 0) }
         for giveUp in givenUp { giveUp() }
     }
 
@@ -110,9 +108,7 @@ final class ReaderPool: @unchecked Sendable {
             longJobs.append(
                 { [self] reader in
                     job(reader)
-                    condition.lock()
-                    stall.noteAnswer(number)
-                    condition.unlock()
+                    condition.withLock { stall.noteAnswer(number) }
                 }, isList: false)
         }
         wakes = waitingThreads > 0 && (lane == .short || longJobsRunning < maxLongJobsRunning)

@@ -8,27 +8,24 @@ struct IndexedRows: Sendable {
         shared.read { index, _ in tops.map { index.tree.bucketSums(top: $0) } }
     }
 
-    func digests(
-        _ numbers: [UInt16], _ limit: WalkLimit, _ reader: Reader
-    ) throws(StoreError) -> [BucketDigests] {
-        let (buckets, hasher) = buckets(numbers, limit)
-        return try reader.digests(buckets, limit, hasher)
-    }
-
-    func compare(
-        _ theirs: [BucketDigests], _ limit: WalkLimit, _ reader: Reader
-    ) throws(StoreError) -> Comparison {
-        let (buckets, hasher) = buckets(theirs.map(\.bucket), limit)
-        return try reader.compare(theirs, buckets, limit, hasher)
-    }
-
-    func rows(_ wants: [BucketWant], _ limit: WalkLimit, _ reader: Reader) throws(StoreError) -> RowBatch {
-        let (buckets, hasher) = buckets(wants.map(\.bucket), limit)
-        return try reader.rows(wants, buckets, limit, hasher)
-    }
-
-    func rows(at places: [RowPlace], _ limit: WalkLimit, _ reader: Reader) throws(StoreError) -> RowBatch {
-        try reader.rows(at: places, limit, shared.cluster.hasher)
+    /// For the questions that change nothing.
+    func answer(_ question: WalkQuestion, _ reader: Reader) throws(StoreError) -> WalkAnswer {
+        switch question {
+        case .merge, .adopt, .collect: preconditionFailure("a change was asked of a reader")
+        case .topSums: return .topSums(shared.topSums)
+        case .bucketSums(let tops): return .bucketSums(bucketSums(tops: tops))
+        case .digests(let numbers, let limit):
+            let (buckets, hasher) = buckets(numbers, limit)
+            return .digests(try reader.digests(buckets, limit, hasher))
+        case .compare(let theirs, let limit):
+            let (buckets, hasher) = buckets(theirs.map(\.bucket), limit)
+            return .compare(try reader.compare(theirs, buckets, limit, hasher))
+        case .rows(let wants, let limit):
+            let (buckets, hasher) = buckets(wants.map(\.bucket), limit)
+            return .rows(try reader.rows(wants, buckets, limit, hasher))
+        case .rest(let places, let limit): return .rest(try reader.rows(at: places, limit, shared.cluster.hasher))
+        case .page(let after, let maxBytes): return .page(try reader.page(after: after, maxBytes: maxBytes))
+        }
     }
 
     /// The first few of these buckets: at least one, and further ones until they hold `maxRows` rows together.

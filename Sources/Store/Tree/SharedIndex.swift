@@ -8,7 +8,6 @@ final class SharedIndex: @unchecked Sendable {
     private let lock = NSLock()
     private var index: TreeIndex
     private var ownCluster: ClusterIdentity
-    private var statistics = CommitStatistics()
     private var changes: OutsideChanges
     private var spoilt = 0
     /// The damage in `changes` at the opening, and as of the last reading of all rows.
@@ -43,7 +42,6 @@ final class SharedIndex: @unchecked Sendable {
         }
     }
 
-    var commitStatistics: CommitStatistics { lock.withLock { statistics } }
     var outsideChanges: OutsideChanges { lock.withLock { changes } }
     var damageCount: Int { lock.withLock { damage.last - damage.first } }
     var spoiltCount: Int { lock.withLock { spoilt } }
@@ -55,11 +53,7 @@ final class SharedIndex: @unchecked Sendable {
         lock.withLock {
             self.fence = fence
             rescued = rescuedCount ?? rescued
-            guard !changes.isEmpty else { return }
             for change in changes { index.apply(change) }
-            statistics.commitCount += 1
-            statistics.rowCount += changes.count
-            statistics.largestBatch = max(statistics.largestBatch, changes.count)
         }
     }
 

@@ -93,25 +93,15 @@ final class WriteQueue: @unchecked Sendable {
     }
 
     /// Number of waiting requests. A merge counts as one.
-    var waitingCount: Int {
-        condition.lock()
-        defer { condition.unlock() }
-        return locals.count + merges.count
-    }
+    var waitingCount: Int { condition.withLock { locals.count + merges.count } }
 
     /// The arrival of the oldest write of a client that is not finished.
     var oldestArrival: Int64? {
-        condition.lock()
-        defer { condition.unlock() }
-        return ((taken ?? []).compactMap(\.arrival) + locals.compactMap(\.arrival)).min()
+        condition.withLock { ((taken ?? []).compactMap(\.arrival) + locals.compactMap(\.arrival)).min() }
     }
 
     /// See `Store.diskFault`.
-    var diskFault: DiskFault? {
-        condition.lock()
-        defer { condition.unlock() }
-        return stall.isStalled ? .hanging : vitals.failure.value
-    }
+    var diskFault: DiskFault? { condition.withLock { stall.isStalled ? .hanging : vitals.failure.value } }
 
     /// Looks whether the writer stands still: see `StallWatch`. If so, all waiting requests fail, and further ones fail
     /// at once. The writes of clients and the merges that the writer has taken fail too, though they may still be
