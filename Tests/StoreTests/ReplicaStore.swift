@@ -28,7 +28,9 @@ extension ReplicaStore {
     }
 
     func digests(buckets: [UInt16], limit: WalkLimit) async throws -> [BucketDigests] {
-        guard case .digests(let value) = try await answer(.digests(buckets: buckets, limit)) else { throw Self.otherAnswer }
+        guard case .digests(let value) = try await answer(.digests(buckets: buckets, limit)) else {
+            throw Self.otherAnswer
+        }
         return value
     }
 
@@ -48,7 +50,9 @@ extension ReplicaStore {
     }
 
     func page(after: ByteString?, maxBytes: Int) async throws -> RowPage {
-        guard case .page(let value) = try await answer(.page(after: after, maxBytes: maxBytes)) else { throw Self.otherAnswer }
+        guard case .page(let value) = try await answer(.page(after: after, maxBytes: maxBytes)) else {
+            throw Self.otherAnswer
+        }
         return value
     }
 }

@@ -31,9 +31,6 @@ package struct BackupLabel: Hashable, Sendable {
         try connection.execute(
             "CREATE TABLE acs_backup (fingerprint TEXT NOT NULL, made_at INTEGER NOT NULL, doubt TEXT)")
         let insert = try Statement("INSERT INTO acs_backup VALUES (?1, ?2, ?3)", on: connection)
-        try insert.bind(fingerprint, at: 1)
-        try insert.bind(madeAtMilliseconds, at: 2)
-        if let doubt { try insert.bind(doubt, at: 3) }
-        try insert.run()
+        try insert.run(fingerprint, madeAtMilliseconds, doubt)
     }
 }

@@ -72,7 +72,7 @@ package struct FileCheck: Sendable {
     /// Hands over the todos of the file, some at a time, in the order of their keys' bytes.
     package func todos(_ take: ([Todo]) throws -> Void) throws {
         let connection = try Self.open(path)
-        let select = try Statement(RowColumns.values + " ORDER BY extern_id", on: connection)
+        let select = try Statement(RowTable.valuesInKeyOrder, on: connection)
         var todos: [Todo] = []
         while try select.step() {
             if let todo = select.todo() { todos.append(todo) }
@@ -137,7 +137,7 @@ extension FileCheck.Rows {
                 }
             }
         }
-        foreignCount += Int(try connection.integer("SELECT count(*) FROM removals"))
+        foreignCount += Int(try connection.integer("SELECT count(*) FROM (\(RowTable.removalTimes))"))
         if hasher != nil { fingerprint = tree.summary.fingerprint }
     }
 }

@@ -29,9 +29,7 @@ package enum IdentityChange: Sendable {
         try connection.transaction { () throws(StoreError) in
             _ = try Schema.migrate(connection, path: path) { nodeID }
             try BackupLabel.remove(connection)
-            let update = try Statement("UPDATE node SET node_id = ?1", on: connection)
-            try update.bind(nodeID.rawValue, at: 1)
-            try update.run()
+            try Statement("UPDATE node SET node_id = ?1", on: connection).run(nodeID.rawValue)
             switch self {
             case .adopt: break
             case .detach:

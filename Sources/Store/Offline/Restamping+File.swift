@@ -40,9 +40,7 @@ extension Restamping {
         let label = try BackupLabel.read(connection)
         // The new fingerprint must not vouch for damage.
         if label != nil, let fault = try FileCheck(path).faults.first { throw .corrupt(path: path, reason: fault) }
-        let copy = try Statement("VACUUM INTO ?1", on: connection)
-        try copy.bind(copyPath, at: 1)
-        try copy.run()
+        try Statement("VACUUM INTO ?1", on: connection).run(copyPath)
         try FileOwner.inherit(copyPath)
         try SystemFiles().sync(copyPath)
         try connection.execute("PRAGMA synchronous = FULL")
@@ -50,17 +48,14 @@ extension Restamping {
             _ = try Schema.migrate(connection, path: path) {
                 preconditionFailure("a file without a node was taken for a node's")
             }
-            let rows = try RestampedRows(on: connection, self)
-            let references = try rows.references(connection)
-            for reference in references { try rows.restamp(reference) }
-            try rows.restampRemovals(connection)
+            let count = try restampRows(connection)
             try SavedTree.clear(connection)
             try CollectionRecord.change(connection) { $0.moveTimes(time) }
             let bound = HybridTime(
                 rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
             try ClockBound(bound, on: connection).store(time(bound))
             try branchCluster(connection, path: path, label: label)
-            return references.count
+            return count
         }
     }
 
@@ -76,63 +71,29 @@ extension Restamping {
         try BackupLabel.remove(connection)
         try label.write(connection)
     }
-}
 
-/// Restamps the rows of a file, within the caller's transaction.
-private final class RestampedRows {
-    private let restamping: Restamping
-    private let table: RowTable
-    private let lookup: RowLookup
-
-    init(on connection: borrowing Connection, _ restamping: Restamping) throws(StoreError) {
-        self.restamping = restamping
-        table = try RowTable(on: connection)
-        lookup = try RowLookup(on: connection)
-    }
-
-    /// The references of rows with stamps that change.
-    func references(_ connection: borrowing Connection) throws(StoreError) -> [RowReference] {
-        let times = "presence_time, coalesce(text_time, 0), coalesce(completed_time, 0)"
-        let rows = try Statement(
-            "SELECT id, \(times), 0 FROM stamps UNION ALL SELECT id, \(times), 1 FROM tombstones", on: connection)
-        var references: [RowReference] = []
-        while try rows.step() {
-            if (Int32(1)...3).contains(where: { restamping.moves(HybridTime(rawValue: rows.unsigned($0))) }) {
-                references.append(RowReference(rows.isTrue(4) ? .tombstones : .todos, rows.integer(0)))
-            }
-        }
-        return references
-    }
-
-    /// Moves the times of removals. The next start gives the deletes of other programs stamps after these.
-    func restampRemovals(_ connection: borrowing Connection) throws(StoreError) {
-        let columns = ["presence_time", "text_time", "completed_time"]
-        for column in columns {
-            let removals = try Statement(
-                "SELECT id, \(column) FROM removals WHERE \(column) IS NOT NULL ORDER BY id", on: connection)
-            var moved: [(id: Int64, time: HybridTime)] = []
-            while try removals.step() {
-                moved.append((removals.integer(0), restamping.time(HybridTime(rawValue: removals.unsigned(1)))))
-            }
-            let update = try Statement("UPDATE removals SET \(column) = ?2 WHERE id = ?1", on: connection)
-            for removal in moved {
-                try update.bind(removal.id, at: 1)
-                try update.bind(removal.time.rawValue, at: 2)
-                try update.run()
-            }
-        }
-    }
-
+    /// Returns the number of rows with stamps that change.
+    ///
     /// A row that was edited by another program, or is damaged, keeps its checksum, so that the next start still finds
-    /// it. The new stamps of an edit will follow the row's own ones, so these are moved too.
-    func restamp(_ reference: RowReference) throws(StoreError) {
-        let moved = try lookup.verifiedRow(reference).map { EncodedRow(restamping.row($0.row)) }
-        switch (reference.space, moved) {
-        case (.todos, let row?): try table.insertStamps(of: row, id: reference.id)
-        case (.todos, nil): try table.moveTimes(id: reference.id) { restamping.time($0) }
-        case (.tombstones, let row?): try table.rewrite(row, at: reference)
-        // A damaged tombstone gets the least stamp at the next start.
-        case (.tombstones, nil): break
+    /// it. The new stamps of an edit or a removal will follow the row's own ones, so these are moved too.
+    private func restampRows(_ connection: borrowing Connection) throws(StoreError) -> Int {
+        let stamps = try Statement(RowTable.allStamps, on: connection)
+        var references: [RowReference] = []
+        while try stamps.step() {
+            guard [1, 3, 5].contains(where: { moves(HybridTime(rawValue: stamps.unsigned($0))) }) else { continue }
+            references.append(RowReference(stamps.isTrue(0) ? .todos : .tombstones, stamps.integer(7)))
         }
+        let (table, lookup) = (try RowTable(on: connection), try RowLookup(on: connection))
+        for reference in references {
+            switch (reference.space, try lookup.verifiedRow(reference).map { EncodedRow(row($0.row)) }) {
+            case (.todos, let row?): try table.insertStamps(of: row, id: reference.id)
+            case (.todos, nil): try RowTable.moveTimes(ofTodo: reference.id, connection, time)
+            case (.tombstones, let row?): try table.rewrite(row, at: reference)
+            // A damaged tombstone gets the least stamp at the next start.
+            case (.tombstones, nil): break
+            }
+        }
+        try RowTable.moveTimes(ofTodo: nil, connection, time)
+        return references.count
     }
 }

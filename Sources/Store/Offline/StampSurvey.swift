@@ -68,9 +68,7 @@ package struct StampSurvey: Sendable {
         nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
         clockBound = HybridTime(rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
         streamStart = try connection.integer("SELECT stream_start FROM node")
-        let columns = "presence_time, presence_origin, text_time, text_origin, completed_time, completed_origin"
-        let rows = try Statement(
-            "SELECT 1, \(columns) FROM stamps UNION ALL SELECT 0, \(columns) FROM tombstones", on: connection)
+        let rows = try Statement(RowTable.allStamps, on: connection)
         var groups: [Kind: [NodeID: Group]] = [:]
         var (rowCount, laterCount, latest) = (0, 0, clockBound)
         while try rows.step() {
@@ -93,9 +91,7 @@ package struct StampSurvey: Sendable {
         }
         // The next start gives the deletes of other programs stamps after these.
         if schemaVersion >= 2 {
-            let removals = try Statement(
-                "SELECT max(presence_time, coalesce(text_time, 0), coalesce(completed_time, 0)) FROM removals",
-                on: connection)
+            let removals = try Statement(RowTable.removalTimes, on: connection)
             while try removals.step() {
                 let time = HybridTime(rawValue: removals.unsigned(0))
                 latest = max(latest, time)

@@ -27,22 +27,17 @@ final class Reader {
     private var dataVersion: DataVersion
     private var newestPage: NewestPage?
 
-    /// Todos of one kind, newest first.
+    /// See `RowTable.lists`.
     private final class Lists {
         let newest: Statement
-        // One statement with `(created_at, id) < (?, ?)` would walk through all todos of that moment.
         let atOnce: Statement
         let older: Statement
 
-        /// `conditions`: the rows to list, in SQL. Each condition is that of an index. SQLite merges the rows of several.
-        init(_ conditions: [String], on connection: borrowing Connection) throws(StoreError) {
-            func select(_ place: String, _ order: String) throws(StoreError) -> Statement {
-                let parts = conditions.map { RowColumns.values + " WHERE \($0)" + place }
-                return try Statement(parts.joined(separator: " UNION ALL ") + " ORDER BY " + order, on: connection)
-            }
-            newest = try select("", "created_at DESC, id DESC")
-            atOnce = try select(" AND created_at = ?1 AND id < ?2", "id DESC")
-            older = try select(" AND created_at < ?1", "created_at DESC, id DESC")
+        init(isCompleted: Bool?, on connection: borrowing Connection) throws(StoreError) {
+            let sql = RowTable.lists(isCompleted: isCompleted)
+            newest = try Statement(sql.newest, on: connection)
+            atOnce = try Statement(sql.atOnce, on: connection)
+            older = try Statement(sql.older, on: connection)
         }
     }
 
@@ -62,11 +57,11 @@ final class Reader {
         connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
         connection.keepLogOnClose()
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = MEMORY")
-        todoByID = try Statement(RowColumns.values + " WHERE id = ?1", on: connection)
-        todoByExternID = try Statement(RowColumns.values + " WHERE extern_id = ?1", on: connection)
-        all = try Lists(["completed", "NOT completed"], on: connection)
-        completed = try Lists(["completed"], on: connection)
-        open = try Lists(["NOT completed"], on: connection)
+        todoByID = try Statement(RowTable.valuesByID, on: connection)
+        todoByExternID = try Statement(RowTable.valuesByKey, on: connection)
+        all = try Lists(isCompleted: nil, on: connection)
+        completed = try Lists(isCompleted: true, on: connection)
+        open = try Lists(isCompleted: false, on: connection)
         lookup = try RowLookup(on: connection)
         todosFrom = try RowScanner(.todos, .fromKey, on: connection)
         tombstonesFrom = try RowScanner(.tombstones, .fromKey, on: connection)
@@ -94,8 +89,7 @@ final class Reader {
 
     /// The same for rescued todos.
     func rescued(afterExternID externID: String?, maxBytes: Int) throws(StoreError) -> [Todo] {
-        let select = try Statement("SELECT * FROM rescued WHERE extern_id >= ?1 ORDER BY extern_id", on: connection)
-        return try Self.todos(of: select, after: externID, maxBytes)
+        try Self.todos(of: try Statement(RowTable.rescuedFromKey, on: connection), after: externID, maxBytes)
     }
 
     private static func todos(

@@ -67,12 +67,10 @@ final class ChangedRows {
         let state = try CollectionRecord.read(connection)
         floorTime =
             state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
-        foreign = try Statement(RowColumns.values + " WHERE id = ?1", on: connection)
+        foreign = try Statement(RowTable.valuesByID, on: connection)
         lookup = try RowLookup(on: connection)
-        // Through the index: `+` keeps SQLite from looking up the id in the table, where the key was read.
-        todoEntry = try Statement("SELECT 1 FROM todos WHERE extern_id = ?1 AND +id = ?2", on: connection)
-        tombstoneEntry = try Statement(
-            "SELECT 1 FROM tombstones WHERE extern_id = ?1 AND +id = ?2", on: connection)
+        todoEntry = try Statement(RowTable.indexEntry(in: .todos), on: connection)
+        tombstoneEntry = try Statement(RowTable.indexEntry(in: .tombstones), on: connection)
     }
 
     /// Reads and empties `removals`. With `hasOrphans`, does the same with stamps that have no row in `todos`.
@@ -187,16 +185,8 @@ final class ChangedRows {
 
     /// Whether the index leads from this key to this row.
     func isIndexed(_ key: ByteString, _ reference: RowReference) throws(StoreError) -> Bool {
-        if reference.space == .tombstones {
-            defer { tombstoneEntry.reset() }
-            try tombstoneEntry.bind(key.string, at: 1)
-            try tombstoneEntry.bind(reference.id, at: 2)
-            return try tombstoneEntry.step()
-        }
-        defer { todoEntry.reset() }
-        try todoEntry.bind(key.string, at: 1)
-        try todoEntry.bind(reference.id, at: 2)
-        return try todoEntry.step()
+        if reference.space == .tombstones { return try tombstoneEntry.run(key.string, reference.id) }
+        return try todoEntry.run(key.string, reference.id)
     }
 
     // MARK: Rows

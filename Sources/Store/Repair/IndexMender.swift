@@ -39,13 +39,7 @@ struct IndexMender {
     private func namesakes(_ connection: borrowing Connection) throws(StoreError) -> [Namesakes] {
         var found: [Namesakes] = []
         for space in RowSpace.allCases {
-            let table = space.rawValue
-            let select = try Statement(
-                """
-                SELECT extern_id, id FROM \(table) NOT INDEXED WHERE extern_id IN
-                  (SELECT extern_id FROM \(table) NOT INDEXED GROUP BY extern_id HAVING count(*) > 1)
-                ORDER BY extern_id, id
-                """, on: connection)
+            let select = try Statement(RowTable.namesakes(in: space), on: connection)
             var last: ByteString?
             while try select.step() {
                 let (key, reference) = (ByteString(select.text(0)), RowReference(space, select.integer(1)))
@@ -83,8 +77,7 @@ struct IndexMender {
 
     /// Makes one row of a todo and a tombstone with the same key: a key may be in one of the tables only.
     private func uniteTables(_ connection: borrowing Connection) throws(StoreError) {
-        let select = try Statement(
-            "SELECT t.id, x.id FROM tombstones x CROSS JOIN todos t ON t.extern_id = x.extern_id", on: connection)
+        let select = try Statement(RowTable.pairs, on: connection)
         var pairs: [(todo: RowReference, tombstone: RowReference)] = []
         while try select.step() {
             pairs.append((RowReference(.todos, select.integer(0)), RowReference(.tombstones, select.integer(1))))

@@ -18,36 +18,22 @@ struct Statement: ~Copyable {
 
     // MARK: Parameters, counted from 1
 
-    func bind(_ value: Int64, at index: Int32) throws(StoreError) {
-        try check(sqlite3_bind_int64(handle, index, value))
+    func bind(_ value: some SQLValue, at index: Int32) throws(StoreError) {
+        try check(value.bind(to: handle, at: index))
     }
 
-    /// Stores the same 64 bits. In SQL, values from 2^63 appear as negative numbers.
-    func bind(_ value: UInt64, at index: Int32) throws(StoreError) {
-        try bind(Int64(bitPattern: value), at: index)
+    /// Binds the first parameters.
+    func bind(_ values: [any SQLValue]) throws(StoreError) {
+        for (value, index) in zip(values, Int32(1)...) { try check(value.bind(to: handle, at: index)) }
     }
 
-    /// Binds the bytes as they are, with their length. NUL characters stay, and nothing is normalised.
-    func bind(_ value: String, at index: Int32) throws(StoreError) {
-        var value = value
-        let code = value.withUTF8 { bytes in
-            bytes.withMemoryRebound(to: CChar.self) { bytes in
-                // An empty buffer may have no address. SQLite would take that for NULL.
-                bytes.baseAddress.map { acs_bind_text(handle, index, $0, Int32(bytes.count)) }
-                    ?? acs_bind_text(handle, index, "", 0)
-            }
-        }
-        try check(code)
-    }
-
-    /// `blob` must not be empty: SQLite would take that for NULL.
+    /// An empty `blob` is NULL.
     func bind(blob: [UInt8], at index: Int32) throws(StoreError) {
-        try check(acs_bind_blob(handle, index, blob, Int32(blob.count)))
+        try check(
+            blob.isEmpty ? sqlite3_bind_null(handle, index) : acs_bind_blob(handle, index, blob, Int32(blob.count)))
     }
 
     var parameterCount: Int32 { sqlite3_bind_parameter_count(handle) }
-
-    func bindNull(at index: Int32) throws(StoreError) { try check(sqlite3_bind_null(handle, index)) }
 
     // MARK: Running
 
@@ -63,10 +49,12 @@ struct Statement: ~Copyable {
         }
     }
 
-    /// Runs a statement without rows, and resets it.
-    func run() throws(StoreError) {
-        _ = try step()
-        sqlite3_reset(handle)
+    /// Binds the first parameters, runs the statement up to its first row, and resets it. Returns whether there is a row.
+    @discardableResult
+    func run(_ values: any SQLValue...) throws(StoreError) -> Bool {
+        defer { reset() }
+        try bind(values)
+        return try step()
     }
 
     /// Runs an INSERT, resets it, and returns the new row's id.

@@ -11,8 +11,5 @@ struct ClockBound: ~Copyable {
     }
 
     /// Runs within the caller's transaction.
-    func store(_ bound: HybridTime) throws(StoreError) {
-        try update.bind(bound.rawValue, at: 1)
-        try update.run()
-    }
+    func store(_ bound: HybridTime) throws(StoreError) { try update.run(bound.rawValue) }
 }

@@ -23,9 +23,7 @@ enum ClusterRecord {
         guard let place = configuration.place, place != stored else { return identity }
         // A node that has always stood alone has no cluster yet.
         if place.name != stored.name, !stored.name.isEmpty {
-            let update = try Statement("UPDATE node SET node_id = ?1", on: connection)
-            try update.bind(configuration.newNodeID().rawValue, at: 1)
-            try update.run()
+            try Statement("UPDATE node SET node_id = ?1", on: connection).run(configuration.newNodeID().rawValue)
             try CollectionRecord.forgetMembers(connection)
         }
         try connection.execute("DELETE FROM members")
@@ -35,13 +33,8 @@ enum ClusterRecord {
 
     /// Within the caller's transaction.
     static func write(_ identity: ClusterIdentity, _ connection: borrowing Connection) throws(StoreError) {
-        let update = try Statement(
-            "UPDATE cluster SET made_at = ?1, key0 = ?2, key1 = ?3, stage = ?4", on: connection)
-        try update.bind(identity.madeAt, at: 1)
-        try update.bind(identity.key0, at: 2)
-        try update.bind(identity.key1, at: 3)
-        try update.bind(UInt64(identity.stage.rawValue), at: 4)
-        try update.run()
+        try Statement("UPDATE cluster SET made_at = ?1, key0 = ?2, key1 = ?3, stage = ?4", on: connection)
+            .run(identity.madeAt, identity.key0, identity.key1, UInt64(identity.stage.rawValue))
     }
 
     /// `nil`: the database belongs to no cluster.
@@ -61,11 +54,8 @@ enum ClusterRecord {
 
     /// Whether the file has neither todos nor deletes.
     private static func isEmpty(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        let anything = """
-            SELECT 1 FROM todos UNION ALL SELECT 1 FROM tombstones UNION ALL SELECT 1 FROM removals
-            UNION ALL SELECT 1 FROM collection WHERE part = 'floor' LIMIT 1
-            """
-        return try !Statement(anything, on: connection).step()
+        try !Statement(RowTable.anyRow + " UNION ALL SELECT 1 FROM collection WHERE part = 'floor'", on: connection)
+            .run()
     }
 
     private static func begin(
@@ -81,9 +71,7 @@ enum ClusterRecord {
         _ place: ClusterPlace, _ identity: ClusterIdentity, _ connection: borrowing Connection
     ) throws(StoreError) {
         let insert = try Statement("REPLACE INTO cluster (id, name, leads) VALUES (1, ?1, ?2)", on: connection)
-        try insert.bind(place.name, at: 1)
-        try insert.bind(place.leads, at: 2)
-        try insert.run()
+        try insert.run(place.name, place.leads)
         try write(identity, connection)
     }
 }

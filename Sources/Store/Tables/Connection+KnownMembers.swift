@@ -20,15 +20,6 @@ extension Connection {
     func replaceKnownMembers(with members: [KnownMember]) throws(StoreError) {
         try execute("DELETE FROM members")
         let insert = try Statement("REPLACE INTO members (name, node_id, address) VALUES (?1, ?2, ?3)", on: self)
-        for member in members {
-            try insert.bind(member.name, at: 1)
-            if let nodeID = member.nodeID {
-                try insert.bind(nodeID.rawValue, at: 2)
-            } else {
-                try insert.bindNull(at: 2)
-            }
-            try insert.bind(member.address.description, at: 3)
-            try insert.run()
-        }
+        for member in members { try insert.run(member.name, member.nodeID?.rawValue, member.address.description) }
     }
 }

@@ -2,7 +2,7 @@ internal import Replication
 internal import Transport
 
 /// The SQL that selects replicated rows. The functions below depend on the order of its columns.
-enum RowColumns {
+extension RowTable {
     /// The rows that a `RowScanner` reads.
     enum Selection {
         case all
@@ -60,7 +60,7 @@ struct RowNormalization {
 }
 
 extension Statement {
-    /// The row that a statement of `RowColumns` is on. Throws like `todoRow`.
+    /// The row that a statement of `RowTable.select` is on. Throws like `todoRow`.
     borrowing func storedRow(in space: RowSpace) throws(StoreError) -> StoredRow {
         guard space == .tombstones else { return try todoRow() }
         let stored = tombstoneRow()
@@ -80,7 +80,7 @@ extension Statement {
         return needs.checksum == nil && needs.createdAtMilliseconds == nil ? nil : needs
     }
 
-    /// The row of `todos` that a statement of `RowColumns.todos` is on. Throws `invalidRow` if another program has
+    /// The row of `todos` that a statement of `RowTable.todos` is on. Throws `invalidRow` if another program has
     /// spoilt the row, or has inserted it and it has no stamps yet. Throws `rowChanged` if the row is damaged.
     borrowing func todoRow() throws(StoreError) -> StoredRow {
         guard hasStamps else {
@@ -136,7 +136,7 @@ extension Statement {
         RowClaim(checksum: isNull(11) ? nil : integer(11), edits: ForeignEdits(rawValue: integer(12)))
     }
 
-    /// The tombstone that a statement of `RowColumns.tombstones` is on.
+    /// The tombstone that a statement of `RowTable.tombstones` is on.
     borrowing func tombstoneRow() -> StoredRow {
         let row = Row(
             key: ByteString(text(1)), presence: Register(.deleted, stamp(5)),

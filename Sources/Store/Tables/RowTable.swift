@@ -9,7 +9,7 @@ struct StoredRow {
 }
 
 /// Loads and stores replicated rows in `todos`, `stamps` and `tombstones`. For the thread of its connection. Writes run
-/// within the caller's transaction.
+/// within the caller's transaction. The other SQL on these tables stands in extensions of this type.
 final class RowTable {
     private let todoByKey: Statement
     private let todoByID: Statement
@@ -21,8 +21,6 @@ final class RowTable {
     private let updateCreatedAt: Statement
     private let deleteTodo: Statement
     private let putStamps: Statement
-    private let readTimes: Statement
-    private let putTimes: Statement
     private let putChecksum: Statement
     private let putTombstoneChecksum: Statement
     private let deleteStamps: Statement
@@ -34,9 +32,9 @@ final class RowTable {
     private var scratch: [UInt8] = []
 
     init(on connection: borrowing Connection) throws(StoreError) {
-        todoByKey = try Statement(RowColumns.todos + " WHERE t.extern_id = ?1", on: connection)
-        todoByID = try Statement(RowColumns.select(.id, in: .todos), on: connection)
-        tombstoneByKey = try Statement(RowColumns.tombstones + " WHERE extern_id = ?1", on: connection)
+        todoByKey = try Statement(Self.todos + " WHERE t.extern_id = ?1", on: connection)
+        todoByID = try Statement(Self.select(.id, in: .todos), on: connection)
+        tombstoneByKey = try Statement(Self.tombstones + " WHERE extern_id = ?1", on: connection)
         insertTodo = try Statement(
             "INSERT INTO todos (extern_id, todo, completed, created_at) VALUES (?1, ?2, ?3, ?4)",
             on: connection)
@@ -52,10 +50,6 @@ final class RowTable {
             REPLACE INTO stamps (id, presence_time, presence_origin, text_time, text_origin, completed_time, completed_origin,
             checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)
             """, on: connection)
-        readTimes = try Statement(
-            "SELECT presence_time, text_time, completed_time FROM stamps WHERE id = ?1", on: connection)
-        putTimes = try Statement(
-            "UPDATE stamps SET presence_time = ?2, text_time = ?3, completed_time = ?4 WHERE id = ?1", on: connection)
         putChecksum = try Statement("UPDATE stamps SET checksum = ?2, edits = 0 WHERE id = ?1", on: connection)
         putTombstoneChecksum = try Statement("UPDATE tombstones SET checksum = ?2 WHERE id = ?1", on: connection)
         deleteStamps = try Statement("DELETE FROM stamps WHERE id = ?1", on: connection)
@@ -161,17 +155,12 @@ final class RowTable {
         let hasNewText = oldRow.text?.value != row.text?.value
         let hasNewCompleted = oldRow.completed?.value != row.completed?.value
         if oldRow.presence.value != row.presence.value || hasNewText && hasNewCompleted {
-            try updateTodo.bind(id, at: 1)
             try bindValues(updateTodo, row, milliseconds)
-            try updateTodo.run()
+            try updateTodo.run(id)
         } else if hasNewText {
-            try updateText.bind(id, at: 1)
-            try updateText.bind(row.text?.value.string ?? "", at: 2)
-            try updateText.run()
+            try updateText.run(id, row.text?.value.string ?? "")
         } else if hasNewCompleted {
-            try updateCompleted.bind(id, at: 1)
-            try updateCompleted.bind(row.completed?.value == true ? 1 : 0 as Int64, at: 2)
-            try updateCompleted.run()
+            try updateCompleted.run(id, row.completed?.value == true)
         }
     }
 
@@ -180,8 +169,8 @@ final class RowTable {
         let row = encoded.row
         try putStamps.bind(id, at: 1)
         try putStamps.bind(row.presence.stamp, at: 2)
-        try bindUnlessShared(row.text?.stamp, row.presence.stamp, at: 4)
-        try bindUnlessShared(row.completed?.stamp, row.presence.stamp, at: 6)
+        try putStamps.bind(row.text?.stamp == row.presence.stamp ? nil : row.text?.stamp, at: 4)
+        try putStamps.bind(row.completed?.stamp == row.presence.stamp ? nil : row.completed?.stamp, at: 6)
         try putStamps.bind(RowChecksum.of(encoded), at: 8)
         try putStamps.run()
     }
@@ -193,92 +182,52 @@ final class RowTable {
         guard case .created(let milliseconds) = encoded.row.presence.value else {
             preconditionFailure("a deleted row in todos: \(encoded.row.presence)")
         }
-        try updateTodo.bind(id, at: 1)
         try bindValues(updateTodo, encoded.row, milliseconds)
-        try updateTodo.run()
+        try updateTodo.run(id)
         try insertStamps(of: encoded, id: id)
-    }
-
-    /// Changes the times in the stamps of a row of `todos`. Its checksum stays.
-    func moveTimes(id: Int64, _ move: (HybridTime) -> HybridTime) throws(StoreError) {
-        try readTimes.bind(id, at: 1)
-        defer { readTimes.reset() }
-        guard try readTimes.step() else { return }
-        try putTimes.bind(id, at: 1)
-        for column in Int32(0)...2 {
-            if readTimes.isNull(column) {
-                try putTimes.bindNull(at: column + 2)
-            } else {
-                try putTimes.bind(move(HybridTime(rawValue: readTimes.unsigned(column))).rawValue, at: column + 2)
-            }
-        }
-        readTimes.reset()
-        try putTimes.run()
     }
 
     func normalize(_ row: RowNormalization) throws(StoreError) {
         let id = row.reference.id
         if let checksum = row.checksum {
             switch row.reference.space {
-            case .todos: try Self.run(putChecksum, id, checksum)
-            case .tombstones: try Self.run(putTombstoneChecksum, id, checksum)
+            case .todos: try putChecksum.run(id, checksum)
+            case .tombstones: try putTombstoneChecksum.run(id, checksum)
             }
         }
         if let milliseconds = row.createdAtMilliseconds { try setCreatedAt(milliseconds, id: id) }
     }
 
-    private static func run(
-        _ statement: borrowing Statement, _ id: Int64, _ checksum: Int64
-    ) throws(StoreError) {
-        try statement.bind(id, at: 1)
-        try statement.bind(checksum, at: 2)
-        try statement.run()
-    }
-
     func setCreatedAt(_ milliseconds: Int64, id: Int64) throws(StoreError) {
-        try updateCreatedAt.bind(id, at: 1)
-        try updateCreatedAt.bind(Timestamp.format(milliseconds), at: 2)
-        try updateCreatedAt.run()
+        try updateCreatedAt.run(id, Timestamp.format(milliseconds))
     }
 
     func remove(_ row: RowReference) throws(StoreError) {
         switch row.space {
         case .todos:
-            try deleteTodo.bind(row.id, at: 1)
-            try deleteTodo.run()
-            try deleteStamps.bind(row.id, at: 1)
-            try deleteStamps.run()
+            try deleteTodo.run(row.id)
+            try deleteStamps.run(row.id)
         case .tombstones:
-            try deleteTombstone.bind(row.id, at: 1)
-            try deleteTombstone.run()
+            try deleteTombstone.run(row.id)
         }
     }
 
     /// Moves a todo to `rescued`, in place of an earlier one with its key.
     func rescueTodo(id: Int64) throws(StoreError) {
-        try putRescued.bind(id, at: 1)
-        try putRescued.run()
+        try putRescued.run(id)
         try remove(RowReference(.todos, id))
     }
 
     /// Returns the reference. `id`: that of the tombstone that this one replaces; `nil`: there is none.
     func storeTombstone(_ encoded: EncodedRow, id: Int64?) throws(StoreError) -> RowReference {
         let row = encoded.row
-        if let id { try putTombstone.bind(id, at: 1) } else { try putTombstone.bindNull(at: 1) }
+        try putTombstone.bind(id, at: 1)
         try putTombstone.bind(row.key.string, at: 2)
         try putTombstone.bind(row.presence.stamp, at: 3)
-        if let text = row.text {
-            try putTombstone.bind(text.value.string, at: 5)
-            try putTombstone.bind(text.stamp, at: 6)
-        } else {
-            for index in Int32(5)...7 { try putTombstone.bindNull(at: index) }
-        }
-        if let completed = row.completed {
-            try putTombstone.bind(completed.value ? 1 : 0 as Int64, at: 8)
-            try putTombstone.bind(completed.stamp, at: 9)
-        } else {
-            for index in Int32(8)...10 { try putTombstone.bindNull(at: index) }
-        }
+        try putTombstone.bind(row.text?.value.string, at: 5)
+        try putTombstone.bind(row.text?.stamp, at: 6)
+        try putTombstone.bind(row.completed?.value, at: 8)
+        try putTombstone.bind(row.completed?.stamp, at: 9)
         try putTombstone.bind(RowChecksum.of(encoded), at: 11)
         return RowReference(.tombstones, try putTombstone.insertedID())
     }
@@ -291,24 +240,15 @@ final class RowTable {
             preconditionFailure("a created row without text or completed: \(row.presence)")
         }
         try statement.bind(text.value.string, at: 2)
-        try statement.bind(completed.value ? 1 : 0 as Int64, at: 3)
+        try statement.bind(completed.value, at: 3)
         try statement.bind(Timestamp.format(milliseconds), at: 4)
-    }
-
-    private func bindUnlessShared(_ stamp: Stamp?, _ presence: Stamp, at index: Int32) throws(StoreError) {
-        if let stamp, stamp != presence {
-            try putStamps.bind(stamp, at: index)
-        } else {
-            try putStamps.bindNull(at: index)
-            try putStamps.bindNull(at: index + 1)
-        }
     }
 }
 
 extension Statement {
     /// Binds the time at `index`, and the origin after it.
-    borrowing func bind(_ stamp: Stamp, at index: Int32) throws(StoreError) {
-        try bind(stamp.time.rawValue, at: index)
-        try bind(stamp.origin.rawValue, at: index + 1)
+    borrowing func bind(_ stamp: Stamp?, at index: Int32) throws(StoreError) {
+        try bind(stamp?.time.rawValue, at: index)
+        try bind(stamp?.origin.rawValue, at: index + 1)
     }
 }

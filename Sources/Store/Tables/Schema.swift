@@ -1,3 +1,4 @@
+internal import Membership
 internal import Replication
 internal import Transport
 
@@ -28,7 +29,7 @@ enum Schema {
         }
         if found < 5 {
             try connection.execute(collection)
-            try CollectionRecord.migrate(connection)
+            try makeFirstCollectionState(connection)
         }
         if found < 6 { try connection.execute(tree) }
         try connection.execute("PRAGMA application_id = \(applicationID); PRAGMA user_version = \(version)")
@@ -54,9 +55,31 @@ enum Schema {
         try connection.execute(keyIndex)
         try connection.execute(companions)
         let insert = try Statement("INSERT INTO node (id, node_id, clock_bound) VALUES (1, ?1, 0)", on: connection)
-        try insert.bind(nodeID.rawValue, at: 1)
-        try insert.run()
+        try insert.run(nodeID.rawValue)
         return kind
+    }
+
+    /// Makes the first state of a file of an earlier version, which did not note the creates that its tombstones ended. Any
+    /// node that the file knows may have made them, and may still have them. So a file with tombstones also waits for each
+    /// origin of its rows. Such a node has a name like `+00c0ffee00c0ffee` until it appears.
+    private static func makeFirstCollectionState(_ connection: borrowing Connection) throws(StoreError) {
+        let latest = try connection.integer("SELECT coalesce(max(presence_time), 0) FROM tombstones")
+        var nodes = try connection.knownMembers().compactMap { member in member.nodeID.map { ($0, member.name) } }
+        let own = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
+        let origins = try Statement(
+            "SELECT presence_origin FROM stamps UNION SELECT presence_origin FROM tombstones", on: connection)
+        while latest > 0, try origins.step() {
+            let node = NodeID(origins.unsigned(0))
+            if node != own, node != Stamp.least.origin, !nodes.contains(where: { $0.0 == node }) {
+                nodes.append((node, "+\(node)"))
+            }
+        }
+        try CollectionRecord.change(connection) { state in
+            for (node, name) in nodes { state.roster.admit(Roster.Replica(nodeID: node, name: name)) }
+            for node in nodes.map(\.0) + [own] where latest > 0 {
+                state.buried.raise(to: Stamp(time: HybridTime(rawValue: UInt64(latest)), origin: node))
+            }
+        }
     }
 
     /// Exactly the table that the seed creates.

@@ -110,7 +110,7 @@ struct Loader: ~Copyable {
             try note(&loaded) { row throws(StoreError) in try changed.demote(reference, &row) }
         }
         // Further stamps belong to rows that have vanished without a trigger.
-        let hasOrphans = try connection.integer(RowColumns.stampCount) > reading.stampedCount
+        let hasOrphans = try connection.integer(RowTable.stampCount) > reading.stampedCount
         let vanished = try changed.takeVanished(hasOrphans: hasOrphans, connection)
         for id in reading.edited {
             try note(&loaded) { row throws(StoreError) in try changed.restamp(id, &clock, &row) }

@@ -95,7 +95,7 @@ enum SavedTree {
     private static func append(_ part: [UInt8], _ connection: borrowing Connection) throws(StoreError) {
         let insert = try Statement(
             "INSERT INTO tree VALUES (coalesce((SELECT max(part) + 1 FROM tree), 0), ?1, ?2)", on: connection)
-        if part.isEmpty { try insert.bindNull(at: 1) } else { try insert.bind(blob: part, at: 1) }
+        try insert.bind(blob: part, at: 1)
         try insert.bind(RowChecksum.of(part), at: 2)
         try insert.run()
     }

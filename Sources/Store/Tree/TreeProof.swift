@@ -29,7 +29,7 @@ struct TreeProof {
     mutating func step(rowCount: Int, _ hasher: RowHasher, _ connection: borrowing Connection) throws(StoreError) {
         guard verdict == .open, let space = spaces.first else { return }
         do throws(StoreError) {
-            let ids = RowColumns.Selection.ids(after: position, through: SavedTree.lastID(in: space, lastID))
+            let ids = RowTable.Selection.ids(after: position, through: SavedTree.lastID(in: space, lastID))
             let rows = try RowScanner(space, ids, on: connection)
             for _ in 0..<rowCount {
                 guard try rows.next() else { return endSpace() }

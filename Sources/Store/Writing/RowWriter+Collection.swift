@@ -22,8 +22,8 @@ extension RowWriter: FencedRows {
     func releaseRescued(
         _ externIDs: [String], restores: Bool, _ connection: borrowing Connection
     ) throws(StoreError) -> Int {
-        let select = try Statement("SELECT * FROM rescued WHERE extern_id = ?1", on: connection)
-        let delete = try Statement("DELETE FROM rescued WHERE id = ?1", on: connection)
+        let select = try Statement(RowTable.rescuedByKey, on: connection)
+        let delete = try Statement(RowTable.deleteRescued, on: connection)
         var count = 0
         for externID in externIDs {
             try select.bind(externID, at: 1)
@@ -37,8 +37,7 @@ extension RowWriter: FencedRows {
             {
                 continue
             }
-            try delete.bind(todo.id, at: 1)
-            try delete.run()
+            try delete.run(todo.id)
             count += 1
         }
         noteRescuedChange()
@@ -47,5 +46,5 @@ extension RowWriter: FencedRows {
 }
 
 extension Connection {
-    func rescuedCount() throws(StoreError) -> Int { Int(try integer("SELECT count(*) FROM rescued")) }
+    func rescuedCount() throws(StoreError) -> Int { Int(try integer(RowTable.rescuedCount)) }
 }

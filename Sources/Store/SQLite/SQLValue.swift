@@ -1,0 +1,44 @@
+internal import CSQLite
+
+/// A value for a parameter of a `Statement`.
+protocol SQLValue {
+    /// Returns SQLite's result code.
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32
+}
+
+extension Int64: SQLValue {
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32 { sqlite3_bind_int64(statement, index, self) }
+}
+
+extension UInt64: SQLValue {
+    /// Stores the same 64 bits. In SQL, values from 2^63 appear as negative numbers.
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
+        sqlite3_bind_int64(statement, index, Int64(bitPattern: self))
+    }
+}
+
+extension Bool: SQLValue {
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
+        sqlite3_bind_int(statement, index, self ? 1 : 0)
+    }
+}
+
+extension String: SQLValue {
+    /// Binds the bytes as they are, with their length. NUL characters stay, and nothing is normalised.
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
+        var value = self
+        return value.withUTF8 { bytes in
+            bytes.withMemoryRebound(to: CChar.self) { bytes in
+                // An empty buffer may have no address. SQLite would take that for NULL.
+                bytes.baseAddress.map { acs_bind_text(statement, index, $0, Int32(bytes.count)) }
+                    ?? acs_bind_text(statement, index, "", 0)
+            }
+        }
+    }
+}
+
+extension Optional: SQLValue where Wrapped: SQLValue {
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
+        self?.bind(to: statement, at: index) ?? sqlite3_bind_null(statement, index)
+    }
+}

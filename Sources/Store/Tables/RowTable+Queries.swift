@@ -1,0 +1,82 @@
+internal import Replication
+
+/// The SQL of readers, repairs and offline commands.
+extension RowTable {
+    // MARK: Todos, in the columns of `values`
+
+    static let valuesByID = values + " WHERE id = ?1"
+    static let valuesByKey = values + " WHERE extern_id = ?1"
+    static let valuesInKeyOrder = values + " ORDER BY extern_id"
+    static let rescuedByKey = "SELECT * FROM rescued WHERE extern_id = ?1"
+    static let rescuedFromKey = "SELECT * FROM rescued WHERE extern_id >= ?1 ORDER BY extern_id"
+    static let rescuedCount = "SELECT count(*) FROM rescued"
+    static let deleteRescued = "DELETE FROM rescued WHERE id = ?1"
+
+    /// Lists, newest first: from the start, at the time ?1 below the id ?2, and before that time. One statement with
+    /// `(created_at, id) < (?, ?)` would walk through all todos of that moment.
+    static func lists(isCompleted: Bool?) -> (newest: String, atOnce: String, older: String) {
+        // Each condition is that of an index. SQLite merges the rows of both.
+        let conditions = isCompleted.map { [$0 ? "completed" : "NOT completed"] } ?? ["completed", "NOT completed"]
+        func select(_ place: String, _ order: String) -> String {
+            conditions.map { values + " WHERE \($0)" + place }.joined(separator: " UNION ALL ") + " ORDER BY " + order
+        }
+        return (
+            select("", "created_at DESC, id DESC"), select(" AND created_at = ?1 AND id < ?2", "id DESC"),
+            select(" AND created_at < ?1", "created_at DESC, id DESC")
+        )
+    }
+
+    // MARK: Indexes
+
+    /// Has a row if the index leads from the key ?1 to the id ?2. `+` keeps SQLite from looking up the id in the table.
+    static func indexEntry(in space: RowSpace) -> String {
+        "SELECT 1 FROM \(space.rawValue) WHERE extern_id = ?1 AND +id = ?2"
+    }
+
+    /// Key and id of the rows that share a key. It uses no index.
+    static func namesakes(in space: RowSpace) -> String {
+        """
+        SELECT extern_id, id FROM \(space.rawValue) NOT INDEXED WHERE extern_id IN
+          (SELECT extern_id FROM \(space.rawValue) NOT INDEXED GROUP BY extern_id HAVING count(*) > 1)
+        ORDER BY extern_id, id
+        """
+    }
+
+    /// The ids of a todo and a tombstone with one key.
+    static let pairs = "SELECT t.id, x.id FROM tombstones x CROSS JOIN todos t ON t.extern_id = x.extern_id"
+
+    // MARK: Stamps and deletes
+
+    /// Has a row unless the file has neither todos nor deletes.
+    static let anyRow = "SELECT 1 FROM todos UNION ALL SELECT 1 FROM tombstones UNION ALL SELECT 1 FROM removals"
+    /// The latest time of each row that another program has removed.
+    static let removalTimes =
+        "SELECT max(presence_time, coalesce(text_time, 0), coalesce(completed_time, 0)) FROM removals"
+    /// A removal whose key has a row again stays: it only orders that row after the one that it replaced.
+    static let forgetDeletes = """
+        DELETE FROM tombstones;
+        DELETE FROM removals WHERE extern_id IS NOT NULL AND extern_id NOT IN (SELECT extern_id FROM todos);
+        """
+
+    /// Whether the row is a todo, time and origin of each of its three registers, and its id.
+    static var allStamps: String {
+        let columns = "presence_time, presence_origin, text_time, text_origin, completed_time, completed_origin, id"
+        return "SELECT 1, \(columns) FROM stamps UNION ALL SELECT 0, \(columns) FROM tombstones"
+    }
+
+    /// Changes the times in the stamps of a todo, whose checksum stays. Without an `id`: those of all removals.
+    static func moveTimes(
+        ofTodo id: Int64?, _ connection: borrowing Connection, _ move: (HybridTime) -> HybridTime
+    ) throws(StoreError) {
+        let (table, condition) = id.map { ("stamps", "WHERE id = \($0)") } ?? ("removals", "ORDER BY id")
+        let columns = "presence_time, text_time, completed_time"
+        let select = try Statement("SELECT id, \(columns) FROM \(table) \(condition)", on: connection)
+        var rows: [(id: Int64, times: [UInt64?])] = []
+        while try select.step() {
+            let times = [1, 2, 3].map { select.isNull($0) ? nil : HybridTime(rawValue: select.unsigned($0)) }
+            rows.append((select.integer(0), times.map { $0.map(move)?.rawValue }))
+        }
+        let update = try Statement("UPDATE \(table) SET (\(columns)) = (?2, ?3, ?4) WHERE id = ?1", on: connection)
+        for (id, times) in rows { try update.run(id, times[0], times[1], times[2]) }
+    }
+}
