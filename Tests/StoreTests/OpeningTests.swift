@@ -125,6 +125,7 @@ struct OpeningTests {
             ),
             ("todo TEXT NOT NULL", "todo TEXT NOT NULL COLLATE rtrim", "todos.todo has the collation"),
             ("DEFAULT 0", "DEFAULT 0 CHECK (completed IN (0, 1))", "a CHECK clause"),
+            ("DEFAULT 0,\n", "DEFAULT 0 -- open\r\n CHECK (completed IN (0, 1)),\r\n", "a CHECK clause"),
             ("todo TEXT NOT NULL", "todo TEXT NOT NULL ON CONFLICT IGNORE", "a CONFLICT clause"),
             ("todo TEXT NOT NULL", "todo TEXT NOT NULL REFERENCES todos (extern_id)", "a REFERENCES clause"),
             ("todo TEXT NOT NULL", "todo TEXT NOT NULL AS (extern_id)", "other columns"),

@@ -90,34 +90,9 @@ enum SeedSchema {
             + " entry in sqlite_sequence too"
     }
 
-    /// Upper-case words of an SQL text that are neither quoted nor in comments.
+    /// The words of an SQL text in upper case. A comment is one word, and so is a quoted text with its quotes.
     private static func words(of sql: String) -> [String] {
-        var words: [String] = []
-        var word = ""
-        var rest = Substring(sql)
-        func isEnd(_ character: Character) -> Bool { !(character.isLetter || character.isNumber || character == "_") }
-        while let character = rest.first {
-            if !isEnd(character) {
-                word.append(character)
-                rest = rest.dropFirst()
-                continue
-            }
-            if !word.isEmpty { words.append(word.uppercased()) }
-            word = ""
-            let closing: String? =
-                switch character {
-                case "'", "\"", "`": String(character)
-                case "[": "]"
-                case "-" where rest.hasPrefix("--"): "\n"
-                case "/" where rest.hasPrefix("/*"): "*/"
-                default: nil
-                }
-            rest = rest.dropFirst()
-            guard let closing else { continue }
-            while !rest.isEmpty, !rest.hasPrefix(closing) { rest = rest.dropFirst() }
-            rest = rest.dropFirst(closing.count)
-        }
-        if !word.isEmpty { words.append(word.uppercased()) }
-        return words
+        let word = #/(?s)'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|/\*.*?\*/|\w+/#
+        return sql.matches(of: word.matchingSemantics(.unicodeScalar)).map { $0.output.uppercased() }
     }
 }
