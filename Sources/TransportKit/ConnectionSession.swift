@@ -38,8 +38,10 @@ package protocol FrameEncoder: Sendable {
 extension StreamWriter: FrameEncoder {}
 
 extension StreamSession: ConnectionSession {
+    /// Never needed: frames have lengths.
     package var lookDelay: Duration? { nil }
 
+    /// See `ConnectionSession`.
     package mutating func handle(_ input: SessionInput) -> [SessionOutput] {
         let outputs: [Output] =
             switch input {

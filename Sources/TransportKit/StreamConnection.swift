@@ -67,6 +67,7 @@ public final class StreamConnection {
     var followsReset = false
     /// Whether the connection was reset before any byte.
     private(set) var isResetUnheard = false
+    /// The protocol that the connection speaks.
     package private(set) var session: any ConnectionSession
 
     private let socket: StreamSocket

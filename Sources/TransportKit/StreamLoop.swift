@@ -84,6 +84,7 @@ public final class StreamLoop<Purpose> {
             makeSession: { StreamSession(role: $0, protocol: wire, cluster: cluster, key: key) }, makePipe: makePipe)
     }
 
+    /// As above, with the plugin's own places and sessions.
     package init(
         _ listener: StreamSocket, protocol wire: StreamProtocol, wakeup: Wakeup, events: EventSink,
         places: Places<UInt64>, accepted: Purpose, limits: StreamConnection.Limits,
@@ -130,6 +131,7 @@ public final class StreamLoop<Purpose> {
     /// The connection with this tag; `nil` when it is gone.
     public subscript(tag: UInt64) -> StreamConnection? { table.entries[tag]?.connection }
 
+    /// The number of connections.
     package var count: Int { table.entries.count }
 
     /// Changes the purpose of the connection.
@@ -146,6 +148,7 @@ public final class StreamLoop<Purpose> {
         return try dial(peer, from: source, session: session, for: purpose, pipe: pipe, limits: limits)
     }
 
+    /// As above, with the plugin's own session. Without `source` the system chooses the address too.
     package func dial(
         _ peer: PeerAddress, from source: PeerAddress?, session: any ConnectionSession, for purpose: Purpose,
         pipe: ExchangePipe?, limits: StreamConnection.Limits
@@ -182,6 +185,7 @@ public final class StreamLoop<Purpose> {
         return [News(tag: tag, connection: connection, purpose: entry.purpose, events: events)]
     }
 
+    /// Calls `body` with every connection.
     package func actOnAll(_ body: (StreamConnection) -> [StreamConnection.Event]) -> [News] {
         Array(table.entries.keys).flatMap { act(on: $0, body) }
     }
