@@ -1,5 +1,4 @@
 package import Logging
-internal import Replication
 internal import Runtime
 internal import ServiceLifecycle
 package import Store

@@ -1,7 +1,6 @@
 package import Keys
 internal import Membership
 package import Store
-internal import Transport
 package import TransportKit
 
 /// The settings of a node. The caller has checked them.

@@ -1,7 +1,6 @@
 internal import Logging
 internal import Runtime
 internal import Store
-internal import Transport
 
 /// Looks after an open store: runs the jobs of its `UpkeepSchedule` on the real clock, watches its disk, and logs
 /// failures and findings.

@@ -1,6 +1,4 @@
-internal import AutoClusterSyncNode
 internal import Runtime
-internal import TransportKit
 
 extension Settings {
     /// The settings of a node: flags override the file, and the file overrides the defaults. Reads the file and the

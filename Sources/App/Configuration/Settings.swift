@@ -2,7 +2,6 @@ internal import AutoClusterSyncNode
 internal import Keys
 internal import Logging
 internal import Operations
-internal import Transport
 
 /// All settings of a node: flags override the file, and the file overrides the defaults.
 ///

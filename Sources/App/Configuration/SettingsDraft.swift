@@ -1,5 +1,4 @@
 internal import AutoClusterSyncNode
-internal import Keys
 internal import Operations
 internal import TransportKit
 

@@ -1,7 +1,6 @@
 internal import AutoClusterSyncNode
 internal import Logging
 internal import Runtime
-internal import Transport
 
 /// A `RepeatedLog` for many tasks at once. Requests that fail in the same way get one line a minute, with a count.
 final class FailureLog: Sendable {

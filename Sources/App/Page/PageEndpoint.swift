@@ -1,7 +1,6 @@
 internal import NIOCore
 internal import Operations
 internal import Runtime
-internal import Store
 
 /// Serves `LivePage` with the state for its first paint.
 struct PageEndpoint: Sendable {

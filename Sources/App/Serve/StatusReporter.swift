@@ -2,7 +2,6 @@ internal import AutoClusterSyncNode
 internal import Cluster
 internal import Membership
 internal import Replication
-internal import Runtime
 internal import Store
 internal import Transport
 internal import TransportKit

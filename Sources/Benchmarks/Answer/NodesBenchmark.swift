@@ -1,5 +1,4 @@
 internal import Reports
-internal import Runtime
 
 /// Measures writes and bursts on three real nodes of each transport. All clusters run at the same time, and take turns.
 struct NodesBenchmark: Sendable {

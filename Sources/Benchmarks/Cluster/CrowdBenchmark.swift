@@ -1,5 +1,4 @@
 internal import Glibc
-internal import Reports
 internal import Runtime
 
 /// Measures many nodes that start at once on this machine.

@@ -1,5 +1,4 @@
 internal import Glibc
-internal import Runtime
 
 /// Runs clusters of three from their start to the failure of a node, and measures every `Scene`.
 ///

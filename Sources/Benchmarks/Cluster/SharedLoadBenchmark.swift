@@ -1,5 +1,3 @@
-internal import Reports
-
 /// Measures creates that go to all three nodes of a cluster at once.
 struct SharedLoadBenchmark: Sendable {
     private static let connectionsPerNode = 21

@@ -1,5 +1,3 @@
-internal import Reports
-
 /// Compares a node with a thin service, which has no application: a `BareHandler` with a `ThinStore`.
 struct ThinBenchmark {
     private static let burstSeconds = 0.15

@@ -1,5 +1,4 @@
 internal import Cluster
-internal import Keys
 internal import Logging
 internal import Transport
 

@@ -1,6 +1,5 @@
 internal import Cluster
 internal import Logging
-internal import Replication
 internal import Transport
 
 /// Logs the events of a node: passes them to the logs of membership, replication and keys.

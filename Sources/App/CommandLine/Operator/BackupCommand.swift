@@ -1,7 +1,6 @@
 internal import ArgumentParser
 internal import Commands
 internal import NIOCore
-internal import Operations
 
 /// Fetches a backup from a running node, and verifies it.
 struct BackupCommand: AsyncParsableCommand {

@@ -2,7 +2,6 @@ internal import AutoClusterSyncNode
 internal import Cluster
 internal import Replication
 internal import Store
-internal import Transport
 
 extension NodeParts {
     /// Why a backup or an export that begins now may lack writes of other nodes, as a clause; `nil`: there is no reason.

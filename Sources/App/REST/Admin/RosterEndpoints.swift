@@ -1,11 +1,9 @@
 internal import AutoClusterSyncNode
-internal import Cluster
 internal import HTTPTypes
 internal import Hummingbird
 internal import Operations
 internal import Replication
 internal import Store
-internal import Transport
 
 /// Takes members out of the roster, and decides about rescued todos. The server has checked that an operator asks.
 struct RosterEndpoints: Sendable {

@@ -2,7 +2,6 @@ internal import AutoClusterSyncNode
 internal import Logging
 internal import Operations
 internal import Runtime
-internal import Transport
 internal import TransportKit
 
 extension HTTPServer {

@@ -1,7 +1,6 @@
 internal import Operations
 internal import Replication
 internal import Store
-internal import Transport
 
 /// The part of `/health/info` about deleted todos.
 struct CollectionStatus: Sendable, Equatable {

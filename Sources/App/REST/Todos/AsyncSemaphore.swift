@@ -1,6 +1,5 @@
 internal import DequeModule
 internal import class Foundation.NSLock
-internal import Transport
 internal import Operations
 
 /// Lets a limited number of tasks run at a time. Further tasks wait in the order of their arrival, and are suspended

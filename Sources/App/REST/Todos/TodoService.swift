@@ -1,6 +1,4 @@
-internal import Replication
 internal import Store
-internal import Operations
 
 /// The functions of the store that the REST API uses. A call that changes a todo returns when the change is durable.
 ///
