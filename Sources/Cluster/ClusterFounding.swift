@@ -26,6 +26,7 @@ struct ClusterFounding: Sendable {
     private static let longestMiss: Duration = .seconds(600)
 
     private let name: String?
+    private let disabled: Set<JoinConfiguration.Switch>
     /// A running node with the data may be no seed of the new nodes. They agree only when it has had time to call.
     private let agreesFrom: EngineInstant
     private var cluster: ClusterIdentity?
@@ -39,8 +40,9 @@ struct ClusterFounding: Sendable {
 
     /// `name` is `nil` for a node whose tags name no cluster.
     init(name: String?, _ joining: JoinConfiguration, at now: EngineInstant) {
-        self.name = name
-        agreesFrom = now + (joining.isBootstrap ? .zero : joining.maxSeedBackOff * 3)
+        (self.name, disabled) = (name, joining.disabled)
+        let waits = !joining.isBootstrap && !disabled.contains(.foundingDelay)
+        agreesFrom = now + (waits ? joining.maxSeedBackOff * 3 : .zero)
     }
 
     mutating func begin(hasData: Bool, knowsOthers: Bool) { began = (hasData, knowsOthers) }
@@ -78,7 +80,7 @@ struct ClusterFounding: Sendable {
 
     /// Notes a change of the members.
     mutating func noteChange(peerCount: Int, at now: EngineInstant) {
-        if peerCount > max(self.peerCount, ClusterSize.maxPromptPeers) {
+        if peerCount > max(self.peerCount, ClusterSize.maxPromptPeers), !disabled.contains(.foundingRest) {
             restsUntil = min(now + Self.rest(peerCount: peerCount), .zero + Self.restingTime)
         }
         self.peerCount = peerCount
@@ -109,7 +111,7 @@ struct ClusterFounding: Sendable {
         let isMissed = membership.failedMembers.contains { member in
             member.replicationPeer != nil && now - member.statusChangedAt < Self.longestMiss
         }
-        guard !isMissed else { return nil }
+        guard !isMissed || disabled.contains(.foundingHold) else { return nil }
         if tag.stage == .begun { return membership.isWhole(at: now + Self.notice) ? .agreed : nil }
         guard isReady else { return nil }
         return membership.isWhole(at: now) && others.allSatisfy { ($0?.stage ?? .begun) >= .agreed } ? .founded : nil

@@ -155,6 +155,14 @@ package struct MembershipConfiguration: Hashable, Sendable {
 
 /// How `SeedJoiner` tries seeds, members of earlier runs, and failed members.
 package struct JoinConfiguration: Hashable, Sendable {
+    /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
+    package enum Switch: String, Sendable {
+        case joinRush, startHold, lostName, belonging, callBack, evictedCallBack
+        case silentSeeds, foundingDelay, foundingRest, foundingHold
+    }
+
+    /// Empty outside of the simulator.
+    package var disabled: Set<Switch> = []
     /// Longest wait for an answer at the start. After it the node starts alone. Default 10 s.
     package var joinTimeout: Duration = .seconds(10)
     /// Set by the operator: if all other nodes refuse connections, this node starts as the first of its cluster.

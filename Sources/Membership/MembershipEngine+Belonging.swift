@@ -38,7 +38,7 @@ extension MembershipEngine {
 
     /// Whether this node has no cluster yet, and a seed at another address than `address` may still lead to one.
     func mayBelongElsewhere(than address: PeerAddress) -> Bool {
-        local.cluster?.isFounded == false && joiner.mayLeadElsewhere(than: address, at: clock.time)
+        local.cluster?.isFounded == false && uses(.belonging) && joiner.mayLeadElsewhere(than: address, at: clock.time)
     }
 
     /// The founded cluster of this node's members, until this node has taken it over.

@@ -70,7 +70,7 @@ extension MembershipEngine {
             record.cameAt = now
         }
         table.move(slot, to: .live, using: &generator)
-        rush.noteJoin(knownCount: table.count, liveCount: table.liveCount, at: now)
+        if uses(.joinRush) { rush.noteJoin(knownCount: table.count, liveCount: table.liveCount, at: now) }
         noteCluster(of: slot)
         if table[slot].tags.usesSerf { serf.isInUse = true }
         joiner.memberSettled(table[slot].name, nodeID: table[slot].nodeID, address: table[slot].address)

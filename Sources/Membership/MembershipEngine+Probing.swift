@@ -130,7 +130,7 @@ extension MembershipEngine {
             && !isAsking
             && table.livingSlot(at: peer) == nil
         guard !isLeaving, table.liveCount == 0 || isCurious, LocalMember.isUsable(address: peer), !local.isOwn(peer),
-            prober.mayAskBack(at: clock.time)
+            uses(.callBack), prober.mayAskBack(at: clock.time)
         else { return }
         guard !mayBelongElsewhere(than: peer) else { return callLater(peer) }
         perform(.pushPull(with: peer, isJoin: true))
@@ -140,7 +140,7 @@ extension MembershipEngine {
     /// its suspicions from the time of the cut would end as verdicts.
     mutating func askIfEvicted(_ peer: PeerAddress) {
         guard prober.evicted.contains(peer), !isLeaving, table.livingSlot(at: peer) == nil,
-            prober.mayAskBack(at: clock.time)
+            uses(.evictedCallBack), prober.mayAskBack(at: clock.time)
         else { return }
         perform(.pushPull(with: peer, isJoin: false))
     }

@@ -200,7 +200,7 @@ extension MembershipEngine {
     /// The list of `sender` has another holder of this node's name. `dialled`: the address at which this node got the
     /// list. Any host can send a list, so a caller is dialled back first.
     private mutating func doubtName(told sender: AliveBody, dialled: PeerAddress?) {
-        guard !joiner.isStarting, sender.node != local.name else { return }
+        guard uses(.lostName), !joiner.isStarting, sender.node != local.name else { return }
         let next: PeerAddress?
         if let dialled {
             let nodes = table[.live].filter { table[$0].nodeID != nil }.map { table[$0].address }

@@ -84,6 +84,8 @@ extension MembershipEngine {
     /// Whether the other members have another node under this node's name.
     package var hasLostName: Bool { own.name.isLost }
 
+    func uses(_ rule: JoinConfiguration.Switch) -> Bool { !configuration.joining.disabled.contains(rule) }
+
     /// Whether this node is meeting the members of a large cluster: see `JoinRush`.
     package var isInRush: Bool { rush.isOn(at: clock.time) }
 

@@ -272,7 +272,7 @@ package struct SeedJoiner: Sendable {
     }
 
     /// Whether this node delays its start because another node has its name or its identity.
-    var isHeldBack: Bool { start.isUndecided && awaited.contains(where: \.isTaken) }
+    var isHeldBack: Bool { start.isUndecided && start.isHeldBack(by: awaited) }
 
     /// Whether a copy of this node's database is the reason for `isHeldBack`.
     var isHeldBackByCopy: Bool { start.isUndecided && awaited.contains { $0.lastOutcome == .copy } }
@@ -287,9 +287,10 @@ package struct SeedJoiner: Sendable {
     /// node is silent, or it refuses connections and may be about to start.
     func mayMissSomebody(at now: EngineInstant, isLiving: (PeerAddress) -> Bool) -> Bool {
         let mayStart = !start.areRefusalsFinal(at: now)
+        let awaitsSilent = !configuration.isBootstrap && !configuration.disabled.contains(.silentSeeds)
         return start.awaitsAddresses
             || awaited.contains { target in
-                let mayReturn = target.hasBeenSilent && target.known == nil && !configuration.isBootstrap
+                let mayReturn = target.hasBeenSilent && target.known == nil && awaitsSilent
                 return target.mayBeMissed(mayStart: mayStart || mayReturn, isLiving: isLiving)
             }
     }

@@ -56,13 +56,18 @@ struct StartWatch: Sendable {
         waitsUntil = hasData || configuration.isBootstrap ? nil : deadline
     }
 
+    /// Whether one of `targets` has told of another node with this node's name or id.
+    func isHeldBack(by targets: some Sequence<JoinTarget>) -> Bool {
+        targets.contains(where: \.isTaken) && !configuration.disabled.contains(.startHold)
+    }
+
     /// How this node starts. Returned once, as soon as it is known. `targets`: those that the start waits for.
     mutating func decision(
         _ targets: [JoinTarget], hasMembers: Bool, mayHaveMembers: Bool, vacant: [PeerAddress], at now: EngineInstant
     ) -> StartDecision? {
         guard let deadline else { return nil }
         let isShutOut = !hasData && !hasMembers && !configuration.isBootstrap && targets.contains(where: \.hasMismatch)
-        guard !isShutOut, !targets.contains(where: \.isTaken) else {
+        guard !isShutOut, !isHeldBack(by: targets) else {
             // Another node has this node's name or identity, or has data that this node cannot get. This is checked
             // again, so that the start goes on as soon as that is over.
             if now >= deadline { self.deadline = now + configuration.maxStartBackOff }

@@ -24,10 +24,7 @@ struct CrowdTests {
         return world
     }
 
-    @Test("All are synced soon, although each node hears only some of the others")
-    func fewHeartbeats() { _ = synced(.udp, within: .seconds(5)) }
-
-    @Test("The cluster is founded after the joins, and not during them")
+    @Test("All are synced soon, although each hears only some others, and the cluster is founded after the joins")
     func founding() {
         let world = synced(.udp, within: .seconds(5))
         #expect(!world.nodes.contains { $0.replica.cluster.isFounded })

@@ -70,8 +70,13 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var memberRetention: Duration?
     /// How long a node that leaves for good waits for the confirmation of a peer.
     package var retirementLimit: Duration = .seconds(15)
-    /// Whether a member keeps its todos against a floor that it has cause to doubt.
-    package var doubtsFloors = true
+    /// Empty outside of the simulator.
+    package var disabled: Set<Switch> = []
+
+    /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
+    package enum Switch: String, Sendable {
+        case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart
+    }
 
     /// The defaults.
     package init() {}

@@ -13,7 +13,7 @@ extension ReplicationEngine {
 
     private func currentClosure(_ summary: TreeSummary, at now: EngineInstant) -> Closure? {
         if collection.retirement != nil { return .retiring }
-        if copies.isLater(at: now) { return .copy }
+        if copies.isLater(at: now), uses(.copyWatch) { return .copy }
         if surroundings.hasLostName { return .nameTaken }
         // An evicted node without peers cannot enter, and serves like any node that is cut off.
         if collection.admission.isStale || (collection.admission.isShutOut && !table.isEmpty) { return .guest }
@@ -27,7 +27,7 @@ extension ReplicationEngine {
 
     /// The question that the store gets in a walk with `peer`. It is another one if this node doubts the peer's floor.
     package func vet(_ question: WalkQuestion, of peer: NodeID, at now: EngineInstant) -> WalkQuestion {
-        guard configuration.doubtsFloors else { return question }
+        guard uses(.floorDoubt) else { return question }
         switch question {
         case .collect(.forget(let rows)) where doubtsFloor(of: peer, at: now): return .collect(.dispute(rows))
         // The rounds of a snapshot's node seem to include those that it has forgotten.

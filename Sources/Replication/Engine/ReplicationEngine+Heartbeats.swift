@@ -11,9 +11,8 @@ extension ReplicationEngine {
     /// Where no node is synced, one must hear from all others. In a large cluster that would take many rounds of random
     /// heartbeats. So each open node that is not synced also sends its heartbeat to the node with the lowest id.
     mutating func tellFirstPeer(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        guard isLarge, isReady, !proof.holds, let first = peers.first, first.nodeID < own.id.origin else {
-            return []
-        }
+        guard isLarge, isReady, !proof.holds, let first = peers.first, first.nodeID < own.id.origin, uses(.firstPeer)
+        else { return [] }
         return [heartbeat(for: first, summary, at: now)]
     }
 
@@ -66,7 +65,7 @@ extension ReplicationEngine {
         guard follow(heartbeat, summary, at: now) else { return effects }
         note(heartbeat.others, at: now)
         // With equal roots, all data of the peer is here, even if changes were lost on the way.
-        if heartbeat.summary != summary { noteTold(heartbeat.others, from: node, at: now) }
+        if heartbeat.summary != summary, uses(.toldHeads) { noteTold(heartbeat.others, from: node, at: now) }
         // The peer may not have known this node when the last heartbeat went out, and waits for one.
         if !table.state(node).report.isHeard, greetsPeers {
             own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay)

@@ -34,7 +34,7 @@ extension ReplicationEngine {
     /// Whether this node must stay empty, since no donor has answered it yet. One row would make the first sync compare
     /// buckets, which takes twice as long as filling an empty node.
     func awaitsDonor(_ summary: TreeSummary) -> Bool {
-        readiness.isBlank && summary.count == 0 && !streams.isAnswered
+        readiness.isBlank && summary.count == 0 && !streams.isAnswered && uses(.emptyStart)
     }
 
     mutating func advanceSync(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {

@@ -27,7 +27,7 @@ extension ReplicationEngine {
 
     /// Whether this node is a witness.
     func hearsAll(at now: EngineInstant) -> Bool {
-        guard isSynced, !isLarge else { return false }
+        guard isSynced, !isLarge, uses(.witnesses) else { return false }
         return peers.allSatisfy { peer in
             let state = table.state(peer.nodeID)
             let gapSince = streams[peer.nodeID]?.gapSince

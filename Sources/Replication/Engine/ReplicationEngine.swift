@@ -212,6 +212,8 @@ package struct ReplicationEngine: Sendable {
     /// Whether a heartbeat goes to only some of the peers. Silence of one peer then says nothing.
     var isLarge: Bool { table.count > ClusterSize.maxDirectPeers }
 
+    func uses(_ rule: ReplicationConfiguration.Switch) -> Bool { !configuration.disabled.contains(rule) }
+
     /// Whether each new peer causes an extra heartbeat. That heartbeat goes to all peers, so a node on its way into a large
     /// cluster would send hundreds.
     var greetsPeers: Bool { !isLarge && !table.isInRush }

@@ -50,6 +50,40 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case heads
     /// Seeds and failed members are tried again.
     case rejoining
+    /// A node walks with a peer that tells of changes which do not arrive from their writer.
+    case toldHeads
+    /// A peer that hears all members vouches for those that this node does not hear.
+    case witnesses
+    /// In a large cluster, nodes without a proof send their heartbeats to the node with the lowest id.
+    case firstPeer
+    /// An empty node discards changes until a donor has accepted its walk.
+    case emptyStart
+    /// A node probes less and waits longer while it meets the members of a large cluster.
+    case joinRush
+    /// A node does not start while another one has its name or its id.
+    case startHold
+    /// Of two open nodes with one id, the later one stops serving.
+    case copyWatch
+    /// An open node stops serving when the cluster has given its name to another node.
+    case lostName
+    /// A new node follows its own seeds, not a cluster that calls its address first.
+    case belonging
+    /// A node without members, or without a founded cluster, dials strangers that probe it.
+    case callBack
+    /// An evicted member that sends again is dialled.
+    case evictedCallBack
+    /// New nodes found no cluster in their first seconds, so that a running node with the data can call them.
+    case foundingDelay
+    /// A large cluster is founded only after its joins.
+    case foundingRest
+    /// No cluster is founded while a member has failed lately.
+    case foundingHold
+    /// No cluster is founded without a seed that was silent before it refused connections.
+    case silentSeeds
+    /// Two branches of one cluster's history never merge, with `StoreKind.memory`.
+    case branches
+    /// A node that joins a cluster which was founded without it drops its floor, with `StoreKind.memory`.
+    case floorDrop
     /// Tombstones are collected.
     case collection
     /// Collection waits for replicas that are down.

@@ -25,10 +25,15 @@ package struct MemoryReplica: Replica, Sendable {
     package private(set) var fence = Fence()
     /// The keys of the deleted rows.
     private(set) var tombstoneKeys: Set<ByteString> = []
+    /// Mechanisms that are switched off.
+    private let without: Set<Mechanism>
 
     /// An empty replica.
-    package init(nodeID: NodeID, cluster: ClusterIdentity = ClusterIdentity(madeAt: 0, key0: 1, key1: 2)) {
-        self.nodeID = nodeID
+    package init(
+        nodeID: NodeID, cluster: ClusterIdentity = ClusterIdentity(madeAt: 0, key0: 1, key1: 2),
+        without: Set<Mechanism> = []
+    ) {
+        (self.nodeID, self.without) = (nodeID, without)
         self.cluster = cluster
         hasher = cluster.hasher
     }
@@ -100,9 +105,10 @@ package struct MemoryReplica: Replica, Sendable {
     /// Takes over the identity of another cluster where this one gives way to it. With another key all rows are hashed
     /// anew.
     package mutating func adopt(_ other: ClusterIdentity) {
-        guard let other = cluster.taking(over: other) else { return }
+        let ignoresBranch = without.contains(.branches) && cluster.key0 == other.key0 && cluster.givesWay(to: other)
+        guard let other = ignoresBranch ? other : cluster.taking(over: other) else { return }
         let isSame = cluster.isSameCluster(as: other)
-        fence.noteAdoption(of: other, after: cluster)
+        if !without.contains(.floorDrop) { fence.noteAdoption(of: other, after: cluster) }
         cluster = other
         guard !isSame else { return }
         hasher = other.hasher

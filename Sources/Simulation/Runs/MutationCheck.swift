@@ -55,7 +55,7 @@ package struct MutationCheck: Sendable {
         package var isNoticed: Bool { failedWith == 0 && failedWithout > 0 }
     }
 
-    /// The scenes for all mechanisms but Lifeguard, whose effect `PauseStudy` measures.
+    /// The scenes with random faults. `MechanismTests` has scripts and studies for the other mechanisms.
     package static let scenes: [Scene] = [
         Scene(.walks, "crashes", .udp),
         Scene(.walks, "cuts", .zmq),
@@ -68,6 +68,7 @@ package struct MutationCheck: Sendable {
         Scene(.heads, "none", .udp, nodes: 90, seconds: 40, writes: 4),
         // A node that a writer does not reach learns of its changes from the heartbeats of others.
         Scene(.heads, "bridges", .udp),
+        Scene(.toldHeads, "bridges", .udp),
         Scene(.readiness, "none", .udp, seconds: 60, rates: ["crashes": 8]),
         Scene(.failover, "donors", .udp),
         // One node with few writes. Otherwise the other clocks or the rows would show the time after a restart.

@@ -255,7 +255,7 @@ extension World {
         let made = UInt64(clamping: now.wholeMilliseconds + NodeClock.epochMilliseconds)
         let cluster = ClusterIdentity(madeAt: made, using: &diskGenerator).named(clusterName)
         switch options.store {
-        case .memory: return MemoryDatabase(MemoryReplica(nodeID: nodeID, cluster: cluster))
+        case .memory: return MemoryDatabase(MemoryReplica(nodeID: nodeID, cluster: cluster, without: options.without))
         case .sqlite:
             let disk = VirtualDisk(seed: diskGenerator.next())
             disk.faults.ignoresSync = options.without.contains(.sync)

@@ -19,6 +19,11 @@ extension World {
         }
     }
 
+    /// The switches of an engine's configuration that have the names of mechanisms that are off.
+    func disabledRules<Switch: RawRepresentable<String> & Hashable>() -> Set<Switch> {
+        Set(options.without.compactMap { Switch(rawValue: $0.rawValue) })
+    }
+
     /// With `fence` off, every sender counts as having the receiver's floor.
     func trusted(_ floor: Floor, by node: SimulatedNode) -> Floor {
         options.without.contains(.fence) ? node.replica.collection.state.floor : floor

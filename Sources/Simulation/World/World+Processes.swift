@@ -90,7 +90,7 @@ extension World {
         var replication = options.replication
         replication.versions = node.versions
         replication.retirementLimit = .seconds(4)
-        replication.doubtsFloors = !options.without.contains(.floorDoubt)
+        replication.disabled = disabledRules()
         if hasShortMemory { replication.syncTimeout = .seconds(5) }
         let model: any TransportModel
         switch options.transport {
@@ -113,6 +113,7 @@ extension World {
     /// The settings for membership, adapted to short memories and to mechanisms that are off.
     var membershipConfiguration: MembershipConfiguration {
         var configuration = options.membership
+        configuration.joining.disabled = disabledRules()
         if hasShortMemory {
             (configuration.failedRetention, configuration.leftRetention) = (.seconds(5), .seconds(5))
             configuration.joining.joinTimeout = .seconds(5)

@@ -1,0 +1,86 @@
+import Cluster
+import Replication
+@testable import Simulation
+import Transport
+
+/// Measures a cost that a mechanism is there to lower.
+struct Study: Sendable, CustomStringConvertible {
+    let mechanism: Mechanism
+    /// What `measure` returns.
+    let cost: String
+    let nodes: Int
+    var transport: TransportKind = .udp
+    var setUpCost: Duration = .zero
+    /// The costs of the seeds from 1 to this one are added.
+    var lastSeed: UInt64 = 1
+    let measure: @Sendable (World) -> Double
+
+    var description: String { "\(mechanism): \(cost)" }
+
+    func result(isOff: Bool) -> Double {
+        var options = WorldOptions()
+        (options.nodeCount, options.transport, options.setUpCost) = (nodes, transport, setUpCost)
+        options.without = isOff ? [mechanism] : []
+        return (1...lastSeed).map { measure(World(options, seed: $0)) }.reduce(0, +)
+    }
+
+    static let all: [Study] = [
+        Study(mechanism: .lifeguard, cost: "members given up by a node that is cut off for 8 s", nodes: 8) { world in
+            world.found(0..<8)
+            world.verdicts = []
+            world.cut([7])
+            world.run(seconds: 8)
+            return Double(world.verdicts?.count { $0.hasFailed && $0.member != 7 } ?? 0)
+        },
+        Study(mechanism: .evictedCallBack, cost: "seconds until an evicted node is back", nodes: 8, lastSeed: 3) {
+            world in
+            world.found(0..<8)
+            world.cut([7])
+            world.run(seconds: 7)
+            world.evict(world.nodes[7].nodeID, on: 0)
+            world.run(seconds: 2)
+            world.mend([7])
+            let start = world.now
+            _ = world.reach(within: .seconds(30)) { $0.isWhole }
+            return (world.now - start) / .seconds(1)
+        },
+        Study(mechanism: .emptyStart, cost: "round trips of a first sync under writes", nodes: 3) { world in
+            world.removedSeeds = [2]
+            for index in 0..<2 { world.start(index) }
+            _ = world.reach(within: .seconds(40)) { $0.isSynced(1) }
+            for number in 0..<1_000 {
+                if number == 500 { world.start(2) }
+                world.write(.create(text: "x"), key: "key-\(number)", on: number % 2)
+                world.run(until: world.now + .microseconds(500))
+            }
+            _ = world.reach(within: .seconds(10)) { $0.isSynced(2) }
+            return Double(world.nodes[2].process?.core.replication.stats.walkRoundTrips ?? 0)
+        },
+        Study(mechanism: .firstPeer, cost: "seconds until a new cluster is synced, up to 5", nodes: 40) { world in
+            world.form(within: .seconds(5))
+            return (world.now - .zero) / .seconds(1)
+        },
+        Study(
+            mechanism: .joinRush, cost: "packets in the first 5 s on a busy machine", nodes: 40, transport: .zmq,
+            setUpCost: .milliseconds(4)
+        ) { world in
+            world.form(within: .seconds(5))
+            return Double(world.stats.packets)
+        },
+        Study(
+            mechanism: .foundingRest, cost: "packets until a cluster is synced on a busy machine", nodes: 24,
+            transport: .zmq, setUpCost: .milliseconds(10)
+        ) { world in
+            world.form(within: .seconds(30))
+            return Double(world.stats.packets)
+        },
+    ]
+}
+
+extension World {
+    /// Starts all nodes, and runs until they are synced members of one cluster.
+    fileprivate func form(within limit: Duration) {
+        for index in nodes.indices { perform(in: .milliseconds(index)) { $0.start(index) } }
+        _ = reach(within: limit, every: .milliseconds(100)) { $0.areSynced && $0.isWhole }
+    }
+}
