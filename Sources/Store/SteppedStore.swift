@@ -33,6 +33,10 @@ package final class SteppedStore {
     package var streamStart: UInt64 { opened.streamStart }
     /// See `Store.damageCount`.
     package var damageCount: Int { opened.rows.shared.damageCount }
+    /// See `Store.outsideChanges`.
+    package var outsideChanges: OutsideChanges { opened.rows.shared.outsideChanges }
+    /// How often the writer has read all rows since the opening, other than for a new key of the tree.
+    package var readingCount: Int { opened.core.readingCount }
     /// See `Store.summary`.
     package var summary: TreeSummary { opened.rows.shared.read { index, _ in index.tree.summary } }
     /// See `Store.cluster`.

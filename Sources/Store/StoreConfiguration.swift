@@ -31,8 +31,8 @@ package struct StoreConfiguration: Sendable {
     package var isCancelled: @Sendable () -> Bool = { false }
     /// Called after every commit that changed a row. The writer thread waits for it, so it must return at once.
     package var onCommit: @Sendable (CommitReport) -> Void = { _ in }
-    /// Called after every commit that changed todos, in the order of the commits. `nil`: all rows were read anew, so any
-    /// todo may have changed. Must return at once, like `onCommit`.
+    /// Called after every commit that changed todos, in the order of the commits. `nil`: any todo may have changed.
+    /// Must return at once, like `onCommit`.
     package var onTodoChanges: @Sendable ([TodoChange]?) -> Void = { _ in }
     /// Called with the numbers of rows that were found not to be as this node wrote them while the store is open. Must
     /// return at once, like `onCommit`.

@@ -22,8 +22,16 @@ struct EventTests {
         let names = curl.output.matches(of: /event: (\w+ted)/).map(\.1)
         #expect(names == ["created", "updated", "deleted"])
         let count = curl.output.utf8.count
-        try cluster.database(1).run("INSERT INTO todos (extern_id, todo) VALUES ('b', 'by hand')")
-        try await curl.eventually("a reset") { curl.output.dropFirst(count).contains("event: reset") }
+        for (sql, text) in [
+            ("INSERT INTO todos (extern_id, todo) VALUES ('b', 'by hand')", "by hand"),
+            ("UPDATE todos SET todo = 'edited'", "edited"),
+        ] {
+            try cluster.database(1).run(sql)
+            try await curl.prints(#""todo":"\#(text)""#, #""local":true,"origin":"node-2""#)
+            try await cluster.converged(count: 1, within: .seconds(20))
+            #expect(try await cluster[0].todo("b")?.todo == text)
+        }
+        #expect(curl.output.dropFirst(count).matches(of: /event: (\w+ted|reset)/).map(\.1) == ["created", "updated"])
         try cluster.stop(0)
         try await curl.prints(#""name":"node-1""#, #""status":"left""#)
         try cluster.stop(1)

@@ -2,6 +2,7 @@ import Foundation
 import Membership
 import Replication
 @testable import Store
+import TestSupport
 import Testing
 import Transport
 
@@ -35,10 +36,8 @@ struct IndexDamageTests {
         #expect(report == ["ok"], sourceLocation: sourceLocation)
     }
 
-    /// Another program makes a commit that changes no row, so that the next write here reads all rows anew.
-    private func disturb() throws {
-        try OtherProgram(path).run("DELETE FROM members WHERE name = 'nobody'; PRAGMA user_version = \(Schema.version)")
-    }
+    /// Another program drops the change log, so that the next write here reads all rows anew.
+    private func disturb() throws { try OtherProgram(path).run(withoutChangeLog) }
 
     @Test(
         "After an unclean end a changed index entry is repaired and counted, and no row counts as damaged",

@@ -367,7 +367,8 @@ struct OutsideChangeTests {
             }
         }
         for _ in 0..<3 {
-            for store in stores { _ = try await store.delete(.externID("nobody")) }
+            // The audit finds the writes to `stamps`.
+            for store in stores { for _ in 0..<2 { try await store.repair(after: nil) } }
             try await exchange(stores[0], stores[1])
         }
         #expect(stores[0].summary == stores[1].summary)

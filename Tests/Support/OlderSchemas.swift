@@ -7,9 +7,16 @@ package let toVersionThree = """
     \(toVersionFour) PRAGMA user_version = 3;
     """
 
+/// Removes the change log, which 0.2.0 does not make.
+package let withoutChangeLog =
+    ["before_insert", "after_insert", "before_update", "after_update", "before_delete"].map {
+        "DROP TRIGGER acs_changes_\($0);"
+    }.joined() + "DROP TABLE acs_changes;"
+
 /// Turns a file of the present version into one of version 5.
 package let toVersionFive =
-    ["todos", "stamps", "tombstones"].flatMap { table in
+    withoutChangeLog
+    + ["todos", "stamps", "tombstones"].flatMap { table in
         ["insert", "update", "delete"].map { "DROP TRIGGER tree_after_\($0)_on_\(table);" }
     }.joined() + "DROP TABLE tree; PRAGMA user_version = 5;"
 

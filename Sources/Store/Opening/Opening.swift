@@ -87,6 +87,9 @@ struct Opening {
         }
         loaded.index = restored.index
         keeper.begin(with: restored)
+        // 0.2.0 makes no log, and does not empty one.
+        try ChangeLog.reset(connection)
+        try keeper.renewHeader(cluster, connection)
         dataVersion = try connection.integer("PRAGMA data_version")
         return true
     }

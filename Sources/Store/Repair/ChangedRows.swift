@@ -4,39 +4,55 @@ internal import Transport
 /// Takes over or repairs rows that are not as this node wrote them. For the thread of its connection, within the
 /// caller's transaction.
 final class ChangedRows {
-    /// A row and its reference.
-    struct Placed {
-        let reference: RowReference
-        let row: Row
+    /// The rows that a scan has not found to be verified, or not in the present form.
+    struct Findings {
+        /// Ids of todos.
+        var inserted: [Int64] = []
+        var edited: [Int64] = []
+        var spoilt: Set<Int64> = []
+        var damaged: [RowReference] = []
+        var normalizations: [RowNormalization] = []
+        /// The error of the first spoilt row.
+        var fault: StoreError?
+
+        /// Notes the row that the scanner is on. Returns its entry if it is verified.
+        mutating func note(_ rows: RowScanner, _ hasher: RowHasher) -> TreeIndex.Entry? {
+            switch rows.state(hasher) {
+            case .verified(let entry, _, let normalization):
+                if let normalization { normalizations.append(normalization) }
+                return entry
+            case .inserted: inserted.append(rows.id)
+            case .edited: edited.append(rows.id)
+            case .damaged: damaged.append(rows.reference)
+            case .invalid(let error): spoil(rows.id, error)
+            }
+            return nil
+        }
+
+        fileprivate mutating func spoil(_ id: Int64, _ error: StoreError) {
+            spoilt.insert(id)
+            fault = fault ?? error
+        }
     }
 
-    /// The result of a change to one row.
-    struct Outcome {
-        var changes = OutsideChanges()
-        /// Rows that are gone. They were as this node had written them.
-        var removed: [Placed] = []
-        var inserted: [Placed] = []
+    /// A row that was written, and the verified one that it has replaced.
+    private struct Written {
+        var new: (reference: RowReference, row: EncodedRow)?
+        var old: StoredRow?
     }
 
     /// Rows that another program has removed, replaced or renamed.
-    struct Vanished {
-        struct Removal {
-            let key: ByteString
-            /// The greatest time in the row's stamps.
-            let time: HybridTime
-        }
-
-        var removals: [Removal] = []
-        fileprivate var times: [ByteString: HybridTime] = [:]
+    private struct Vanished {
+        /// In the order of their removal.
+        var keys: [ByteString] = []
+        /// The greatest time in the stamps of each.
+        var times: [ByteString: HybridTime] = [:]
         /// The greatest time among rows with unknown keys; `nil`: there are none.
-        fileprivate var unknown: HybridTime?
+        var unknown: HybridTime?
 
-        /// The greatest time of the rows that an inserted row with this key may have replaced; `nil`: it replaced none.
-        func replaced(by key: ByteString) -> HybridTime? { [times[key], unknown].compactMap { $0 }.max() }
-
-        fileprivate mutating func note(_ key: ByteString?, _ time: HybridTime) {
+        mutating func note(_ key: ByteString?, _ time: HybridTime) {
             guard let key else { return unknown = max(unknown ?? time, time) }
-            if times[key] == nil { removals.append(Removal(key: key, time: time)) }
+            if times[key] == nil { keys.append(key) }
             times[key] = max(times[key] ?? time, time)
         }
     }
@@ -45,6 +61,7 @@ final class ChangedRows {
     let lookup: RowLookup
     /// The creates that other programs have ended.
     private(set) var buried = VersionVector()
+    private(set) var counts = OutsideChanges()
     private let path: String
     private let nodeID: NodeID
     private let wall: WallReading
@@ -73,16 +90,46 @@ final class ChangedRows {
         tombstoneEntry = try Statement(RowTable.indexEntry(in: .tombstones), on: connection)
     }
 
-    /// Reads and empties `removals`. With `hasOrphans`, does the same with stamps that have no row in `todos`.
-    func takeVanished(hasOrphans: Bool, _ connection: borrowing Connection) throws(StoreError) -> Vanished {
+    /// Makes the writes of other programs writes of this node, gives damaged rows the least stamp, and empties the log.
+    /// `orphans`: a query for the ids whose stamps may have lost their row. `apply` gets each change of the tree, with the
+    /// new row. Rows that no todo can hold are added to the spoilt ones.
+    func takeOver(
+        _ found: inout Findings, orphans: String?, _ hasher: RowHasher, _ clock: inout HybridClock,
+        _ connection: borrowing Connection, apply: (RowChange, EncodedRow?) -> Void
+    ) throws(StoreError) {
+        func run(_ id: Int64, _ change: () throws(StoreError) -> Written) throws(StoreError) {
+            let written: Written
+            do throws(StoreError) { written = try change() } catch {
+                guard case .invalidRow = error else { throw error }
+                return found.spoil(id, error)
+            }
+            let old = written.old.map {
+                TreeIndex.Entry(digest: hasher.digest(EncodedRow($0.row)), reference: $0.reference)
+            }
+            let new = written.new.map { TreeIndex.Entry(digest: hasher.digest($0.row), reference: $0.reference) }
+            if old != nil || new != nil { apply(RowChange(old: old, new: new), written.new?.row) }
+        }
+        for row in found.normalizations { try table.normalize(row) }
+        // Damaged rows come first, since the others are looked up by key. For the same reason tombstones come before todos.
+        for row in found.damaged.reversed() { try run(row.id) { () throws(StoreError) in try demote(row) } }
+        let vanished = try takeVanished(orphans: orphans, connection)
+        for id in found.edited { try run(id) { () throws(StoreError) in try restamp(id, &clock) } }
+        for id in found.inserted { try run(id) { () throws(StoreError) in try stamp(id, vanished, &clock) } }
+        // Removals come last, since a row that was inserted again counts as no removal.
+        for key in vanished.keys { try run(0) { () throws(StoreError) in try remove(key, vanished, &clock) } }
+        try ChangeLog.reset(connection)
+    }
+
+    /// Reads and empties `removals`, and the stamps that have no row in `todos`.
+    private func takeVanished(orphans: String?, _ connection: borrowing Connection) throws(StoreError) -> Vanished {
         var vanished = Vanished()
         let columns = "presence_time, text_time, completed_time, presence_origin"
         try read("SELECT extern_id, \(columns) FROM removals", into: &vanished, connection)
-        if !vanished.removals.isEmpty || vanished.unknown != nil { try connection.execute("DELETE FROM removals") }
-        guard hasOrphans else { return vanished }
-        let orphans = "id NOT IN (SELECT id FROM todos)"
-        try read("SELECT NULL, \(columns) FROM stamps WHERE \(orphans)", into: &vanished, connection)
-        try connection.execute("DELETE FROM stamps WHERE \(orphans)")
+        if !vanished.keys.isEmpty || vanished.unknown != nil { try connection.execute("DELETE FROM removals") }
+        guard let orphans else { return vanished }
+        let stamps = "stamps WHERE id IN (\(orphans) WHERE id NOT IN (SELECT id FROM todos))"
+        try read("SELECT NULL, \(columns) FROM \(stamps)", into: &vanished, connection)
+        try connection.execute("DELETE FROM \(stamps)")
         return vanished
     }
 
@@ -101,10 +148,10 @@ final class ChangedRows {
     // MARK: Writes of other programs. Each function throws `invalidRow` for a row that no todo can hold.
 
     /// Makes the edited registers of `todos` row `id` writes of this node.
-    func restamp(_ id: Int64, _ clock: inout HybridClock, _ outcome: inout Outcome) throws(StoreError) {
-        guard let todo = try foreignTodo(id), let old = try storedRow(id) else { return }
+    private func restamp(_ id: Int64, _ clock: inout HybridClock) throws(StoreError) -> Written {
+        guard let todo = try foreignTodo(id), let old = try storedRow(id) else { return Written() }
         guard let stamp = nextStamp(after: old.row.latestStamp.time, &clock) else {
-            return try place(todo.row(stamp: .least), old.reference, counting: \.damaged, &outcome)
+            return try place(todo.row(stamp: .least), old.reference, counting: \.damaged)
         }
         var row = old.row
         if old.claim.edits.contains(.presence) {
@@ -114,15 +161,13 @@ final class ChangedRows {
             if old.claim.edits.contains(.text) { row.text = Register(todo.text, stamp) }
             if old.claim.edits.contains(.completed) { row.completed = Register(todo.isCompleted, stamp) }
         }
-        try place(row, old.reference, counting: \.edited, &outcome)
+        return try place(row, old.reference, counting: \.edited)
     }
 
     /// Gives stamps to `todos` row `id`, which has none. The stamp is the time of its creation, unless that lies in the
     /// future or its key may have existed before; then it is a new one.
-    func stamp(
-        _ id: Int64, _ vanished: Vanished, _ clock: inout HybridClock, _ outcome: inout Outcome
-    ) throws(StoreError) {
-        guard let todo = try foreignTodo(id) else { return }
+    private func stamp(_ id: Int64, _ vanished: Vanished, _ clock: inout HybridClock) throws(StoreError) -> Written {
+        guard let todo = try foreignTodo(id) else { return Written() }
         var stamp = todo.takeOverStamp(nodeID)
         if !isTakeOver {
             let isPast = todo.createdAtMilliseconds <= wall.stampMilliseconds
@@ -131,43 +176,41 @@ final class ChangedRows {
         }
         // The other program inserted the row although the todo was deleted or existed. So the insert has to win.
         let tombstone = try table.tombstone(key: todo.key)
-        let replaced = [vanished.replaced(by: todo.key), tombstone?.row.latestStamp.time, floorTime].compactMap { $0 }
-            .max()
-        if let replaced { stamp = nextStamp(after: replaced, &clock) ?? stamp }
-        if let tombstone {
-            try table.remove(tombstone.reference)
-            outcome.removed.append(Placed(reference: tombstone.reference, row: tombstone.row))
-        }
-        let row = todo.row(stamp: stamp)
-        try table.insertStamps(of: EncodedRow(row), id: id)
+        let replaced = [vanished.times[todo.key], vanished.unknown, tombstone?.row.latestStamp.time, floorTime]
+        if let time = replaced.compactMap({ $0 }).max() { stamp = nextStamp(after: time, &clock) ?? stamp }
+        if let tombstone { try table.remove(tombstone.reference) }
+        let row = EncodedRow(todo.row(stamp: stamp))
+        try table.insertStamps(of: row, id: id)
         if !todo.hasOneForm { try table.setCreatedAt(todo.createdAtMilliseconds, id: id) }
-        outcome.changes.takenOver += 1
-        outcome.inserted.append(Placed(reference: RowReference(.todos, id), row: row))
+        counts.takenOver += 1
+        return Written(new: (RowReference(.todos, id), row), old: tombstone)
     }
 
     /// Makes a removal a delete of this node, unless a row with the same key exists again.
-    func remove(
-        _ removal: Vanished.Removal, _ clock: inout HybridClock, _ outcome: inout Outcome
-    ) throws(StoreError) {
-        let isThere: Bool
-        do throws(StoreError) { isThere = try table.row(key: removal.key) != nil } catch .invalidRow { return }
-        guard !isThere, let stamp = nextStamp(after: removal.time, &clock) else { return }
-        let row = Row(key: removal.key, presence: Register(.deleted, stamp), text: nil, completed: nil)
-        outcome.inserted.append(Placed(reference: try table.storeTombstone(EncodedRow(row), id: nil), row: row))
-        outcome.changes.removed += 1
+    private func remove(
+        _ key: ByteString, _ vanished: Vanished, _ clock: inout HybridClock
+    ) throws(StoreError) -> Written {
+        do throws(StoreError) { if try table.row(key: key) != nil { return Written() } } catch .invalidRow {
+            return Written()
+        }
+        guard let stamp = nextStamp(after: vanished.times[key] ?? .zero, &clock) else { return Written() }
+        let row = EncodedRow(Row(key: key, presence: Register(.deleted, stamp), text: nil, completed: nil))
+        counts.removed += 1
+        return Written(new: (try table.storeTombstone(row, id: nil), row))
     }
 
     // MARK: Damage
 
     /// A damaged row keeps its values, as far as a todo can hold them. It gets the least stamp,
     /// so that every other copy wins.
-    func demote(_ reference: RowReference, _ outcome: inout Outcome) throws(StoreError) {
-        guard let row = try checkKey(of: reference) else { return }
-        if reference.space == .todos, try table.tombstone(key: row.key) != nil {
-            outcome.changes.damaged += 1
-            return try table.remove(reference)
+    private func demote(_ reference: RowReference) throws(StoreError) -> Written {
+        guard let row = try checkKey(of: reference) else { return Written() }
+        guard reference.space == .todos, try table.tombstone(key: row.key) != nil else {
+            return try place(row, reference, counting: \.damaged)
         }
-        try place(row, reference, counting: \.damaged, &outcome)
+        counts.damaged += 1
+        try table.remove(reference)
+        return Written()
     }
 
     /// Throws `corrupt` if a damaged row has another key than its index entry: the key under which other nodes have the
@@ -192,12 +235,12 @@ final class ChangedRows {
     // MARK: Rows
 
     private func place(
-        _ row: Row, _ reference: RowReference, counting count: WritableKeyPath<OutsideChanges, Int>,
-        _ outcome: inout Outcome
-    ) throws(StoreError) {
-        try table.rewrite(EncodedRow(row), at: reference)
-        outcome.changes[keyPath: count] += 1
-        outcome.inserted.append(Placed(reference: reference, row: row))
+        _ row: Row, _ reference: RowReference, counting count: WritableKeyPath<OutsideChanges, Int>
+    ) throws(StoreError) -> Written {
+        let encoded = EncodedRow(row)
+        try table.rewrite(encoded, at: reference)
+        counts[keyPath: count] += 1
+        return Written(new: (reference, encoded))
     }
 
     private func foreignTodo(_ id: Int64) throws(StoreError) -> ForeignTodo? {

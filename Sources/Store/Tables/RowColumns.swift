@@ -16,6 +16,8 @@ extension RowTable {
         case fromKey
         /// The rows whose presence has a time up to parameter 1.
         case upToTime
+        /// The images in `ChangeLog`, in the order of their ids.
+        case beforeImages
     }
 
     static func select(_ selection: Selection, in space: RowSpace) -> String {
@@ -28,12 +30,14 @@ extension RowTable {
         case .ids(let after, let last): return rows + " WHERE t.id > \(after) AND t.id <= \(last) ORDER BY t.id"
         case .id: return rows + " WHERE t.id = ?1"
         case .fromKey: return rows + " WHERE t.extern_id >= ?1 ORDER BY t.extern_id"
+        case .beforeImages: return "SELECT * FROM acs_changes ORDER BY id"
         case .upToTime: return rows + " WHERE presence_time BETWEEN 0 AND ?1"
         }
     }
 
     /// Counts the stamps, also those whose row has vanished.
     static let stampCount = "SELECT count(*) FROM stamps"
+    static let stampIDs = "SELECT id FROM stamps"
     /// Todos without their stamps.
     static let values = "SELECT id, extern_id, todo, completed, created_at FROM todos"
     /// Rows of `todos`. A row without stamps was written by another program, and has NULL from column 5 on. Columns 11

@@ -7,7 +7,7 @@ final class RowScanner {
     enum State {
         /// `normalization`: `nil` if the row is stored in the present form.
         case verified(TreeIndex.Entry, latest: HybridTime, normalization: RowNormalization?)
-        /// Another program has inserted the row, so it has no stamps.
+        /// Another program has inserted the row, so it has no stamps. Or it has given the row an id below 1.
         case inserted
         case edited
         case damaged
@@ -30,10 +30,12 @@ final class RowScanner {
     func next() throws(StoreError) -> Bool { try statement.step() }
 
     var id: Int64 { statement.integer(0) }
+    /// `false` for the image of an id that had no row.
+    var hasRow: Bool { !statement.isNull(1) }
     var reference: RowReference { RowReference(space, id) }
 
     func state(_ hasher: RowHasher) -> State {
-        guard statement.hasStamps || space == .tombstones else { return .inserted }
+        guard statement.hasStamps && id > 0 || space == .tombstones else { return .inserted }
         let stored: StoredRow
         do throws(StoreError) { stored = try statement.storedRow(in: space) } catch {
             if case .rowChanged = error { return .damaged }

@@ -8,12 +8,10 @@ struct Loader: ~Copyable {
     struct Loaded {
         var index = TreeIndex()
         var changes = OutsideChanges()
-        /// Rows in `todos` that no todo can hold. They are not in the index.
-        var spoiltCount = 0
+        /// Ids of the rows in `todos` that no todo can hold. They are not in the index.
+        var spoilt: Set<Int64> = []
         /// The creates that other programs have ended. The file has them already.
         var buried = VersionVector()
-        /// A buffer for encodings that are only hashed.
-        fileprivate var scratch: [UInt8] = []
     }
 
     let path: String
@@ -34,11 +32,7 @@ struct Loader: ~Copyable {
         var loaded = Loaded()
         /// One for each space, if the indexes are compared.
         var sums: [IndexSums] = []
-        /// Ids of the todos that other programs have written.
-        var inserted: [Int64] = []
-        var edited: [Int64] = []
-        var damaged: [RowReference] = []
-        var normalizations: [RowNormalization] = []
+        var found = ChangedRows.Findings()
         /// Number of todos that have stamps.
         var stampedCount: Int64 = 0
     }
@@ -49,7 +43,7 @@ struct Loader: ~Copyable {
         let changed = try ChangedRows(on: connection, path: path, nodeID: nodeID, wall: wall, isTakeOver: isTakeOver)
         var reading = try read(connection, checksIndexes: checksIndexes)
         if !checksIndexes {
-            guard !reading.damaged.isEmpty else { return try finish(reading, changed, connection, &clock) }
+            guard !reading.found.damaged.isEmpty else { return try finish(reading, changed, connection, &clock) }
             // The index entries of a damaged row may differ from its values.
             reading = try read(connection, checksIndexes: true)
         }
@@ -59,7 +53,7 @@ struct Loader: ~Copyable {
             if count > 0 { faults.append((sums.space, count)) }
         }
         guard !faults.isEmpty else { return try finish(reading, changed, connection, &clock) }
-        let damaged = reading.damaged
+        let damaged = reading.found.damaged
         try IndexMender(changed, path: path).mend(faults.map(\.space), damaged: damaged, connection)
         var loaded = try finish(try read(connection, checksIndexes: false), changed, connection, &clock)
         // A damaged row differs from its index entries, even if the index is intact.
@@ -78,20 +72,10 @@ struct Loader: ~Copyable {
             while try rows.next() {
                 if checksIndexes { sums.note(rows.statement) }
                 count += 1
-                switch rows.state(hasher) {
-                case .verified(let entry, _, let normalization):
-                    reading.loaded.index.insert(entry)
-                    if let normalization { reading.normalizations.append(normalization) }
-                case .inserted: reading.inserted.append(rows.id)
-                case .edited: reading.edited.append(rows.id)
-                case .damaged: reading.damaged.append(rows.reference)
-                case .invalid(let error):
-                    guard skipsSpoiltRows else { throw error }
-                    reading.loaded.spoiltCount += 1
-                }
+                if let entry = reading.found.note(rows, hasher) { reading.loaded.index.insert(entry) }
             }
             if checksIndexes { reading.sums.append(sums) }
-            if space == .todos { reading.stampedCount = count - Int64(reading.inserted.count) }
+            if space == .todos { reading.stampedCount = count - Int64(reading.found.inserted.count) }
         }
         return reading
     }
@@ -104,45 +88,15 @@ struct Loader: ~Copyable {
         // Moved out, so that a change does not copy the index.
         var loaded = Loaded()
         swap(&loaded, &reading.loaded)
-        for row in reading.normalizations { try changed.table.normalize(row) }
-        // Damaged rows come first, since the others are looked up by key. For the same reason tombstones come before todos.
-        for reference in reading.damaged.reversed() {
-            try note(&loaded) { row throws(StoreError) in try changed.demote(reference, &row) }
-        }
         // Further stamps belong to rows that have vanished without a trigger.
         let hasOrphans = try connection.integer(RowTable.stampCount) > reading.stampedCount
-        let vanished = try changed.takeVanished(hasOrphans: hasOrphans, connection)
-        for id in reading.edited {
-            try note(&loaded) { row throws(StoreError) in try changed.restamp(id, &clock, &row) }
+        let orphans = hasOrphans ? RowTable.stampIDs : nil
+        try changed.takeOver(&reading.found, orphans: orphans, hasher, &clock, connection) { change, _ in
+            loaded.index.apply(change)
         }
-        for id in reading.inserted {
-            try note(&loaded) { row throws(StoreError) in try changed.stamp(id, vanished, &clock, &row) }
-        }
-        // Removals come last, since a row that was inserted again counts as no removal.
-        for removal in vanished.removals {
-            try note(&loaded) { row throws(StoreError) in try changed.remove(removal, &clock, &row) }
-        }
+        if let fault = reading.found.fault, !skipsSpoiltRows { throw fault }
         try CollectionRecord.change(connection) { $0.buried.join(changed.buried) }
-        loaded.buried = changed.buried
+        (loaded.changes, loaded.spoilt, loaded.buried) = (changed.counts, reading.found.spoilt, changed.buried)
         return loaded
-    }
-
-    /// Runs `change` for a row, and puts the result into the index. A spoilt row is counted and left out.
-    private func note(
-        _ loaded: inout Loaded, _ change: (inout ChangedRows.Outcome) throws(StoreError) -> Void
-    ) throws(StoreError) {
-        do throws(StoreError) {
-            var outcome = ChangedRows.Outcome()
-            try change(&outcome)
-            loaded.changes += outcome.changes
-            for gone in outcome.removed { loaded.index.remove(entry(gone, &loaded.scratch)) }
-            for row in outcome.inserted { loaded.index.insert(entry(row, &loaded.scratch)) }
-        } catch .invalidRow where skipsSpoiltRows {
-            loaded.spoiltCount += 1
-        }
-    }
-
-    private func entry(_ row: ChangedRows.Placed, _ scratch: inout [UInt8]) -> TreeIndex.Entry {
-        TreeIndex.Entry(digest: hasher.digest(row.row, scratch: &scratch), reference: row.reference)
     }
 }

@@ -29,18 +29,39 @@ enum SavedTree {
     /// The greatest id in a space that a saved tree with this `lastID` covers.
     static func lastID(in space: RowSpace, _ lastID: Int64) -> Int64 { space == .todos ? lastID : .max }
 
+    static func greatestID(_ connection: borrowing Connection) throws(StoreError) -> Int64 {
+        try connection.integer("SELECT max(id) FROM \(RowSpace.todos.rawValue)")
+    }
+
     // MARK: Writing, within the caller's transaction
 
     /// Replaces the saved tree. `shared` must hold the rows of the tables. Returns the last id.
     static func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
         try clear(connection)
-        let lastID = try connection.integer("SELECT max(id) FROM \(RowSpace.todos.rawValue)")
+        let lastID = try greatestID(connection)
         try append(try header(shared.cluster, connection) + bytes(of: lastID), connection)
         for top in 0..<HashTree.fanOut {
             // Only the caller's thread changes the index, so other threads may have the lock in between.
             try append(shared.read { index, _ in leaves(of: UInt16(top), in: index) }, connection)
         }
         return lastID
+    }
+
+    /// Makes the saved tree valid for the present schema, or invalid without a `lastID`. Writes only what differs.
+    static func setHeader(
+        lastID: Int64?, of cluster: ClusterIdentity, _ connection: borrowing Connection
+    ) throws(StoreError) {
+        guard let lastID else { return try connection.execute("DELETE FROM tree WHERE part = 0") }
+        let part = try header(cluster, connection) + bytes(of: lastID)
+        // If another program has emptied the table, its parts are changes and no leaves.
+        let insert = try Statement(
+            """
+            REPLACE INTO tree SELECT 0, ?1, ?2 WHERE EXISTS (SELECT 1 FROM tree WHERE part = \(firstChange - 1))
+              AND NOT EXISTS (SELECT 1 FROM tree WHERE part = 0 AND value = ?1)
+            """, on: connection)
+        try insert.bind(blob: part, at: 1)
+        try insert.bind(RowChecksum.of(part), at: 2)
+        try insert.run()
     }
 
     /// Notes the changes of the rows that the saved tree covers.

@@ -49,15 +49,16 @@ final class SharedIndex: @unchecked Sendable {
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
 
     /// Applies the changes of one commit, in order.
-    func apply(_ changes: [RowChange], _ fence: Fence, rescuedCount: Int?) {
+    func apply(_ changes: [RowChange], _ fence: Fence, rescuedCount: Int?, spoiltCount: Int) {
         lock.withLock {
             self.fence = fence
+            spoilt = spoiltCount
             rescued = rescuedCount ?? rescued
             for change in changes { index.apply(change) }
         }
     }
 
-    /// Replaces the index after all rows were read anew, since another program has written or the cluster has changed.
+    /// Replaces the index after all rows were read anew.
     /// `loaded`: `nil` if the cluster keeps its key, and only the rest of its identity has changed.
     func replace(with loaded: Loader.Loaded?, of cluster: ClusterIdentity) {
         lock.withLock {
@@ -66,7 +67,6 @@ final class SharedIndex: @unchecked Sendable {
             index = loaded.index
             changes += loaded.changes
             damage.last = changes.damaged + changes.mismatchedBuckets
-            spoilt = loaded.spoiltCount
         }
     }
 }

@@ -8,6 +8,11 @@ struct TreeKeeper {
 
     /// The proof of the tree that this start has restored; `nil`: the tree is known to be right.
     var proof: TreeProof?
+    /// The proof that looks for writes without triggers. A commit of another program makes one more due.
+    var audit: TreeProof?
+    private var isAuditDue = false
+    /// See `Loader.Loaded.spoilt`.
+    private(set) var spoilt: Set<Int64> = []
     /// See `SavedTree.Restored.lastID`; `nil`: no tree is saved.
     private var lastID: Int64?
     /// Rows and changes that a start would have to read.
@@ -23,13 +28,36 @@ struct TreeKeeper {
 
     /// The start has restored the saved tree.
     mutating func begin(with restored: SavedTree.Restored) {
-        (proof, lastID, unsavedCount) = (TreeProof(restored), restored.lastID, restored.unsavedCount)
+        proof = TreeProof(unread: restored.unread, lastID: restored.lastID)
+        (lastID, unsavedCount) = (restored.lastID, restored.unsavedCount)
     }
 
     /// All rows were read. The saved tree may be wrong, and is removed.
     mutating func begin(with loaded: Loader.Loaded, _ connection: borrowing Connection) throws(StoreError) {
         try forget(connection)
-        (proof, unsavedCount, retryCount, isWhole) = (nil, loaded.index.tree.count, 0, loaded.spoiltCount == 0)
+        self = Self(minUnsavedCount: minUnsavedCount)
+        (unsavedCount, spoilt) = (loaded.index.tree.count, loaded.spoilt)
+    }
+
+    /// The tree has the logged writes of other programs, whose triggers have removed the header of the saved tree.
+    mutating func noteLoggedWrites(
+        spoilt: Set<Int64>, _ cluster: ClusterIdentity, _ connection: borrowing Connection
+    ) throws(StoreError) {
+        (self.spoilt, isAuditDue) = (spoilt, true)
+        try renewHeader(cluster, connection)
+    }
+
+    /// The saved tree has no header while rows are spoilt, so that the next start reads all rows and refuses them.
+    func renewHeader(_ cluster: ClusterIdentity, _ connection: borrowing Connection) throws(StoreError) {
+        if let lastID { try SavedTree.setHeader(lastID: spoilt.isEmpty ? lastID : nil, of: cluster, connection) }
+    }
+
+    /// Call this between transactions.
+    mutating func beginAuditIfDue(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) {
+        guard isAuditDue, audit == nil else { return }
+        audit = TreeProof(
+            unread: shared.read { index, _ in index.totals }, lastID: try SavedTree.greatestID(connection))
+        isAuditDue = false
     }
 
     /// Removes the saved tree, and saves none until all rows were read.
@@ -42,6 +70,7 @@ struct TreeKeeper {
     mutating func note(_ changes: [RowChange], _ connection: borrowing Connection) throws(StoreError) {
         unsavedCount += changes.count
         proof?.note(changes)
+        audit?.note(changes)
         if let lastID { try SavedTree.log(changes, lastID: lastID, connection) }
     }
 
@@ -60,5 +89,6 @@ struct TreeKeeper {
     /// Runs within the caller's transaction, which has changed no row.
     mutating func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) {
         (lastID, unsavedCount, retryCount) = (try SavedTree.save(shared, connection), 0, 0)
+        try renewHeader(shared.cluster, connection)
     }
 }

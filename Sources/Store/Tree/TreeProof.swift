@@ -1,7 +1,7 @@
 internal import Replication
 
-/// The first pass of the scrub after a start from a saved tree. It reads the rows that the start has not read, space by
-/// space in the order of their ids, and subtracts them from the totals of the tree. The tree is right if nothing remains.
+/// Compares the tree with the tables, after a start from a saved tree or a commit of another program. It reads the rows in
+/// the order of their ids, and subtracts them from the totals of the tree. The tree is right if nothing remains.
 ///
 /// For the writer's thread, between transactions: so each commit is either before a step or after it.
 struct TreeProof {
@@ -15,7 +15,8 @@ struct TreeProof {
     private var position: Int64 = 0
     private let lastID: Int64
 
-    init(_ restored: SavedTree.Restored) { (unread, lastID) = (restored.unread, restored.lastID) }
+    /// Covers the rows that a saved tree with this `lastID` would.
+    init(unread: TreeIndex.Totals, lastID: Int64) { (self.unread, self.lastID) = (unread, lastID) }
 
     /// Follows a commit.
     mutating func note(_ changes: [RowChange]) {
@@ -26,13 +27,19 @@ struct TreeProof {
     }
 
     /// Reads up to `rowCount` rows. After an error the next call goes on behind the last row that was read.
-    mutating func step(rowCount: Int, _ hasher: RowHasher, _ connection: borrowing Connection) throws(StoreError) {
+    mutating func step(rowCount: Int, spoilt: Set<Int64>, _ hasher: RowHasher, _ connection: borrowing Connection)
+        throws(StoreError)
+    {
         guard verdict == .open, let space = spaces.first else { return }
         do throws(StoreError) {
             let ids = RowTable.Selection.ids(after: position, through: SavedTree.lastID(in: space, lastID))
             let rows = try RowScanner(space, ids, on: connection)
             for _ in 0..<rowCount {
                 guard try rows.next() else { return endSpace() }
+                if space == .todos, spoilt.contains(rows.id) {
+                    position = rows.id
+                    continue
+                }
                 // Damage may have put the ids out of order.
                 guard rows.id > position, case .verified(let entry, _, _) = rows.state(hasher) else {
                     return verdict = .wrong

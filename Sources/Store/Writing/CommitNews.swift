@@ -5,12 +5,13 @@ internal import Transport
 struct CommitNews {
     /// The result of one transaction that is durable.
     struct Item {
-        /// All rows, if they were read anew because another program has written or the cluster has changed.
+        /// All rows, if they were read anew.
         var reloaded: Loader.Loaded?
         var cluster: ClusterIdentity
         var fence: Fence
         /// `nil`: it has not changed.
         var rescuedCount: Int?
+        var spoiltCount: Int
         var changes: RowWriter.Changes
         var duration: Duration
     }
@@ -32,12 +33,13 @@ struct CommitNews {
             shared.replace(with: item.reloaded, of: item.cluster)
             if let reloaded = item.reloaded, reloaded.changes != OutsideChanges() { onOutsideChanges(reloaded.changes) }
         }
-        shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount)
+        shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
+        if item.changes.outside != OutsideChanges() { publish(item.changes.outside) }
         if !item.changes.tree.isEmpty {
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))
         }
         if !item.changes.local.isEmpty { committed.append(item.changes.local) }
-        if item.reloaded != nil { onTodoChanges(nil) }
+        if item.reloaded != nil || item.changes.isReset { onTodoChanges(nil) }
         if !item.changes.todos.isEmpty { onTodoChanges(item.changes.todos) }
     }
 }

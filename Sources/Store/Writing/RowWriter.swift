@@ -13,7 +13,10 @@ final class RowWriter {
         var local: [EncodedRow] = []
         /// The changes that readers can see, in order.
         var todos: [TodoChange] = []
+        /// Further todos may have changed.
+        var isReset = false
         var hasRescuedChanged = false
+        var outside = OutsideChanges()
     }
 
     /// Replaced when the database is written anew.
@@ -56,8 +59,23 @@ final class RowWriter {
         return clock.bound
     }
 
-    /// Reads all rows anew, after another program has written. `waitingSince`: the arrival of the oldest write that
-    /// waits. The edits of the other program get no later stamps, since the stamp of that write has to follow theirs.
+    /// Takes over the writes of other programs, before any other work of the transaction. Returns the ids of the spoilt
+    /// rows; `nil`: all rows have to be read. `waitingSince`: the arrival of the oldest write that waits. The edits of
+    /// the other program get no later stamps, since the stamp of that write has to follow theirs.
+    func takeLoggedWrites(
+        _ connection: borrowing Connection, path: String, waitingSince: Int64?, rowCount: Int, spoilt: Set<Int64>
+    ) throws(StoreError) -> Set<Int64>? {
+        let wall = wallClock().forWrite(arrivedAt: waitingSince)
+        guard try ChangeLog.isInstalled(connection) else { return nil }
+        let rows = try ChangedRows(on: connection, path: path, nodeID: nodeID, wall: wall, isTakeOver: false)
+        var writes = LoggedWrites(spoilt: spoilt)
+        guard try writes.take(rows, rowCount: rowCount, hasher, &clock, connection) else { return nil }
+        changes = writes.changes
+        if !changes.tree.isEmpty { fence.noteReload(buried: rows.buried) }
+        return writes.spoilt
+    }
+
+    /// Reads all rows anew. `waitingSince`: as in `takeLoggedWrites`.
     func reload(
         _ connection: borrowing Connection, path: String, waitingSince: Int64?, checksIndexes: Bool = true
     ) throws(StoreError) -> Loader.Loaded {

@@ -8,6 +8,9 @@ final class WriterCore {
     /// What a transaction without requests does.
     private enum Upkeep { case readAll, saveTree, forgetTree }
 
+    /// The rows that each `repair` reads for the audit: about 2 ms.
+    private static let auditRowCount = 1_024
+
     private(set) var database: WriterConnection
     let rows: RowWriter
     /// The cluster, as committed.
@@ -135,6 +138,8 @@ final class WriterCore {
         try takeOutsideChanges()
         saveTreeIfDue()
         database.trimLog()
+        try keeper.beginAuditIfDue(news.shared, database.connection)
+        _ = try advance(\.audit, rowCount: Self.auditRowCount)
         guard !buckets.isEmpty else { return }
         let reader = try Reader(database.files)
         let count = try reader.snapshot { () throws(StoreError) in
@@ -147,15 +152,23 @@ final class WriterCore {
 
     /// Makes a step of `TreeProof`, and reads all rows anew if the tree is wrong. Returns whether the tree is known to be
     /// right now. Runs between transactions.
-    func prove(rowCount: Int) throws(StoreError) -> Bool {
-        guard keeper.proof != nil else { return true }
-        try keeper.proof?.step(rowCount: rowCount, cluster.hasher, database.connection)
-        // A write of another program is no damage. All rows are read after it, which ends the proof.
+    func prove(rowCount: Int) throws(StoreError) -> Bool { try advance(\.proof, rowCount: rowCount) }
+
+    private func advance(_ proof: WritableKeyPath<TreeKeeper, TreeProof?>, rowCount: Int) throws(StoreError) -> Bool {
+        guard keeper[keyPath: proof] != nil else { return true }
         try takeOutsideChanges()
-        switch keeper.proof?.verdict {
+        let spoilt = keeper.spoilt
+        do {
+            defer { database.connection.rollBack() }
+            try database.connection.beginSnapshot()
+            // A write of another program is no damage. The next call takes it over.
+            guard try database.dataVersion.current() == database.dataVersion.known else { return false }
+            try keeper[keyPath: proof]?.step(rowCount: rowCount, spoilt: spoilt, cluster.hasher, database.connection)
+        }
+        switch keeper[keyPath: proof]?.verdict {
         case .open: return false
         case .wrong: try readAnew(mismatchCount: 1)
-        case .right, nil: keeper.proof = nil
+        case .right, nil: keeper[keyPath: proof] = nil
         }
         return true
     }
@@ -226,21 +239,33 @@ final class WriterCore {
         throw .corrupt(path: path, reason: "the row \(id) is found damaged again and again")
     }
 
+    /// Returns `false` if all rows have to be read instead.
+    private func takeLoggedWrites(_ keeper: inout TreeKeeper) throws(StoreError) -> Bool {
+        // Only this connection writes the bound. Another one shows that a backup was restored over the file.
+        let bound = HybridTime(
+            rawValue: UInt64(bitPattern: try database.connection.integer("SELECT clock_bound FROM node")))
+        guard bound == database.clockBound.durable, database.dataVersion.known != .min,
+            let spoilt = try rows.takeLoggedWrites(
+                database.connection, path: path, waitingSince: queue.oldestArrival, rowCount: rowCount,
+                spoilt: keeper.spoilt)
+        else { return false }
+        try keeper.noteLoggedWrites(spoilt: spoilt, cluster, database.connection)
+        return true
+    }
+
     private func readAll() throws(StoreError) -> Loader.Loaded {
         readingCount += 1
         return try rows.reload(database.connection, path: path, waitingSince: queue.oldestArrival)
     }
 
     /// Reading all rows may rebuild an index. SQLite chooses the place of temporary data when a transaction begins.
-    private func transactionWithTemporaryFiles(
-        _ work: [WriteQueue.Work], _ upkeep: Upkeep?
-    ) throws(StoreError) -> CommitNews.Item {
+    private func transactionReadingAll(_ work: [WriteQueue.Work]) throws(StoreError) -> CommitNews.Item {
         database.connection.rollBack()
         hasTemporaryFiles = true
         defer { hasTemporaryFiles = false }
         let database = database
         return try database.connection.withTemporaryFiles(beside: path, in: database.files.system) {
-            () throws(StoreError) in try transaction(work, upkeep)
+            () throws(StoreError) in try transaction(work, .readAll)
         }
     }
 
@@ -261,10 +286,11 @@ final class WriterCore {
             // A large transaction writes pages before its commit, which would make a truncated log long again.
             try database.checkLogLength()
             let version = try database.dataVersion.current()
-            // Another program has written while this one runs. It should not, but the tree has to stay right even then.
+            var keeper = keeper
             isUnreadable = version != database.dataVersion.known
-            let readsAll = isUnreadable || upkeep == .readAll
-            if readsAll, !hasTemporaryFiles { return try transactionWithTemporaryFiles(work, upkeep) }
+            var readsAll = upkeep == .readAll
+            if isUnreadable, !readsAll { readsAll = try !takeLoggedWrites(&keeper) }
+            if readsAll, !hasTemporaryFiles { return try transactionReadingAll(work) }
             var reloaded = readsAll ? try readAll() : nil
             isUnreadable = false
             for piece in work { try piece.run(self) }
@@ -273,10 +299,9 @@ final class WriterCore {
                 reloaded = rehashed
                 reloaded?.changes += changes
             }
-            var keeper = keeper
             if let reloaded {
                 try keeper.begin(with: reloaded, database.connection)
-            } else if upkeep == .saveTree {
+            } else if upkeep == .saveTree, rows.changes.tree.isEmpty {
                 try keeper.save(news.shared, database.connection)
             } else if upkeep == .forgetTree {
                 try keeper.forget(database.connection)
@@ -286,7 +311,7 @@ final class WriterCore {
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
             let bound = rows.reserveTime()
-            if bound != database.clockBound.durable { try database.clockBound.store(bound) }
+            if bound != database.clockBound.durable || readsAll { try database.clockBound.store(bound) }
             try database.checkLogLength()
             try database.commit.run()
             database.clockBound.durable = bound
@@ -296,6 +321,7 @@ final class WriterCore {
             adoption = nil
             return CommitNews.Item(
                 reloaded: reloaded, cluster: cluster, fence: rows.fence, rescuedCount: rescuedCount,
+                spoiltCount: keeper.spoilt.count,
                 changes: rows.takeChanges(), duration: .now - start)
         } catch {
             database.connection.rollBack()

@@ -1,0 +1,58 @@
+/// The table `acs_changes`: for each id in `todos` that another program has written, the row as it was before the first
+/// write. An image has the columns of `RowTable.todos`, and only an id if there was no row.
+///
+/// The log belongs to no version of the schema, so a file with it stays one that 0.2.0 opens.
+enum ChangeLog {
+    private static let table = """
+        CREATE TABLE acs_changes (id INTEGER PRIMARY KEY, extern_id, todo, completed, created_at, presence_time,
+          presence_origin, text_time, text_origin, completed_time, completed_origin, checksum, edits)
+        """
+
+    /// `REPLACE` runs no delete trigger, so a write also logs the rows that it may replace. It also overrides the conflict
+    /// clauses in triggers, so these must meet no conflict.
+    private static let triggers: [(name: String, sql: String)] = [
+        trigger("before", "insert", image("id = NEW.id") + image("extern_id = NEW.extern_id") + displaced()),
+        trigger("after", "insert", absence),
+        trigger(
+            "before", "update",
+            image("id IN (OLD.id, NEW.id)") + image("extern_id = NEW.extern_id") + displaced(" AND t.id <> OLD.id")),
+        trigger("after", "update", absence), trigger("before", "delete", image("id = OLD.id")),
+    ]
+
+    private static func trigger(_ time: String, _ write: String, _ body: String) -> (name: String, sql: String) {
+        let name = "acs_changes_\(time)_\(write)"
+        return (name, "CREATE TRIGGER \(name) \(time) \(write) ON todos BEGIN\n\(body)END")
+    }
+
+    private static func image(_ condition: String) -> String {
+        "INSERT INTO acs_changes \(RowTable.todos) WHERE t.\(condition) AND t.id NOT IN (\(ids));\n"
+    }
+
+    private static let absence = "INSERT INTO acs_changes (id) SELECT NEW.id WHERE NEW.id NOT IN (\(ids));\n"
+
+    /// Notes the todo whose id another one takes. If it stays after all, its removal has no effect.
+    private static func displaced(_ condition: String = "") -> String {
+        let columns = "extern_id, presence_time, text_time, completed_time, presence_origin"
+        return """
+            INSERT INTO removals (\(columns)) SELECT \(columns) FROM todos t JOIN stamps USING (id)
+              WHERE t.id = NEW.id AND extern_id IS NOT NEW.extern_id\(condition);
+
+            """
+    }
+
+    static let ids = "SELECT id FROM acs_changes"
+
+    /// Whether the table and its triggers are as this version makes them.
+    static func isInstalled(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE name GLOB 'acs_changes*'"))
+            .isSuperset(of: [table] + triggers.map(\.sql))
+    }
+
+    /// Leaves an empty log that works. Call this within a transaction in which the tree has all writes of other programs.
+    static func reset(_ connection: borrowing Connection) throws(StoreError) {
+        // Without a condition SQLite would write a page even if the table is empty.
+        if try isInstalled(connection) { return try connection.execute("DELETE FROM acs_changes WHERE id = id") }
+        try connection.execute("DROP TABLE IF EXISTS acs_changes; \(table)")
+        for (name, sql) in triggers { try connection.execute("DROP TRIGGER IF EXISTS \(name); \(sql)") }
+    }
+}
