@@ -53,7 +53,15 @@ package struct ClientLedger: Sendable {
     /// The latest time that a write has arrived at or was stamped with, in milliseconds.
     private(set) var latestMilliseconds: Int64 = 0
 
+    /// The writes of other programs, and the nodes that stamp them. A restored backup may stamp one a second time.
+    private var outside: [ByteString: [(kind: WriteKind, origin: NodeID)]] = [:]
+
     init() {}
+
+    /// The values of this write are no invention, whatever time their stamps have.
+    mutating func allow(_ write: OutsideWrite, by origin: NodeID) {
+        outside[write.key, default: []].append((write.kind, origin))
+    }
 
     mutating func noteTime(_ milliseconds: Int64) { latestMilliseconds = max(latestMilliseconds, milliseconds) }
 
@@ -164,7 +172,25 @@ extension ClientLedger {
     }
 
     private func invention(_ row: Row) -> String? {
-        guard let todo = todos[row.key] else { return "nobody wrote it" }
+        guard var todo = todos[row.key] ?? outside[row.key].map({ _ in Todo() }) else { return "nobody wrote it" }
+        func allow<Value>(
+            _ value: Value?, as register: Register<Value>?, by origin: NodeID, _ all: inout [Version<Value>]
+        ) {
+            guard let value, let stamp = register?.stamp, stamp.origin == origin else { return }
+            let span = Span(askedAt: .zero, answeredAt: .zero, isTimely: false)
+            all.append(Version(value: value, stamp: stamp, span: span, isAcknowledged: false))
+        }
+        for (kind, origin) in outside[row.key] ?? [] {
+            let (presence, text, completed): (Presence?, String?, Bool?) =
+                switch kind {
+                case .create(let text): (row.isDeleted ? nil : row.presence.value, text, false)
+                case .update(let text, let completed): (nil, text, completed)
+                case .delete: (.deleted, nil, nil)
+                }
+            allow(presence, as: row.presence, by: origin, &todo.presence)
+            allow(text.map { ByteString($0) }, as: row.text, by: origin, &todo.text)
+            allow(completed, as: row.completed, by: origin, &todo.completed)
+        }
         if !contains(todo.presence, row.presence) { return "its presence" }
         if let text = row.text, !contains(todo.text, text) { return "its text" }
         if let completed = row.completed, !contains(todo.completed, completed) { return "its tick" }

@@ -82,7 +82,7 @@ extension World {
     }
 
     /// A database has stored a row. It must not take back a create that its floor has ended.
-    private func noteStored(_ row: Row, on node: SimulatedNode) {
+    func noteStored(_ row: Row, on node: SimulatedNode) {
         guard !row.isDeleted else { return }
         let create = Graveyard.Create(key: row.key, stamp: row.presence.stamp)
         if !node.disk.isDamaged { node.heldCreates.insert(create) }

@@ -31,6 +31,9 @@ final class SQLiteDatabase: NodeDatabase {
     private var contents = DatabaseContents()
     /// Work was given up since the last commit.
     private var hasHung = false
+    /// Writes of other programs that the store has not taken over, and its counts at their time; `nil`: the store of
+    /// that time has ended.
+    private var outside: (writes: [OutsideWrite], counts: OutsideChanges?) = ([], nil)
     private let none = BatchQueue<EncodedRow>(maxCount: 1)
 
     /// `nodeID` and `cluster` are those that the first process gives the new database, or those of the database on
@@ -57,6 +60,7 @@ final class SQLiteDatabase: NodeDatabase {
         self.wall.value = wall
         contents.forget()
         contents.isKept = true
+        outside.counts = nil
         if forgetsChecksums { forgetChecksums() }
         do throws(StoreError) {
             let store = try SteppedStore(configuration(disk))
@@ -71,13 +75,38 @@ final class SQLiteDatabase: NodeDatabase {
     private func forgetChecksums() {
         guard disk.take() else { return }
         defer { disk.giveBack(process: disk.process) }
+        _ = run("UPDATE stamps SET checksum = NULL; UPDATE tombstones SET checksum = NULL")
+    }
+
+    // MARK: Other programs
+
+    private func run(_ sql: String) -> Bool {
         disk.undisturbed {
             var connection: OpaquePointer?
+            defer { sqlite3_close(connection) }
             sqlite3_open_v2(disk.path, &connection, SQLITE_OPEN_READWRITE, VirtualFileSystem.registeredName)
-            sqlite3_exec(
-                connection, "UPDATE stamps SET checksum = NULL; UPDATE tombstones SET checksum = NULL", nil, nil, nil)
-            sqlite3_close(connection)
+            return sqlite3_exec(connection, sql, nil, nil, nil) == SQLITE_OK
         }
+    }
+
+    /// Runs SQL as another program; `false`: it has failed.
+    func runOutside(_ sql: String, making writes: [OutsideWrite]) -> Bool {
+        guard run(sql) else { return false }
+        outside = (outside.writes + writes, store?.outsideChanges)
+        if store == nil { contents.forget() }
+        return true
+    }
+
+    var hasOutsideWrites: Bool { !outside.writes.isEmpty }
+    func hasOutsideWrite(to key: ByteString) -> Bool { outside.writes.contains { $0.key == key } }
+    var readingCount: Int { store?.readingCount ?? 0 }
+
+    /// The outside writes that the store has taken over since the last call.
+    func takeStampedWrites() -> [OutsideWrite] {
+        guard hasOutsideWrites, let store, store.outsideChanges != outside.counts else { return [] }
+        for write in outside.writes { contents.noteChange(of: write.key) }
+        defer { outside.writes = [] }
+        return outside.writes
     }
 
     private func configuration(_ disk: VirtualDisk) -> StoreConfiguration {
@@ -132,7 +161,7 @@ final class SQLiteDatabase: NodeDatabase {
     }
 
     func read(_ key: ByteString) -> FoundRow? {
-        guard let store else { return nil }
+        guard let store, !hasOutsideWrite(to: key) else { return nil }
         do throws(StoreError) { return FoundRow(row: try store.row(key: key).map { EncodedRow($0) }) } catch {
             return nil
         }
@@ -143,6 +172,8 @@ final class SQLiteDatabase: NodeDatabase {
     /// The rows in the file, whether or not a process runs. Where the file cannot be read, the rows of the last time.
     var rows: [ByteString: EncodedRow] {
         disk.undisturbed {
+            // Rows count as they were until the store has stamped their outside writes.
+            if let store, hasOutsideWrites, store.outsideChanges == outside.counts { return contents.rows }
             if store != nil || contents.isRead && contents.isKept {
                 contents.refresh(store)
             } else {

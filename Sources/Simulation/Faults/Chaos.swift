@@ -6,6 +6,7 @@ struct Chaos {
     private struct Fault {
         var name: String
         var perMinute: Double
+        var generator: ReferenceWritableKeyPath<World, SeededGenerator> = \.generator
         var strike: (World) -> Void
     }
 
@@ -28,7 +29,7 @@ struct Chaos {
 
     /// The time until the next fault has an exponential distribution, so that faults may also strike close together.
     private func plan(_ fault: Fault, in world: World) {
-        let uniform = Double.random(in: Double.leastNonzeroMagnitude..<1, using: &world.generator)
+        let uniform = Double.random(in: Double.leastNonzeroMagnitude..<1, using: &world[keyPath: fault.generator])
         let nanoseconds = -Self.logarithm(uniform) / fault.perMinute * 60e9
         guard nanoseconds < Double((end - world.now).wholeNanoseconds) else { return }
         let wait = Duration.nanoseconds(Int64(nanoseconds))
@@ -116,6 +117,9 @@ struct Chaos {
             },
             Fault(name: "text flip", perMinute: faults.textFlips) { world in
                 world.flipText(of: world.diskPick(0..<world.nodes.count))
+            },
+            Fault(name: "outside write", perMinute: faults.outsideWrites, generator: \.outsideGenerator) {
+                $0.writeOutside()
             },
         ]
     }

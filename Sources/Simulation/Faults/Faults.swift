@@ -77,12 +77,14 @@ package struct Faults: Hashable, Sendable {
     package var hangingDisks = 0.0
     /// A disk is full for a while, so that commits fail.
     package var fullDisks = 0.0
-    /// Some reads, writes and syncs of a disk fail for a while. This and the next two faults need `StoreKind.sqlite`.
+    /// Some reads, writes and syncs of a disk fail for a while. This and the next three faults need `StoreKind.sqlite`.
     package var badDisks = 0.0
     /// A bit of the stored files is flipped.
     package var bitFlips = 0.0
     /// A bit in the text of a todo is flipped on a disk. SQLite's integrity check does not notice it.
     package var textFlips = 0.0
+    /// Another program writes to the database of a node, which runs or not.
+    package var outsideWrites = 0.0
     /// A node is stopped and started on a copy of another node's database. The operator notices and gives it a new one.
     package var copiedDatabases = 0.0
     /// A node is stopped and started on an older copy of its own database.
@@ -174,7 +176,7 @@ package struct Faults: Hashable, Sendable {
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
-        "hangs": hangs, "versions": versions, "procedures": procedures, "chaos": chaos,
+        "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "chaos": chaos,
     ]
 
     /// Faults whose rate can be set by name.
@@ -186,7 +188,7 @@ package struct Faults: Hashable, Sendable {
         "donor-deaths": \.donorDeaths, "clock-jumps": \.clockJumps, "clock-freezes": \.clockFreezes,
         "wrong-clocks": \.wrongClocks, "any-clock": \.anyClock,
         "bad-disks": \.badDisks, "bit-flips": \.bitFlips, "text-flips": \.textFlips, "slow-disks": \.slowDisks,
-        "full-disks": \.fullDisks, "hanging-disks": \.hangingDisks,
+        "full-disks": \.fullDisks, "hanging-disks": \.hangingDisks, "outside-writes": \.outsideWrites,
         "copied-databases": \.copiedDatabases,
         "restored-backups": \.restoredBackups, "bursts": \.bursts, "overloads": \.overloads,
         "renames": \.renames, "address-swaps": \.addressSwaps,
@@ -269,6 +271,16 @@ package struct Faults: Hashable, Sendable {
         $0.hangingDisks = 8
         $0.quickCollection = 0.5
         $0.crashes = 1
+    }
+
+    private static let outside = Faults {
+        $0.outsideWrites = 120
+        $0.quickCollection = 0.5
+        $0.crashes = 4
+        $0.leaves = 1
+        $0.splits = 1
+        $0.slowDisks = 2
+        $0.badDisks = 1
     }
 
     private static let disks = Faults {

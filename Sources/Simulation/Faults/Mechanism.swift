@@ -30,6 +30,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case checksums
     /// A running node compares its tree with its tables, first after a start from a saved tree, with `StoreKind.sqlite`.
     case scrub
+    /// Triggers log the rows that other programs write, so that the store reads only these, with `StoreKind.sqlite`.
+    case changeLog
     /// The todo endpoints wait for the first sync.
     case readiness
     /// Broadcasts are repeated and passed on.

@@ -69,6 +69,7 @@ extension World {
         node.disk.isCommitting = false
         stats.commits += 1
         let results = node.replica.commitTransaction(at: reading(node))
+        noteOutsideWrites(on: node)
         for result in results where options.hasCheckers {
             noteCollection(result, on: node)
             noteCommit(result, on: node)
@@ -171,7 +172,7 @@ extension World {
     /// Flips a bit on the disk of a node. Writes that only this database holds may be lost or changed by it.
     func flipBit(of index: Int) {
         let node = nodes[index]
-        guard !node.isCopy else { return }
+        guard !node.isCopy, !node.hasOutsideWrites else { return }
         exempt(node.replica, of: index)
         guard node.replica.flipBit() else { return }
         node.disk.needsRestart = true
@@ -182,7 +183,7 @@ extension World {
     func flipText(of index: Int) {
         let node = nodes[index]
         let rows = node.replica.sortedRows.filter { !$0.row.isDeleted }
-        guard !node.isCopy, !rows.isEmpty else { return }
+        guard !node.isCopy, !node.hasOutsideWrites, !rows.isEmpty else { return }
         exempt(node.replica, of: index)
         if node.replica.flipBit(ofText: rows[diskPick(0..<rows.count)].key) { noteDamage(of: node) }
     }

@@ -37,6 +37,7 @@ extension World {
         do throws(StoreError) {
             let start = try node.replica.open(wall, forgetsBound: options.without.contains(.durableClock))
             check(start: start, of: node)
+            noteOutsideWrites(on: node)
             if let lost = node.disk.lastContents { exempt(lost, of: node.index, replacement: node.replica) }
             node.disk.lastContents = nil
             return isNoticed(node) ? nil : start
@@ -205,7 +206,7 @@ extension World {
     /// Whether no commit is under way, all callers have their answers, and the peers know all changes.
     func isQuiet(_ node: SimulatedNode) -> Bool {
         !node.disk.isCommitting && !node.replica.isBusy && node.process?.unanswered.isEmpty != false
-            && node.replica.committed.waiting.count == 0
+            && node.replica.committed.waiting.count == 0 && !node.hasOutsideWrites
     }
 
     /// Pauses the process for `time`. Does nothing where none runs or it is paused already.

@@ -18,12 +18,14 @@ extension World {
                     if let job { outcome = try store.perform(job, &scrub) }
                 }
             } catch { noteFailure(error, of: node.index) }
+            noteOutsideWrites(on: node)
             guard let job else { break }
             // The scrub of a sound disk counts as slow, so it runs rarely and costs a run little.
             let duration: Duration = job == .prove ? .milliseconds(10) : node.disk.isDamaged ? .zero : .milliseconds(50)
             schedule.note(outcome, of: job, duration: duration, at: now)
         }
         process.upkeep = (schedule, scrub)
+        if database.committed.waiting.count > 0 { self.schedule(.tell(node.index, epoch: epoch), in: .zero) }
         perform(in: schedule.nextDeadline - now) { $0.keepUp(node, epoch: epoch) }
     }
 

@@ -65,6 +65,8 @@ package final class World {
     var generator: SeededGenerator
     /// For databases and disks only: see `diskChance`.
     var diskGenerator: SeededGenerator
+    /// For outside writes, so that their rate changes no other random choice.
+    var outsideGenerator: SeededGenerator
     var nodes: [SimulatedNode] = []
     var network: Network
     /// Every write of a client, for the checkers of data.
@@ -120,6 +122,7 @@ package final class World {
         self.options = options
         generator = SeededGenerator(seed: seed)
         diskGenerator = SeededGenerator(seed: ~seed)
+        outsideGenerator = SeededGenerator(seed: seed ^ 0x6f75_7473_6964_6521)
         network = Network(count: options.nodeCount, hasConnections: options.transport == .zmq)
         for index in 0..<options.nodeCount {
             let name = options.clusterNames[index % options.clusterNames.count]
