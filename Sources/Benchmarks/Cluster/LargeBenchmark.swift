@@ -25,11 +25,13 @@ struct LargeBenchmark: Sendable {
     let fleet: Fleet
     let options: ClusterBenchmark.Options
 
+    private var smallTodos: Int { min(10_000, options.largeTodos) }
+
     func run(
         _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> (table: BenchmarkReport.Table, chart: Chart) {
         progress("making \(options.largeTodos) todos")
-        let source = try await makeSource()
+        let source = try await makeSource("large.db", count: options.largeTodos)
         var table = BenchmarkReport.Table(
             "\(options.largeTodos) todos", subject: "figure", columns: options.transports,
             note: """
@@ -40,7 +42,9 @@ struct LargeBenchmark: Sendable {
                 was down. The bytes are all traffic on the loopback device from that node's start until the data was \
                 equal. They include joining, heartbeats and headers. The loop in C inserts as many such rows into the \
                 same tables, and does nothing else. Restart: the time from process start until the node is ready. The \
-                killed node was idle; one that was busy also reads its log and up to 500,000 rows.
+                killed node was idle; one that was busy also reads its log and up to 500,000 rows. Outside UPDATE: the \
+                median time of a store's next write after another connection has changed one todo. A store with \
+                \(smallTodos) todos takes turns with it, and the ratio is the median of the rounds.
                 """)
         var found: [Found] = []
         for transport in options.transports {
@@ -53,6 +57,9 @@ struct LargeBenchmark: Sendable {
         let limit = try await Blocking.run {
             try StoreLimits(directory: fleet.directory).syncedRowsPerSecond(count: options.largeTodos)
         }
+        progress("\(options.largeTodos) todos: outside writes")
+        let files = [(try await makeSource("small.db", count: smallTodos), smallTodos), (source, options.largeTodos)]
+        let waits = try await Blocking.run { try StoreLimits.waitsAfterOutsideUpdates(files) }.figures
         let rows = Double(options.largeTodos)
         table.add("full sync: s", found.map(\.seconds))
         table.add("full sync: rows/s", found.map { rows / $0.seconds }, .more)
@@ -67,6 +74,9 @@ struct LargeBenchmark: Sendable {
         table.add("restart: s", found.map(\.restartSeconds), .less)
         table.add("restart after kill -9: s", found.map(\.recoverySeconds), .less)
         table.add("idle after the restart: MB resident", found.map(\.idleMegabytes), .less)
+        table.add("write after an outside UPDATE: ms", found.map { _ in waits[4] }, .less)
+        table.add("the same with \(smallTodos) todos: ms", found.map { _ in waits[3] })
+        table.add("write after an outside UPDATE: ratio", found.map { _ in waits[0] }, .less)
         let bars = zip(options.transports, found).enumerated().map { index, pair in
             BarChart.Bar(pair.0, rows / pair.1.seconds, kind: index)
         }
@@ -74,9 +84,9 @@ struct LargeBenchmark: Sendable {
     }
 
     /// Makes a database with the todos through a store, and returns its path.
-    private func makeSource() async throws -> String {
-        let path = "\(fleet.directory)/large.db"
-        let numbers = SampleRows.inKeyOrder(options.largeTodos)
+    private func makeSource(_ name: String, count: Int) async throws -> String {
+        let path = "\(fleet.directory)/\(name)"
+        let numbers = SampleRows.inKeyOrder(count)
         let store = try await Blocking.run {
             var configuration = StoreConfiguration(path: path)
             // Making the todos is not measured, so it need not be durable.

@@ -1,4 +1,5 @@
 internal import CRawLimits
+internal import CSQLite
 internal import Replication
 internal import Store
 
@@ -33,6 +34,25 @@ struct StoreLimits {
             while store.beginTransaction() { store.commitTransaction() }
             _ = try outcome?.get()
             return Double(count) / stopwatch.seconds
+        }
+    }
+
+    /// The milliseconds of a create after another connection has updated one todo, in two databases of `SampleRows`. Blocks.
+    static func waitsAfterOutsideUpdates(_ files: [(path: String, count: Int)]) throws -> PairedSamples {
+        let stores = try files.map { try SteppedStore(StoreConfiguration(path: $0.path)) }
+        defer { for store in stores { store.close() } }
+        let rounds = 40
+        return try PairedSamples(rounds: rounds, isTime: true) { (index, round) throws(BenchmarkError) in
+            var other: OpaquePointer?
+            defer { sqlite3_close(other) }
+            sqlite3_open(files[index].path, &other)
+            let key = SampleRows.key(round * files[index].count / rounds)
+            sqlite3_exec(other, "UPDATE todos SET todo = 'edited' WHERE extern_id = '\(key)'", nil, nil, nil)
+            let (store, stopwatch) = (stores[index], Stopwatch())
+            store.create(externID: "after-\(round)", text: "Buy groceries and cook dinner") { _, _ in }
+            while store.beginTransaction() { store.commitTransaction() }
+            guard store.outsideChanges.edited == round + 1 else { throw .failed("the store has not got an UPDATE") }
+            return stopwatch.seconds * 1e3
         }
     }
 
