@@ -22,7 +22,7 @@ struct SimulateChurnCommand: AsyncParsableCommand {
         guard (1...10_000).contains(days), (1...10_000_000).contains(todos) else {
             throw ValidationError("--days must be 1 to 10000 and --todos 1 to 10000000")
         }
-        let transport = try SimulateCommand.transport(transport)
+        let transport: TransportKind = try SimulateCommand.choice(transport, of: "transport")
         let (text, isSmall) = try await Blocking.run { [days, todos, seed] in
             let study = ChurnStudy(transport: transport, seed: seed)
             var table = MarkdownTable([

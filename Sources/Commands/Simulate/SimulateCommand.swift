@@ -40,26 +40,19 @@ package struct SimulateCommand: AsyncParsableCommand {
     package init() {}
 
     static func mechanisms(_ names: [String]) throws -> Set<Mechanism> {
-        var mechanisms: Set<Mechanism> = []
-        for name in names {
-            guard let mechanism = Mechanism(rawValue: name) else {
-                let all = Mechanism.allCases.map(\.rawValue).joined(separator: ", ")
-                throw ValidationError("--without: there is no \(name); it can be \(all)")
-            }
-            mechanisms.insert(mechanism)
-        }
-        return mechanisms
+        Set(try names.map { try choice($0, of: "without") })
     }
 
     /// The transports that the simulator has a model of.
     static let transports = TransportKind.allCases.map(\.rawValue)
     static let transportHelp: ArgumentHelp = "The transport that is modelled: \(transports.joined(separator: " or "))."
 
-    static func transport(_ name: String) throws -> TransportKind {
-        guard let kind = TransportKind(rawValue: name) else {
-            throw ValidationError(
-                "--transport: there is no \(name); it can be \(transports.joined(separator: " or "))")
-        }
-        return kind
+    /// The case that the value of an option names.
+    static func choice<Choice: RawRepresentable<String> & CaseIterable>(_ name: String, of option: String) throws
+        -> Choice
+    {
+        if let choice = Choice(rawValue: name) { return choice }
+        let all = Choice.allCases.map(\.rawValue).joined(separator: Choice.allCases.count == 2 ? " or " : ", ")
+        throw ValidationError("--\(option): there is no \(name); it can be \(all)")
     }
 }

@@ -17,11 +17,10 @@ struct SimulateMutationsCommand: AsyncParsableCommand {
         let range = try SimulateRunCommand.range(seeds)
         let scenes = MutationCheck.scenes
         let findings = try await Blocking.run {
-            let progress = TerminalProgress(total: scenes.count)
+            let progress = TerminalProgress()
             defer { progress.clear() }
             return try scenes.enumerated().map { index, scene in
-                progress.clear()
-                progress.show(index)
+                progress.show(index, of: scenes.count)
                 return try MutationCheck.finding(
                     scene, seeds: range, threadCount: ProcessInfo.processInfo.activeProcessorCount)
             }

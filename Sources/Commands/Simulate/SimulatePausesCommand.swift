@@ -34,16 +34,19 @@ struct SimulatePausesCommand: AsyncParsableCommand {
         guard pause > 0, pause <= 600, rate >= 0.001, rate <= 60 else {
             throw ValidationError("--pause must be above 0 and at most 600, --rate 0.001 to 60")
         }
-        var options = PauseStudy.Options()
+        let time = Duration.milliseconds(Int64(minutes * 60_000))
+        let pauseTime = Duration.milliseconds(Int64(pause * 1_000))
+        var options = WorldOptions()
         options.nodeCount = nodes
-        options.time = .milliseconds(Int64(minutes * 60_000))
-        (options.pausedShare, options.pausesPerMinute, options.loss, options.seed) = (share, rate, loss, seed)
-        options.pauseTime = .milliseconds(Int64(pause * 1_000))
-        options.transport = try SimulateCommand.transport(transport)
-        let findings = try await Blocking.run { [options] in
+        options.faults.loss = loss
+        options.faults.pausedShare = share
+        options.faults.pauseTime = pauseTime...pauseTime
+        options.faults.pauses = rate * share * Double(nodes)
+        options.transport = try SimulateCommand.choice(transport, of: "transport")
+        let findings = try await Blocking.run { [options, seed] in
             var plain = options
             plain.without = [.lifeguard]
-            return [("on", PauseStudy.finding(options)), ("off", PauseStudy.finding(plain))]
+            return [("on", options), ("off", plain)].map { ($0, PauseStudy.finding($1, seed: seed, time: time)) }
         }
         print(Self.table(findings, hours: minutes / 60), terminator: "")
         guard let with = findings.first?.1, with.healthyVerdicts == 0, with.slowestReturn <= .seconds(2),

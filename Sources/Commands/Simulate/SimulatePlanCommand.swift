@@ -34,20 +34,20 @@ struct SimulatePlanCommand: AsyncParsableCommand {
         guard (12...3_600).contains(seconds) else { throw ValidationError("--seconds must be 12 to 3600") }
         guard (0...0.9).contains(loss) else { throw ValidationError("--loss must be 0 to 0.9") }
         guard (0...10_000).contains(writes) else { throw ValidationError("--writes must be 0 to 10000") }
-        var options = PlanningStudy.Options()
-        options.transport = try SimulateCommand.transport(transport)
-        (options.seed, options.loss, options.writesPerSecond) = (seed, loss, writes)
-        options.time = .seconds(seconds)
+        var options = WorldOptions()
+        options.transport = try SimulateCommand.choice(transport, of: "transport")
+        options.faults.loss = loss
         options.without = try SimulateCommand.mechanisms(without)
         let json = try OutputFile(json, option: "json")
         let svg = try OutputFile(svg, option: "svg")
-        let findings = try await Blocking.run { [options] in
-            let progress = TerminalProgress(total: counts.count)
+        let findings = try await Blocking.run { [options, seed, writes, seconds] in
+            let progress = TerminalProgress()
             defer { progress.clear() }
             return counts.enumerated().map { index, count in
-                progress.clear()
-                progress.show(index)
-                return PlanningStudy.finding(nodeCount: count, options)
+                progress.show(index, of: counts.count)
+                var options = options
+                options.nodeCount = count
+                return PlanningStudy.finding(options, seed: seed, writesPerSecond: writes, time: .seconds(seconds))
             }
         }
         let report = PlanningReport(findings)

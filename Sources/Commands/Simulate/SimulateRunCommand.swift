@@ -17,11 +17,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
     @Option(help: "Minutes of virtual time with faults.") var minutes = 1.0
     @Option(help: ArgumentHelp("What goes wrong: \(Faults.presets.keys.sorted().joined(separator: ", "))."))
     var faults = "chaos"
-    @Option(
-        help: ArgumentHelp(
-            Self.rateHelp,
-            valueName: "fault=rate")
-    ) var rate: [String] = []
+    @Option(help: ArgumentHelp(Self.rateHelp, valueName: "fault=rate")) var rate: [String] = []
     @Option(help: SimulateCommand.transportHelp) var transport = SimulateCommand.transports[0]
     @Option(
         help: ArgumentHelp(
@@ -56,14 +52,14 @@ struct SimulateRunCommand: AsyncParsableCommand {
         }
         let summary = try await Blocking.run {
             var summary = Summary()
-            let progress = TerminalProgress(total: range.count)
+            let progress = TerminalProgress()
             try Campaign.run(
                 range, plan: { Self.plan(plan, nodeRange, seed: $0) },
                 threadCount: ProcessInfo.processInfo.activeProcessorCount
             ) { result in
                 summary.note(result)
                 progress.clear()
-                defer { progress.show(summary.count) }
+                defer { progress.show(summary.count, of: range.count) }
                 if isVerbose || !result.violations.isEmpty { print(Self.describe(result)) }
                 for violation in result.violations { print("    \(violation)") }
                 return summary.failed.count < Self.maxFailed
@@ -90,12 +86,8 @@ struct SimulateRunCommand: AsyncParsableCommand {
         guard writes >= 0, writes <= 10_000 else { throw ValidationError("--writes must be 0 to 10000") }
         plan.options.faults = preset
         for setting in rate { try Self.apply(setting, to: &plan.options.faults) }
-        plan.options.transport = try SimulateCommand.transport(transport)
-        guard let store = StoreKind(rawValue: store) else {
-            let all = StoreKind.allCases.map(\.rawValue).joined(separator: " or ")
-            throw ValidationError("--store: there is no \(self.store); it can be \(all)")
-        }
-        plan.options.store = store
+        plan.options.transport = try SimulateCommand.choice(transport, of: "transport")
+        plan.options.store = try SimulateCommand.choice(store, of: "store")
         plan.chaosTime = .milliseconds(Int64(minutes * 60_000))
         plan.writesPerSecond = writes
         plan.options.without = try SimulateCommand.mechanisms(without)

@@ -43,13 +43,11 @@ extension World {
     /// This holds only where packets are neither lost nor late, and where no two nodes are cut off from each other
     /// completely: the old verdict of such a node becomes a suspicion for every node that gets its member list later.
     func noteSuspicion(of member: Member, by accuser: String, seenBy observer: Int) {
-        if let index = SimulatedNode.index(member.address), index < nodes.count {
-            verdicts?.append(Verdict(at: now, observer: observer, member: index, hasFailed: false))
-        }
+        guard let index = SimulatedNode.index(member.address), index < nodes.count else { return }
+        verdicts?.append(Verdict(at: now, observer: observer, member: index, hasFailed: false))
         let faults = options.faults
         guard options.transport == .udp, faults.loss == 0, faults.tailRate == 0, faults.corruption == 0,
-            accuser == nodes[observer].name, let index = SimulatedNode.index(member.address), index < nodes.count,
-            nodes[index].name == member.name, !isHeldBack(nodes[index])
+            accuser == nodes[observer].name, nodes[index].name == member.name, !isHeldBack(nodes[index])
         else { return }
         let since = now + (.zero - Self.ownTrouble)
         // A pause of the observer is no excuse.

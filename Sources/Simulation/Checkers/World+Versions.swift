@@ -15,8 +15,7 @@ extension World {
     func checkVersions(inRoundOf leader: SimulatedNode) {
         guard let process = leader.process else { return }
         for node in nodes where !node.versions.hasCollection && node.hasRun(since: leader.roundBeganAt) {
-            let peer = ReplicationPeer(nodeID: node.nodeID, address: node.address, versions: node.versions)
-            guard process.withCore({ $0.replication.peers.contains(peer) }),
+            guard isPeer(node, of: process),
                 process.joinTimes[node.name].map({ $0 + .seconds(1) < leader.roundBeganAt }) == true
             else { continue }
             violate(.version, "\(leader.name) collects beside \(node.name), which speaks version 1")

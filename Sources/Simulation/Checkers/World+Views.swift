@@ -67,10 +67,8 @@ extension World {
         let claim = isSynced ? "is synced" : "lags by nothing"
         violate(.sync, "\(node.name) says that it \(claim), without \(lacking.count) of \(other.name), such as \(key)")
     }
-}
 
-extension World {
-    private func isPeer(_ other: SimulatedNode, of process: SimulatedProcess) -> Bool {
+    func isPeer(_ other: SimulatedNode, of process: SimulatedProcess) -> Bool {
         let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address, versions: other.versions)
         return process.withCore { $0.replication.peers.contains(peer) }
     }

@@ -15,13 +15,12 @@ final class OpenFile {
 
     private let disk: VirtualDisk
     private let file: VirtualFile
-    /// `nil` for a temporary file.
-    private let name: String?
+    private let name: String
     private let process: Int
     private let isDeletedOnClose: Bool
     private var memory: SharedMemory?
 
-    init(_ file: VirtualFile, name: String?, on disk: VirtualDisk, isDeletedOnClose: Bool) {
+    init(_ file: VirtualFile, name: String, on disk: VirtualDisk, isDeletedOnClose: Bool) {
         self.file = file
         self.name = name
         self.disk = disk
@@ -34,7 +33,7 @@ final class OpenFile {
     func close() {
         unmap()
         file.locks.drop(self)
-        if isDeletedOnClose, !isDead, let name { _ = disk.remove(name, isDurable: false) }
+        if isDeletedOnClose, !isDead { _ = disk.remove(name, isDurable: false) }
     }
 
     // MARK: Content
@@ -77,7 +76,7 @@ final class OpenFile {
     }
 
     /// Whether the name now stands for another file, or for none.
-    var hasMoved: Bool { name.map { disk.file($0) !== file } ?? false }
+    var hasMoved: Bool { disk.file(name) !== file }
 
     private func noteChange(_ error: Int32) -> Int32 {
         disk.noteChange()

@@ -51,10 +51,6 @@ enum VirtualFileSystem {
             return count
         }
         vfs.pointee.xSleep = { _, microseconds in microseconds }
-        vfs.pointee.xCurrentTime = { _, days in
-            days?.pointee = Double(NodeClock.epochMilliseconds + julianEpoch) / 86_400_000
-            return SQLITE_OK
-        }
         vfs.pointee.xCurrentTimeInt64 = { _, milliseconds in
             milliseconds?.pointee = NodeClock.epochMilliseconds + julianEpoch
             return SQLITE_OK

@@ -5,27 +5,6 @@ internal import Transport
 /// Measures a cluster of a given size: how fast writes spread, what traffic it needs, and how soon dead nodes are
 /// noticed.
 package struct PlanningStudy {
-    /// What to run, besides the number of nodes.
-    package struct Options: Sendable {
-        /// The transport of the cluster.
-        package var transport = TransportKind.udp
-        /// The seed that everything follows from.
-        package var seed: UInt64 = 1
-        /// Share of datagrams that are lost, or of segments of a stream, which arrive late instead.
-        package var loss = 0.01
-        /// Writes a second, of all clients together.
-        package var writesPerSecond = 20.0
-        /// Virtual time after the cluster has formed: a quarter without writes, a half with writes, a quarter for
-        /// deaths.
-        package var time: Duration = .seconds(60)
-
-        /// Mechanisms that are switched off.
-        package var without: Set<Mechanism> = []
-
-        /// One percent of loss, 20 writes a second, one minute.
-        package init() {}
-    }
-
     /// What was measured with one size of cluster. Times are in seconds. Bytes are those on the wire, headers included.
     package struct Finding: Codable, Sendable {
         /// Number of nodes.
@@ -70,29 +49,21 @@ package struct PlanningStudy {
     }
 
     private static let deaths = 3
-    private let options: Options
     private let world: World
-    private let count: Int
+    private let writesPerSecond: Double
+    private var count: Int { world.nodes.count }
 
-    /// Runs a cluster of `nodeCount` nodes. The same options give the same finding.
-    package static func finding(nodeCount: Int, _ options: Options) -> Finding {
-        PlanningStudy(nodeCount, options).run()
+    /// Runs a cluster. `time` is the virtual time after it has formed: a quarter without writes, a half with writes, a
+    /// quarter for deaths. The same arguments give the same finding.
+    package static func finding(
+        _ options: WorldOptions, seed: UInt64, writesPerSecond: Double, time: Duration
+    ) -> Finding {
+        PlanningStudy(world: World(options, seed: seed), writesPerSecond: writesPerSecond).run(for: time)
     }
 
-    private init(_ nodeCount: Int, _ options: Options) {
-        self.options = options
-        count = nodeCount
-        var world = WorldOptions()
-        world.nodeCount = nodeCount
-        world.transport = options.transport
-        world.faults.loss = options.loss
-        world.without = options.without
-        self.world = World(world, seed: options.seed)
-    }
-
-    private func run() -> Finding {
+    private func run(for time: Duration) -> Finding {
         let formed = form()
-        let quarter = options.time / 4
+        let quarter = time / 4
         // The founding makes every node gossip. A small cluster begins with it after 6 s.
         world.run(until: max(world.now, .zero + .seconds(8)))
         // The first half of the quarter is not measured: it still has traffic from the start.
@@ -106,8 +77,8 @@ package struct PlanningStudy {
         let spread = world.spread ?? Spread(nodeCount: count)
         func median(_ times: [Duration]) -> Double? { times.isEmpty ? nil : times[times.count / 2].inSeconds }
         return Finding(
-            nodes: count, transport: options.transport.rawValue, lossPercent: options.loss * 100,
-            writesPerSecond: options.writesPerSecond, formedSeconds: formed?.inSeconds, writes: spread.count,
+            nodes: count, transport: world.options.transport.rawValue, lossPercent: world.options.faults.loss * 100,
+            writesPerSecond: writesPerSecond, formedSeconds: formed?.inSeconds, writes: spread.count,
             halfSeconds: median(spread.halfTimes), mostSeconds: median(spread.mostTimes),
             allSeconds: median(spread.allTimes), slowestSeconds: spread.allTimes.last?.inSeconds,
             unfinishedWrites: spread.unfinishedCount,
@@ -139,7 +110,7 @@ package struct PlanningStudy {
     }
 
     private func write(until end: EngineInstant) {
-        let wait = Duration.nanoseconds(Int64(1e9 / max(options.writesPerSecond, 0.001)))
+        let wait = Duration.nanoseconds(Int64(1e9 / max(writesPerSecond, 0.001)))
         guard world.now + wait < end else { return }
         world.perform(in: wait) { world in
             world.writeCount += 1
