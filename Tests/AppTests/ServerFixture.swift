@@ -9,7 +9,7 @@ import ServiceLifecycle
 func application(
     host: String = "127.0.0.1", port: UInt16, service: MemoryTodoService = MemoryTodoService(),
     limits: HTTPLimits = HTTPLimits(), tls: LockedBox<NIOSSLContext>? = nil, tokens: AccessTokens? = nil,
-    observer: any ServerObserver = NoObserver(), onListening: @escaping @Sendable (UInt16) async -> Void = { _ in }
+    observer: (any ServerObserver)? = nil, onListening: @escaping @Sendable (UInt16) async -> Void = { _ in }
 ) throws -> HTTPServer {
     let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
     let health = HealthEndpoints(readiness: { .ready }, status: { .sample })
@@ -22,7 +22,7 @@ func application(
 /// Runs `body` with a server on a free port, which is shut down gracefully afterwards.
 func withServer(
     _ service: MemoryTodoService = MemoryTodoService(), limits: HTTPLimits = HTTPLimits(),
-    tls: LockedBox<NIOSSLContext>? = nil, tokens: AccessTokens? = nil, observer: any ServerObserver = NoObserver(),
+    tls: LockedBox<NIOSSLContext>? = nil, tokens: AccessTokens? = nil, observer: (any ServerObserver)? = nil,
     drainLimit: Duration = .seconds(2),
     onEnd: @escaping @Sendable () -> Void = {},
     _ body: @escaping @Sendable (Int, ServiceGroup) async throws -> Void

@@ -42,46 +42,24 @@ package struct Problem: Error, Equatable, Sendable {
     }
 
     /// Title, status, detail, the faults as `errors`, and `members`.
+    var value: JSONValue {
+        var object = JSONObject([
+            ("title", .string(status.reasonPhrase)), ("status", .integer(status.code)), ("detail", .string(detail)),
+        ])
+        if !faults.isEmpty { object.append("errors", .array(faults.map(Self.value(of:)))) }
+        object.members += members.members
+        return .object(object)
+    }
+
     var json: ByteBuffer {
-        var body = ByteBuffer()
-        body.writeStaticString(#"{"title":"#)
-        body.writeJSON(status.reasonPhrase)
-        body.writeStaticString(#","status":"#)
-        body.writeString(String(status.code))
-        body.writeStaticString(#","detail":"#)
-        body.writeJSON(detail)
-        if !faults.isEmpty {
-            body.writeStaticString(#","errors":["#)
-            for (index, fault) in faults.enumerated() {
-                if index > 0 { body.writeStaticString(",") }
-                body.write(fault)
-            }
-            body.writeStaticString("]")
-        }
-        for member in members.members {
-            body.writeStaticString(",")
-            body.writeJSON(member.name)
-            body.writeStaticString(":")
-            body.writeJSON(member.value)
-        }
-        body.writeStaticString("}\n")
+        var body = value.text
+        body.writeStaticString("\n")
         return body
     }
-}
 
-extension ByteBuffer {
-    fileprivate mutating func write(_ fault: RequestFault) {
-        writeStaticString(#"{"message":"#)
-        writeJSON(fault.message)
-        writeStaticString(#","location":"#)
-        writeJSON(fault.location)
-        if let value = fault.value {
-            let end = writerIndex
-            writeStaticString(#","value":"#)
-            let start = writerIndex
-            writeJSON(value)
-            if writerIndex - start > Problem.maximumValueBytes { moveWriterIndex(to: end) }
-        }
-        writeStaticString("}")
+    private static func value(of fault: RequestFault) -> JSONValue {
+        var object = JSONObject([("message", .string(fault.message)), ("location", .string(fault.location))])
+        if let value = fault.value, value.text.readableBytes <= maximumValueBytes { object.append("value", value) }
+        return .object(object)
     }
 }

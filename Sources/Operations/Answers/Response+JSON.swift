@@ -15,11 +15,7 @@ extension Response {
     }
 
     /// An answer with `value` as its body.
-    package static func json(_ status: HTTPResponse.Status, _ value: JSONValue) -> Response {
-        var buffer = ByteBuffer()
-        buffer.writeJSON(value)
-        return json(status, buffer)
-    }
+    package static func json(_ status: HTTPResponse.Status, _ value: JSONValue) -> Response { json(status, value.text) }
 }
 
 extension HTTPFields {

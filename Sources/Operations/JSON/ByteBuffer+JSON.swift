@@ -66,3 +66,12 @@ extension ByteBuffer {
         }
     }
 }
+
+extension JSONValue {
+    /// The value as JSON, without blanks.
+    var text: ByteBuffer {
+        var buffer = ByteBuffer()
+        buffer.writeJSON(self)
+        return buffer
+    }
+}

@@ -30,14 +30,11 @@ struct JSONParser {
     private var valueCount = 0
 
     static func parse(_ bytes: some Collection<UInt8>) throws(JSONSyntaxError) -> JSONValue {
-        var outcome: Result<JSONValue, JSONSyntaxError>?
-        let read = { (buffer: UnsafeBufferPointer<UInt8>) in
+        func read(_ buffer: UnsafeBufferPointer<UInt8>) -> Result<JSONValue, JSONSyntaxError> {
             var parser = JSONParser(bytes: buffer)
-            outcome = Result { () throws(JSONSyntaxError) in try parser.document() }
+            return Result { () throws(JSONSyntaxError) in try parser.document() }
         }
-        if bytes.withContiguousStorageIfAvailable(read) == nil { Array(bytes).withUnsafeBufferPointer(read) }
-        guard let outcome else { throw JSONSyntaxError(message: "unreadable", offset: 0) }
-        return try outcome.get()
+        return try (bytes.withContiguousStorageIfAvailable(read) ?? Array(bytes).withUnsafeBufferPointer(read)).get()
     }
 
     private init(bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
@@ -210,9 +207,7 @@ extension JSONParser {
     private mutating func hexadecimal() throws(JSONSyntaxError) -> UInt16 {
         var value: UInt16 = 0
         for _ in 0..<4 {
-            guard let current, let digit = Character(Unicode.Scalar(current)).hexDigitValue else {
-                throw error("expected a hexadecimal digit")
-            }
+            guard let digit = current?.hexDigit else { throw error("expected a hexadecimal digit") }
             value = value << 4 | UInt16(digit)
             position += 1
         }

@@ -1,5 +1,4 @@
 internal import HTTPTypes
-internal import NIOCore
 
 /// Describes an API as OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.0). The document is made from the same
 /// descriptions that route and check requests.
@@ -21,8 +20,7 @@ struct OpenAPIDocument {
         var components = JSONObject()
         components.append("schemas", .object(writer.schemas.components))
         if wantsToken || api.adminTokens != nil {
-            let scheme: JSONValue = ["type": "http", "scheme": "bearer"]
-            components.append("securitySchemes", .object(JSONObject([(Writer.tokenScheme, scheme)])))
+            components.append("securitySchemes", [Writer.tokenScheme: ["type": "http", "scheme": "bearer"]])
         }
         var info = JSONObject([("title", .string(api.title)), ("version", .string(api.version))])
         info.append("description", ifAny: api.note)
@@ -58,7 +56,7 @@ struct OpenAPIDocument {
             object.append("description", ifAny: operation.note)
             if operation.isAdmin { object.append("x-admin", true) }
             if api.needsToken(operation, wantsToken: wantsToken) {
-                object.append("security", [.object(JSONObject([(Self.tokenScheme, .array([]))]))])
+                object.append("security", [[Self.tokenScheme: []]])
             }
             if !operation.parameters.isEmpty {
                 object.append("parameters", .array(operation.parameters.map { describe($0) }))
@@ -131,7 +129,7 @@ struct OpenAPIDocument {
             let content: JSONValue = [
                 "schema": schemas.reference(to: .problem(with: api.problemMembers)), "examples": .object(examples),
             ]
-            object.append("content", .object(JSONObject([(Problem.mediaType, content)])))
+            object.append("content", [Problem.mediaType: content])
             return .object(object)
         }
 
@@ -165,12 +163,4 @@ extension Schema {
             .required("location", string().example(.string("body.name"))),
             .optional("value", any.noted("The value at that place, unless it is long.").example(.string(""))),
         ])
-}
-
-extension Problem {
-    /// The JSON that an answer with this problem has.
-    fileprivate var value: JSONValue {
-        guard let value = try? JSONParser.parse(json.readableBytesView) else { preconditionFailure("\(detail)") }
-        return value
-    }
 }

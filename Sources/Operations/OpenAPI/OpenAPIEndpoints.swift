@@ -22,8 +22,7 @@ actor OpenAPIEndpoints {
     private lazy var page = DocsEndpoint(openAPI: json)
     private var madeYAML: ByteBuffer?
     private lazy var json: ByteBuffer = {
-        var json = ByteBuffer()
-        json.writeJSON(document)
+        var json = document.text
         json.writeStaticString("\n")
         return json
     }()

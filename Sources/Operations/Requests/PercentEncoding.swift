@@ -28,5 +28,6 @@ package enum PercentEncoding {
 }
 
 extension UInt8 {
-    fileprivate var hexDigit: UInt8? { Character(Unicode.Scalar(self)).hexDigitValue.map(UInt8.init) }
+    /// The value of this byte as a hexadecimal digit, in any case.
+    var hexDigit: UInt8? { Character(Unicode.Scalar(self)).hexDigitValue.map(UInt8.init) }
 }

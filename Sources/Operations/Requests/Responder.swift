@@ -31,13 +31,13 @@ final class Responder: Sendable {
     private let limits: HTTPLimits
     private let browsers: BrowserRules
     private let tokens: AccessTokens?
-    private let observer: any ServerObserver
+    private let observer: (any ServerObserver)?
     private let tracer = RequestTracer()
 
     /// - Parameter tokens: each request must have one of them; `nil`: requests need none.
     init(
         _ api: API, limits: HTTPLimits = HTTPLimits(), browsers: BrowserRules = BrowserRules(),
-        tokens: AccessTokens? = nil, observer: any ServerObserver = NoObserver()
+        tokens: AccessTokens? = nil, observer: (any ServerObserver)? = nil
     ) {
         self.api = api
         routes = RouteTable(api.endpoints, basePath: api.basePath)
@@ -72,9 +72,9 @@ final class Responder: Sendable {
         let start = ContinuousClock.now
         var response: Response
         var status: Int?
-        observer.requestBegan()
+        observer?.requestBegan()
         defer {
-            observer.requestEnded(
+            observer?.requestEnded(
                 EndedRequest(
                     method: call.request.method, operationID: call.match.operationID, status: status,
                     duration: ContinuousClock.now - start))
@@ -126,7 +126,7 @@ final class Responder: Sendable {
             return try await endpoint.run(arguments)
         } catch {
             let problem = api.problem(for: error)
-            if problem.isFault { observer.operationFailed(error, operationID: endpoint.operation.id) }
+            if problem.isFault { observer?.operationFailed(error, operationID: endpoint.operation.id) }
             throw problem
         }
     }
@@ -149,7 +149,7 @@ final class Responder: Sendable {
 
     private func checkAccess(of request: HTTPRequest, _ client: Client, isAdmin: Bool) throws(Problem) {
         if let refusal = (isAdmin ? api.adminTokens ?? tokens : tokens)?.refusal(of: request) {
-            if refusal == .unknown { observer.tokenRefused(client: client.address()) }
+            if refusal == .unknown { observer?.tokenRefused(client: client.address()) }
             throw refusal.problem(realm: api.title)
         }
         if isAdmin, api.adminTokens == nil, !request.isLocal(from: client.address()) { throw .notLocal }

@@ -11,34 +11,20 @@ struct RouteTable: Sendable {
         case methodNotAllowed(allow: String)
         case nothing
 
+        private var found: Endpoint? { if case .endpoint(let endpoint, _) = self { endpoint } else { nil } }
+
         /// The path in the description of the operation.
-        var route: String? { if case .endpoint(let endpoint, _) = self { endpoint.operation.path } else { nil } }
-
+        var route: String? { found?.operation.path }
         /// Empty if no operation has the path and the method.
-        var operationID: String { if case .endpoint(let endpoint, _) = self { endpoint.operation.id } else { "" } }
-
+        var operationID: String { found?.operation.id ?? "" }
         /// Whether the request needs no token.
-        var isOpen: Bool {
-            switch self {
-            case .endpoint(let endpoint, _): endpoint.operation.isOpen
-            case .methodNotAllowed, .nothing: false
-            }
-        }
-
+        var isOpen: Bool { found?.operation.isOpen == true }
         /// Whether the operation is for operators alone.
-        var isAdmin: Bool {
-            if case .endpoint(let endpoint, _) = self { endpoint.operation.isAdmin } else { false }
-        }
-
+        var isAdmin: Bool { found?.operation.isAdmin == true }
         /// Whether the operation answers with a stream of events.
-        var isStream: Bool {
-            if case .endpoint(let endpoint, _) = self { !endpoint.operation.answer.events.isEmpty } else { false }
-        }
-
+        var isStream: Bool { found?.operation.answer.events.isEmpty == false }
         /// Whether the operation reports the state of the service.
-        var reportsHealth: Bool {
-            if case .endpoint(let endpoint, _) = self { endpoint.operation.reportsHealth } else { false }
-        }
+        var reportsHealth: Bool { found?.operation.reportsHealth == true }
     }
 
     private enum Segment: Sendable {

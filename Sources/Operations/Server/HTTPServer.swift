@@ -18,7 +18,7 @@ package struct HTTPServer: Service {
     private let tls: LockedBox<NIOSSLContext>?
     private let responder: Responder
     private let common: CommonRoom
-    private let observer: any ServerObserver
+    private let observer: (any ServerObserver)?
     private let logger: Logger
     private let onListening: @Sendable (UInt16) async -> Void
 
@@ -37,7 +37,7 @@ package struct HTTPServer: Service {
         _ api: API, host: String = "127.0.0.1", port: UInt16, limits: HTTPLimits = HTTPLimits(),
         tls: LockedBox<NIOSSLContext>? = nil, browsers: BrowserRules? = nil, tokens: AccessTokens? = nil,
         unsent: SharedRoom? = nil, isTight: @escaping @Sendable () -> Bool = { false },
-        observer: any ServerObserver = NoObserver(), logger: Logger,
+        observer: (any ServerObserver)? = nil, logger: Logger,
         onListening: @escaping @Sendable (UInt16) async -> Void = { _ in }
     ) {
         self.host = host
@@ -69,7 +69,7 @@ package struct HTTPServer: Service {
             onServerRunning: { channel in
                 try? await channel.eventLoop.submit {
                     try channel.pipeline.syncOperations.addHandler(
-                        AcceptPause { observer.acceptPaused(reason: String(cString: strerror($0.errnoCode))) },
+                        AcceptPause { observer?.acceptPaused(reason: String(cString: strerror($0.errnoCode))) },
                         position: .first)
                 }.get()
                 // The port is `nil` if the server was told to stop meanwhile.

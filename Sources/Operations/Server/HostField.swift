@@ -25,7 +25,7 @@ enum HostField {
         var escapeDigits = 0
         for byte in bytes {
             if escapeDigits > 0 {
-                guard isHexDigit(byte) else { return false }
+                guard byte.hexDigit != nil else { return false }
                 escapeDigits -= 1
             } else if byte == UInt8(ascii: "%") {
                 escapeDigits = 2
@@ -44,15 +44,6 @@ enum HostField {
             true
         // - . _ ~ ! $ & ' ( ) * + , ; =
         case 0x2d, 0x2e, 0x5f, 0x7e, 0x21, 0x24, 0x26...0x2c, 0x3b, 0x3d: true
-        default: false
-        }
-    }
-
-    private static func isHexDigit(_ byte: UInt8) -> Bool {
-        switch byte {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "a")...UInt8(ascii: "f"),
-            UInt8(ascii: "A")...UInt8(ascii: "F"):
-            true
         default: false
         }
     }

@@ -4,9 +4,9 @@ internal import Logging
 /// Bounds the number of connections, and tells the observer of each.
 struct ObservedConnections: AvailableConnectionsDelegate {
     private var limit: MaximumAvailableConnections
-    private let observer: any ServerObserver
+    private let observer: (any ServerObserver)?
 
-    init(_ limits: HTTPLimits, _ observer: any ServerObserver, _ logger: Logger) {
+    init(_ limits: HTTPLimits, _ observer: (any ServerObserver)?, _ logger: Logger) {
         // Besides places and guests, there is room for connections that have to end and are not closed yet.
         limit = MaximumAvailableConnections(
             limits.maximumConnections + 2 * ConnectionPlaces.maximumGuests, logger: logger)
@@ -15,12 +15,12 @@ struct ObservedConnections: AvailableConnectionsDelegate {
 
     mutating func connectionOpened() {
         limit.connectionOpened()
-        observer.connectionOpened()
+        observer?.connectionOpened()
     }
 
     mutating func connectionClosed() {
         limit.connectionClosed()
-        observer.connectionClosed()
+        observer?.connectionClosed()
     }
 
     func isAcceptingNewConnections() -> Bool { limit.isAcceptingNewConnections() }

@@ -31,23 +31,3 @@ package struct EndedRequest: Sendable {
     /// From the request's head until its answer was ready.
     package var duration: Duration
 }
-
-/// Ignores everything.
-package struct NoObserver: ServerObserver {
-    /// An observer without state.
-    package init() {}
-    /// See `ServerObserver`.
-    package func requestBegan() {}
-    /// See `ServerObserver`.
-    package func requestEnded(_ request: EndedRequest) {}
-    /// See `ServerObserver`.
-    package func operationFailed(_ error: any Error, operationID: String) {}
-    /// See `ServerObserver`.
-    package func tokenRefused(client: SocketAddress?) {}
-    /// See `ServerObserver`.
-    package func connectionOpened() {}
-    /// See `ServerObserver`.
-    package func connectionClosed() {}
-    /// See `ServerObserver`.
-    package func acceptPaused(reason: String) {}
-}
