@@ -31,7 +31,7 @@ public enum Conformance {
     /// matters. Without `groups`, all checks.
     public static func cases(_ groups: Group..., over plugins: [TestedPlugin]) -> [ConformanceCase] {
         (groups.isEmpty ? Group.allCases : groups).flatMap { group in
-            group.checks.flatMap { check in plugins.flatMap { check.cases(over: $0) } }
+            group.checks.flatMap { check in plugins.flatMap(check.cases) }
         }
     }
 
@@ -55,13 +55,7 @@ public struct ConformanceCase: Sendable, CustomTestStringConvertible {
     public let claim: String
     /// The plugin, and other parameters such as the channel.
     public let variant: String
-    private let body: @Sendable () async throws -> Void
-
-    init(claim: String, variant: String, body: @escaping @Sendable () async throws -> Void) {
-        self.claim = claim
-        self.variant = variant
-        self.body = body
-    }
+    let body: @Sendable () async throws -> Void
 
     /// Runs the check. Records an issue or throws when the promise is broken.
     public func run() async throws { try await body() }
@@ -72,9 +66,7 @@ public struct ConformanceCase: Sendable, CustomTestStringConvertible {
 
 /// One promise, which can be checked for any plugin.
 struct ConformanceCheck: Sendable {
-    private let makeCases: @Sendable (TestedPlugin) -> [ConformanceCase]
-
-    func cases(over plugin: TestedPlugin) -> [ConformanceCase] { makeCases(plugin) }
+    let cases: @Sendable (TestedPlugin) -> [ConformanceCase]
 
     static func perPlugin(
         _ claim: String, _ body: @escaping @Sendable (TestedPlugin) async throws -> Void

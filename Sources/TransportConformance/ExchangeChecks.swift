@@ -80,14 +80,12 @@ enum ExchangeChecks {
         try await withNodes(setting, 2) { nodes in
             let (ours, theirs) = try await nodes[0].open(.replication, to: nodes[1])
             let sent = Counter()
-            let sender = Task { () -> ExchangeError? in
-                do throws(ExchangeError) {
+            let sender = Task {
+                await failure { () async throws(ExchangeError) in
                     while true {
                         try await ours.send(TestMessage.make(1, size: 65_536))
                         sent.increment()
                     }
-                } catch {
-                    return error
                 }
             }
             await eventually("the sender rests") { sent.isAtRest }
@@ -99,20 +97,11 @@ enum ExchangeChecks {
     static func cancelWaiting(setting: Setting) async throws {
         try await withNodes(setting, 2) { nodes in
             let (ours, theirs) = try await nodes[0].open(.replication, to: nodes[1])
-            let receiver = Task { await error { () async throws(ExchangeError) in _ = try await ours.receive() } }
+            let receiver = Task { await failure { () async throws(ExchangeError) in _ = try await ours.receive() } }
             receiver.cancel()
             #expect(await receiver.value == .closed)
             try await theirs.send(TestMessage.make(5))
             #expect(try await ours.receive() == TestMessage.make(5))
-        }
-    }
-
-    private static func error(_ body: () async throws(ExchangeError) -> Void) async -> ExchangeError? {
-        do {
-            try await body()
-            return nil
-        } catch {
-            return error
         }
     }
 
@@ -218,20 +207,13 @@ enum ExchangeChecks {
             var error: ExchangeError? = .closed
             let deadline = ContinuousClock.now + .seconds(5)
             while error != nil, ContinuousClock.now < deadline {
-                error = await attempt(nodes[0], nodes[1])
+                error = await failure { () async throws(ExchangeError) in
+                    _ = try await nodes[0].transport.exchange(on: .replication, with: nodes[1].address)
+                }
                 if error != nil { try await Task.sleep(for: .milliseconds(5)) }
             }
             #expect(error == nil)
             _ = try await nodes[1].accept(on: .replication)
-        }
-    }
-
-    private static func attempt(_ dialler: TestNode, _ acceptor: TestNode) async -> ExchangeError? {
-        do throws(ExchangeError) {
-            _ = try await dialler.transport.exchange(on: .replication, with: acceptor.address)
-            return nil
-        } catch {
-            return error
         }
     }
 

@@ -69,8 +69,16 @@ public final class TestNode: @unchecked Sendable {
     /// Waits up to 5 s for the next exchange that a peer opens.
     public func accept(on channel: Channel) async throws -> any Exchange {
         let queue = transport.exchanges(on: channel)
-        let exchange = try await within(.seconds(5)) { await queue.next(limit: 1)?.first }
-        return try #require(exchange ?? nil, "no exchange within 5 s")
+        let exchange = await withTaskGroup(of: (any Exchange)?.self) { group in
+            group.addTask { await queue.next(limit: 1)?.first }
+            group.addTask {
+                try? await Task.sleep(for: .seconds(5))
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next() ?? nil
+        }
+        return try #require(exchange, "no exchange within 5 s")
     }
 
     /// Opens an exchange and passes one message through it: the acceptor notices a membership stream in clear only with
@@ -88,23 +96,6 @@ public final class TestNode: @unchecked Sendable {
     /// Makes `others`, without this node itself, the node's peers.
     public func setPeers(_ others: [TestNode]) {
         transport.setPeers(others.filter { $0 !== self }.map { Peer(address: $0.address) })
-    }
-}
-
-struct NotInTime: Error {}
-
-/// Returns the result of `body`, or cancels it and returns `nil` when it takes longer than `time`.
-func within<Value: Sendable>(
-    _ time: Duration, _ body: @escaping @Sendable () async throws -> Value
-) async throws -> Value? {
-    try await withThrowingTaskGroup(of: Value?.self) { group in
-        group.addTask { try await body() }
-        group.addTask {
-            try? await Task.sleep(for: time)
-            return nil
-        }
-        defer { group.cancelAll() }
-        return try await group.next() ?? nil
     }
 }
 
@@ -153,10 +144,17 @@ public func withNodes(
 public func exchangeError(
     _ node: TestNode, with peer: PeerAddress, on channel: Channel
 ) async -> ExchangeError? {
-    do throws(ExchangeError) {
+    await failure { () async throws(ExchangeError) in
         let exchange = try await node.transport.exchange(on: channel, with: peer)
         try await exchange.send(TestMessage.make(1))
         _ = try await exchange.receive()
+    }
+}
+
+/// The error of `body`; `nil` if it returns.
+func failure(of body: () async throws(ExchangeError) -> Void) async -> ExchangeError? {
+    do {
+        try await body()
         return nil
     } catch {
         return error
