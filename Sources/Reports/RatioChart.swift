@@ -5,20 +5,9 @@ internal import Glibc
 ///
 /// With two candidates, the bars of the first point left and those of the second point right.
 package struct RatioChart: Sendable {
-    /// One measure.
-    package struct Bar: Sendable {
-        /// The label on the left.
-        package var name: String
-        /// The index of the leading candidate, and its factor; `nil`: none leads.
-        package var lead: (candidate: Int, factor: Double)?
-        /// The text at the end of the bar.
-        package var label: String
-
-        /// Creates a bar.
-        package init(_ name: String, lead: (candidate: Int, factor: Double)?, label: String) {
-            (self.name, self.lead, self.label) = (name, lead, label)
-        }
-    }
+    /// One measure. `name` stands on the left, and `label` at the end of the bar. `lead`: the index of the leading
+    /// candidate, and its factor; `nil`: none leads.
+    package typealias Bar = (name: String, lead: (candidate: Int, factor: Double)?, label: String)
 
     /// A heading and its bars.
     package typealias Group = (title: String, bars: [Bar])

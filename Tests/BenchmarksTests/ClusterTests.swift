@@ -67,7 +67,8 @@ struct ClusterTests {
                 row.measured.map(\.rounds.count) == [row.measure == .encryptedThroughput ? 0 : 2, 2], "\(row.name)")
         }
         let machine = Machine(directory: "/", version: "1")
-        let report = TransportsReport(plan, Contestant.all(candidates), findings).report(on: machine)
+        let report = TransportsReport(plan: plan, contestants: Contestant.all(candidates), findings: findings).report(
+            on: machine)
         #expect(report.text.contains("| plain ") && report.svg.contains(">memory<"))
     }
 

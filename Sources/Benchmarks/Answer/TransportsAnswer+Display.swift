@@ -45,8 +45,8 @@ extension TransportsAnswer {
         }
         func bar(_ row: Row) -> RatioChart.Bar {
             let label = row.lead.text(transports)
-            guard case .ahead(let best, let factor) = row.lead else { return .init(row.name, lead: nil, label: label) }
-            return .init(row.name, lead: (best[0], factor), label: label)
+            guard case .ahead(let best, let factor) = row.lead else { return (row.name, lead: nil, label: label) }
+            return (row.name, lead: (best[0], factor), label: label)
         }
         return .ratios(
             RatioChart(

@@ -60,20 +60,14 @@ package struct ClusterBenchmark: Sendable {
         as name: String = "cluster", machine: Machine, _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> BenchmarkReport {
         try await Fleet.ending([fleet]) {
-            try await measure(BenchmarkReport(name, machine: machine, settings: settings), progress)
+            var report = BenchmarkReport(name, machine: machine, settings: settings)
+            for part in Part.allCases where options.parts.contains(part) {
+                guard let (table, chart) = try await measure(part, progress) else { continue }
+                report.tables.append(table)
+                if let chart { report.charts.append(chart) }
+            }
+            return report
         }
-    }
-
-    private func measure(
-        _ empty: BenchmarkReport, _ progress: @escaping @Sendable (String) -> Void
-    ) async throws -> BenchmarkReport {
-        var report = empty
-        for part in Part.allCases where options.parts.contains(part) {
-            guard let (table, chart) = try await measure(part, progress) else { continue }
-            report.tables.append(table)
-            if let chart { report.charts.append(chart) }
-        }
-        return report
     }
 
     private func measure(

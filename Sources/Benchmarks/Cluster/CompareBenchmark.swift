@@ -68,7 +68,7 @@ package struct CompareBenchmark: Sendable {
         let life = LifeBenchmark(options: options, transport: transport, burstCount: 5, deathCount: 10)
         var figures: [[[Scene: Double]]] = [[], []]
         for first in stride(from: 0, to: lives, by: Self.livesAtOnce) {
-            let programs = (first..<min(lives, first + Self.livesAtOnce)).flatMap(PairedSamples.order)
+            let programs = (first..<min(lives, first + Self.livesAtOnce)).flatMap { [0, 1].inTurn($0) }
             let measured = try life.run(in: programs.map { fleets[$0] }, named: "\(transport)-life-\(first)", progress)
             for (program, scenes) in zip(programs, measured) { figures[program].append(scenes) }
         }

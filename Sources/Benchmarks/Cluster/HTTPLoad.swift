@@ -5,11 +5,11 @@ internal import Glibc
 /// thread. Their connections stay open from run to run.
 final class HTTPLoad {
     struct Result {
-        var count: Int
-        var seconds: Double
-        /// Latency of each answer, sorted.
-        var milliseconds: [Double]
+        var seconds = 0.0
+        /// Latency of each answer.
+        var milliseconds: [Double] = []
 
+        var count: Int { milliseconds.count }
         var perSecond: Double { Double(count) / seconds }
     }
 
@@ -55,7 +55,7 @@ final class HTTPLoad {
         }
         var sentAt = [Double](repeating: 0, count: clients.count)
         var (sent, open) = (0, 0)
-        var result = Result(count: 0, seconds: 0, milliseconds: [])
+        var result = Result()
         for (index, client) in clients.enumerated() where sent < maxRequests {
             sentAt[index] = start.seconds
             try client.send(request(sent))
@@ -71,7 +71,6 @@ final class HTTPLoad {
                 guard let status = try clients[index].receive() else { continue }
                 let now = start.seconds
                 result.milliseconds.append((now - sentAt[index]) * 1_000)
-                result.count += 1
                 guard status == expectedStatus else { throw .failed("an answer has the status \(status)") }
                 guard now < deadline, sent < maxRequests else {
                     open -= 1
@@ -83,7 +82,6 @@ final class HTTPLoad {
             }
         }
         result.seconds = start.seconds
-        result.milliseconds.sort()
         return result
     }
 }

@@ -3,18 +3,25 @@ internal import Runtime
 
 /// What the kernel and libzmq alone achieve with the same traffic, in C. Each call blocks a thread of its own.
 enum RawLimits {
-    /// sendmmsg and recvmmsg with one datagram for each message and receiver. `isSealed`: XChaCha20-Poly1305.
-    static func datagrams(_ request: FlowRequest, isSealed: Bool) async throws -> FlowResult {
-        try await flow("sendmmsg and recvmmsg", request, isSealed) { rl_datagram_flow($0, $1) }
-    }
-
-    /// PUB to SUB, or DEALER to ROUTER. `isSealed`: CURVE.
-    static func zeroMQ(_ request: FlowRequest, isSealed: Bool) async throws -> FlowResult {
-        try await flow("libzmq", request, isSealed) { wanted, result in
-            switch request.mode {
-            case .broadcast: rl_zmq_broadcast_flow(wanted, result)
-            case .unicast: rl_zmq_unicast_flow(wanted, result)
+    /// Datagrams go by sendmmsg and recvmmsg, one for each message and receiver. libzmq sends from PUB to SUB, or from
+    /// DEALER to ROUTER. `isSealed`: XChaCha20-Poly1305, or CURVE.
+    static func flow(
+        _ request: FlowRequest, over limit: TransportCandidate.Limit, isSealed: Bool
+    ) async throws -> FlowResult {
+        try await Blocking.run {
+            var wanted = rl_flow(
+                receivers: UInt32(request.endpoints - 1), payload_bytes: UInt32(request.payloadBytes),
+                window: UInt32(request.window), is_sealed: isSealed ? 1 : 0, seconds: request.seconds)
+            var result = rl_flow_result()
+            let before = ResourceUse.now
+            switch (limit, request.mode) {
+            case (.datagrams, _): try BenchmarkError.check("sendmmsg and recvmmsg", rl_datagram_flow(&wanted, &result))
+            case (.zeroMQ, .broadcast): try BenchmarkError.check("libzmq", rl_zmq_broadcast_flow(&wanted, &result))
+            case (.zeroMQ, .unicast): try BenchmarkError.check("libzmq", rl_zmq_unicast_flow(&wanted, &result))
             }
+            return FlowResult(
+                seconds: result.seconds, handed: Int(result.handed), gotByAll: Int(result.least),
+                total: Int(result.total), use: ResourceUse.now - before)
         }
     }
 
@@ -58,23 +65,6 @@ enum RawLimits {
             let result = samples.withUnsafeMutableBufferPointer { body($0.baseAddress, $0.count) }
             let count = try BenchmarkError.check(what, result)
             return Array(samples[..<count])
-        }
-    }
-
-    private static func flow(
-        _ what: String, _ request: FlowRequest, _ isSealed: Bool,
-        _ body: @escaping @Sendable (UnsafePointer<rl_flow>, UnsafeMutablePointer<rl_flow_result>) -> Int32
-    ) async throws -> FlowResult {
-        try await Blocking.run {
-            var wanted = rl_flow(
-                receivers: UInt32(request.endpoints - 1), payload_bytes: UInt32(request.payloadBytes),
-                window: UInt32(request.window), is_sealed: isSealed ? 1 : 0, seconds: request.seconds)
-            var result = rl_flow_result()
-            let before = ResourceUse.now
-            try BenchmarkError.check(what, body(&wanted, &result))
-            return FlowResult(
-                seconds: result.seconds, handed: Int(result.handed), gotByAll: Int(result.least),
-                total: Int(result.total), use: ResourceUse.now - before)
         }
     }
 }

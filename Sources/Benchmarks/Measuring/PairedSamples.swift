@@ -9,15 +9,12 @@ struct PairedSamples {
     ) throws(BenchmarkError) {
         self.isTime = isTime
         for round in 0..<rounds {
-            for program in Self.order(in: round) {
+            for program in [0, 1].inTurn(round) {
                 let sample = try measure(program, round)
                 samples[program].append(sample)
             }
         }
     }
-
-    /// The programs in the order in which a round measures them.
-    static func order(in round: Int) -> [Int] { round.isMultiple(of: 2) ? [0, 1] : [1, 0] }
 
     /// The median and the quartiles of the rounds' ratios, then the median of each program. A ratio above 1 means that
     /// program 0 is faster.

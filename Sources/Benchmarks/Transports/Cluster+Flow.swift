@@ -28,27 +28,26 @@ extension Cluster {
                 window.forgiveLosses()
             }
         }
-        let limit = Duration.seconds(request.seconds) + Self.drainLimit
-        let handed: Int
-        do {
-            handed = try await within(limit, "a flow of \(request.payloadBytes) bytes") { [self] in
-                let handed = await hand(request, run, window, watch)
-                try await Self.drain(window)
-                return handed
-            }
-        } catch {
+        defer {
             ticker.cancel()
             for task in counting { task.cancel() }
-            throw error
         }
-        ticker.cancel()
+        let limit = Duration.seconds(request.seconds) + Self.drainLimit
+        let handed = try await within(limit, "a flow of \(request.payloadBytes) bytes") { [self] in
+            let handed = await hand(request, run, window, watch)
+            try await Self.drain(window)
+            return handed
+        }
         let use = ResourceUse.now - before
         var receipts: [Receipt] = []
         for task in counting {
             task.cancel()
             receipts.append(await task.value)
         }
-        return Self.sum(receipts, handed: handed, use: use)
+        return FlowResult(
+            seconds: receipts.map(\.lastArrival).max() ?? 0, handed: handed,
+            gotByAll: NumberSet.commonCount(receipts.map(\.numbers)),
+            total: receipts.reduce(0) { $0 + $1.numbers.count }, use: use)
     }
 
     private func hand(_ request: FlowRequest, _ run: UInt32, _ window: FlowWindow, _ watch: Stopwatch) async -> Int {
@@ -91,12 +90,5 @@ extension Cluster {
             window.note(receiver: index, count: receipt.numbers.count)
         }
         return receipt
-    }
-
-    private static func sum(_ receipts: [Receipt], handed: Int, use: ResourceUse) -> FlowResult {
-        FlowResult(
-            seconds: receipts.map(\.lastArrival).max() ?? 0, handed: handed,
-            gotByAll: NumberSet.commonCount(receipts.map(\.numbers)),
-            total: receipts.reduce(0) { $0 + $1.numbers.count }, use: use)
     }
 }

@@ -44,7 +44,7 @@ final class Cluster: Sendable {
         let options = BroadcastOptions(isRepeated: false)
         try await within(Self.settleLimit, "\(name): reaching \(receivers.count) endpoints") { [self] in
             var silent = Set(receivers.indices)
-            var heard: [Int: (unicast: Bool, broadcast: Bool)] = [:]
+            var (gotUnicast, gotBroadcast) = (Set<Int>(), Set<Int>())
             var answered: Set<PeerAddress> = []
             while !silent.isEmpty {
                 sender.broadcast(Message.probe, on: Self.channel, options: options)
@@ -56,13 +56,9 @@ final class Cluster: Sendable {
                 answered.formUnion(sender.arrivals(on: Self.channel).takeNow().map(\.sender))
                 for index in silent {
                     for arrival in receivers[index].arrivals(on: Self.channel).takeNow() {
-                        if arrival.delivery == .unicast {
-                            heard[index, default: (false, false)].unicast = true
-                        } else {
-                            heard[index, default: (false, false)].broadcast = true
-                        }
+                        if arrival.delivery == .unicast { gotUnicast.insert(index) } else { gotBroadcast.insert(index) }
                     }
-                    let isReached = heard[index].map { $0.unicast && $0.broadcast } ?? false
+                    let isReached = gotUnicast.contains(index) && gotBroadcast.contains(index)
                     if isReached, answered.contains(receivers[index].boundAddress) { silent.remove(index) }
                 }
             }

@@ -17,11 +17,8 @@ struct Contestant: Sendable {
     var name: String {
         switch kind {
         case .transport(let candidate): hasKey ? "\(candidate.kind), key" : candidate.kind
-        case .limit(let limit, _):
-            switch limit {
-            case .datagrams: hasKey ? "C: sendmmsg, sealed" : "C: sendmmsg"
-            case .zeroMQ: hasKey ? "C: libzmq, CURVE" : "C: libzmq"
-            }
+        case .limit(.datagrams, _): hasKey ? "C: sendmmsg, sealed" : "C: sendmmsg"
+        case .limit(.zeroMQ, _): hasKey ? "C: libzmq, CURVE" : "C: libzmq"
         case .stream: "C: TCP"
         }
     }
@@ -72,15 +69,8 @@ struct Contestant: Sendable {
             }
         case .limit(let limit, _):
             guard limit == .zeroMQ || request.payloadBytes <= Self.maxDatagramBytes else { return nil }
-            return try await PacedFlow.measure(request) { try await flow(limit, $0) }
+            return try await PacedFlow.measure(request) { try await RawLimits.flow($0, over: limit, isSealed: hasKey) }
         case .stream: return nil
-        }
-    }
-
-    private func flow(_ limit: TransportCandidate.Limit, _ request: FlowRequest) async throws -> FlowResult {
-        switch limit {
-        case .datagrams: try await RawLimits.datagrams(request, isSealed: hasKey)
-        case .zeroMQ: try await RawLimits.zeroMQ(request, isSealed: hasKey)
         }
     }
 
@@ -91,16 +81,12 @@ struct Contestant: Sendable {
             return try await Cluster.with(candidate, hasKey: hasKey, count: 2) {
                 try await $0.roundTrips(payloadBytes: payloadBytes, seconds: seconds)
             }
-        case .limit(let limit, _):
-            switch limit {
-            case .datagrams:
-                // Measured without sealing, which takes only some microseconds.
-                guard payloadBytes <= Self.maxDatagramBytes, !hasKey else { return [] }
-                return try await RawLimits.datagramRoundTrips(payloadBytes: payloadBytes, seconds: seconds)
-            case .zeroMQ:
-                return try await RawLimits.zeroMQRoundTrips(
-                    payloadBytes: payloadBytes, isSealed: hasKey, seconds: seconds)
-            }
+        case .limit(.datagrams, _):
+            // Measured without sealing, which takes only some microseconds.
+            guard payloadBytes <= Self.maxDatagramBytes, !hasKey else { return [] }
+            return try await RawLimits.datagramRoundTrips(payloadBytes: payloadBytes, seconds: seconds)
+        case .limit(.zeroMQ, _):
+            return try await RawLimits.zeroMQRoundTrips(payloadBytes: payloadBytes, isSealed: hasKey, seconds: seconds)
         case .stream: return try await RawLimits.streamRoundTrips(payloadBytes: payloadBytes, seconds: seconds)
         }
     }
@@ -112,11 +98,11 @@ struct Contestant: Sendable {
             return try await Cluster.with(candidate, hasKey: hasKey, count: 2) {
                 try await $0.stream(chunkBytes: chunkBytes, seconds: seconds)
             }
-        case .limit(let limit, _):
-            guard limit == .zeroMQ else { return nil }
+        case .limit(.datagrams, _): return nil
+        case .limit(.zeroMQ, _):
             let request = FlowRequest(
                 mode: .unicast, endpoints: 2, payloadBytes: chunkBytes, window: 64, seconds: seconds)
-            let result = try await RawLimits.zeroMQ(request, isSealed: hasKey)
+            let result = try await RawLimits.flow(request, over: .zeroMQ, isSealed: hasKey)
             return StreamResult(bytes: result.total * chunkBytes, seconds: result.seconds, use: result.use)
         case .stream: return try await RawLimits.stream(chunkBytes: chunkBytes, seconds: seconds)
         }

@@ -23,37 +23,22 @@ final class FlowWindow: @unchecked Sendable {
 
     /// A receiver has received `count` messages in total.
     func note(receiver: Int, count: Int) {
-        lock.lock()
-        counts[receiver] = count
-        lastProgress = .now
-        let ready = takeSender()
-        lock.unlock()
-        ready?.sender.resume(returning: ready?.room ?? 0)
+        update {
+            counts[receiver] = count
+            lastProgress = .now
+        }
     }
 
     /// Waits until a quarter of the window is free. Returns how many messages may be sent now.
     func room() async -> Int {
-        await withCheckedContinuation { continuation in
-            lock.lock()
-            sender = continuation
-            let ready = takeSender()
-            lock.unlock()
-            ready?.sender.resume(returning: ready?.room ?? 0)
-        }
+        await withCheckedContinuation { continuation in update { sender = continuation } }
     }
 
     func noteHanded(_ count: Int) { lock.withLock { handed += count } }
 
     /// Must be called regularly: lets the sender continue after messages were lost.
     func forgiveLosses() {
-        lock.lock()
-        var ready: (sender: CheckedContinuation<Int, Never>, room: Int)?
-        if sender != nil, .now - lastProgress > Self.patience {
-            forgiven += onTheWay
-            ready = takeSender()
-        }
-        lock.unlock()
-        ready?.sender.resume(returning: ready?.room ?? 0)
+        update { if sender != nil, .now - lastProgress > Self.patience { forgiven += onTheWay } }
     }
 
     /// Whether every message has arrived at every receiver.
@@ -65,12 +50,13 @@ final class FlowWindow: @unchecked Sendable {
     /// The caller holds the lock.
     private var onTheWay: Int { max(0, handed - forgiven - (counts.min() ?? 0)) }
 
-    /// The caller holds the lock.
-    private func takeSender() -> (sender: CheckedContinuation<Int, Never>, room: Int)? {
-        guard let waiting = sender else { return nil }
-        let room = size - onTheWay
-        guard room >= max(1, size / 4) else { return nil }
-        sender = nil
-        return (waiting, room)
+    /// Makes a change under the lock, and then wakes the sender if it has room.
+    private func update(_ change: () -> Void) {
+        let (ready, room) = lock.withLock {
+            change()
+            let room = sender == nil ? 0 : size - onTheWay
+            return (room >= max(1, size / 4) ? sender.take() : nil, room)
+        }
+        ready?.resume(returning: room)
     }
 }

@@ -26,7 +26,7 @@ package struct TransportsBenchmark: Sendable {
             try await Blocking.run { try NodesBenchmark(plan: plan, transports: kinds, fleet: fleet).run(progress) }
         }
         let findings = try await measure()
-        var report = TransportsReport(plan, contestants, findings).report(on: machine)
+        var report = TransportsReport(plan: plan, contestants: contestants, findings: findings).report(on: machine)
         report.answer = TransportsAnswer(
             transports: kinds, standard: standard, rounds: plan.rounds,
             sections: [nodes, findings.section(of: candidates, plan)])

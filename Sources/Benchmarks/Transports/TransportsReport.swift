@@ -6,10 +6,6 @@ struct TransportsReport: Sendable {
     let contestants: [Contestant]
     let findings: TransportsFindings
 
-    init(_ plan: TransportsPlan, _ contestants: [Contestant], _ findings: TransportsFindings) {
-        (self.plan, self.contestants, self.findings) = (plan, contestants, findings)
-    }
-
     func report(on machine: Machine) -> BenchmarkReport {
         var report = BenchmarkReport("transports", machine: machine, settings: plan.settings)
         guard plan.detailedRounds > 0 else { return report }
