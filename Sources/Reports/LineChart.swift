@@ -3,15 +3,7 @@ internal import Glibc
 /// Lines through points, on two logarithmic axes. Points with a value that is not above 0 are left out.
 package struct LineChart: Sendable {
     /// One point of a line.
-    package struct Point: Sendable {
-        /// The horizontal value.
-        package var x: Double
-        /// The vertical value.
-        package var y: Double
-
-        /// Creates a point.
-        package init(x: Double, y: Double) { (self.x, self.y) = (x, y) }
-    }
+    package typealias Point = (x: Double, y: Double)
 
     /// One line, with its name in the legend.
     package struct Series: Sendable {

@@ -32,8 +32,8 @@ struct ReportTests {
         let lines = LineChart(
             title: "a < b & \"c\"", horizontal: "<x>",
             series: [
-                .init(name: "one & only", points: [.init(x: 1, y: 0.001), .init(x: 1e6, y: 1e9)]),
-                .init(name: "nothing", points: []), .init(name: "not positive", points: [.init(x: 0, y: -1)]),
+                .init(name: "one & only", points: [(x: 1, y: 0.001), (x: 1e6, y: 1e9)]),
+                .init(name: "nothing", points: []), .init(name: "not positive", points: [(x: 0, y: -1)]),
             ])
         let bars = BarChart(
             title: "bars", bars: [.init("<none>", 0), .init("some", 12_345, kind: 9), .init("less", -1)])

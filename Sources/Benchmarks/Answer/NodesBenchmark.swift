@@ -23,7 +23,7 @@ struct NodesBenchmark: Sendable {
         var found = [Found](repeating: Found(), count: transports.count)
         for transport in transports {
             progress("real nodes: \(transport) starts")
-            let cluster = try TestedCluster.start(3, named: transport, in: fleet, transport: transport, key: "").cluster
+            let cluster = try TestedCluster.start(named: transport, in: fleet, transport: transport, key: "").cluster
             clusters.append(cluster)
             // Commits are slower while SQLite's log still grows.
             _ = try cluster.burst(of: plan.burstCount, after: 0)

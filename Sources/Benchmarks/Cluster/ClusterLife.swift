@@ -12,7 +12,7 @@ final class ClusterLife {
 
     /// Forms the cluster. `name` names the files of the nodes; the fleet must not have used it before.
     init(named name: String, in fleet: Fleet, transport: String, key: String, joiners: Int) throws(BenchmarkError) {
-        let start = try TestedCluster.start(3, spare: joiners, named: name, in: fleet, transport: transport, key: key)
+        let start = try TestedCluster.start(spare: joiners, named: name, in: fleet, transport: transport, key: key)
         (cluster, spare) = (start.cluster, start.spare)
         note(.formed, start.seconds)
     }
@@ -62,16 +62,9 @@ final class ClusterLife {
     func join() throws(BenchmarkError) {
         let node = spare.removeFirst()
         defer { node.stop() }
-        note(.newNode, try secondsToStart(node))
+        note(.newNode, try node.start(within: 60, "\(node.name) ready", pause: 1_000))
         let count = try node.info().todo_count
         guard count == todoCount else { throw .node("ready with \(count) todos", log: node.logEnd) }
-    }
-
-    private func secondsToStart(_ node: MeasuredNode) throws(BenchmarkError) -> Double {
-        let stopwatch = Stopwatch()
-        try node.start()
-        try waitUntil(60, "\(node.name) ready", pause: 1_000) { () throws(BenchmarkError) in try node.isReady() }
-        return stopwatch.seconds
     }
 
     // MARK: A death
@@ -102,7 +95,7 @@ final class ClusterLife {
         victim.crash()
         try cluster.nodes[0].create("while one is dead: \(todoCount)")
         todoCount += 1
-        note(.restarted, try secondsToStart(victim))
+        note(.restarted, try victim.start(within: 60, "\(victim.name) ready", pause: 1_000))
         _ = try cluster.untilEqual(count: todoCount, within: 30)
         try waitUntil(30, "\(victim.name) alive") { () throws(BenchmarkError) in try othersSay(["alive"]) }
     }

@@ -123,7 +123,7 @@ package struct CompareBenchmark: Sendable {
         var clusters: [TestedCluster] = []
         defer { for cluster in clusters { cluster.stop() } }
         for fleet in fleets {
-            let start = try TestedCluster.start(3, named: transport, in: fleet, transport: transport, key: "")
+            let start = try TestedCluster.start(named: transport, in: fleet, transport: transport, key: "")
             clusters.append(start.cluster)
         }
         let samples = try PairedSamples(rounds: rounds * Self.writesPerRound, isTime: true) {

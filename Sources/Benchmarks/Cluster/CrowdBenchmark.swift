@@ -48,12 +48,8 @@ struct CrowdBenchmark: Sendable {
 
     private func measure(_ transport: String, _ progress: (String) -> Void) throws(BenchmarkError) -> Found {
         let count = options.nodeCount
-        let ports = try Fleet.freePorts(2 * count)
-        let settings = MeasuredNode.Options(
-            transport: transport, key: options.key, seeds: Array(ports.prefix(min(count, Self.seedCount))))
-        let nodes = (0..<count).map {
-            MeasuredNode(
-                "crowd-\(transport)-\($0 + 1)", in: fleet, port: ports[$0], httpPort: ports[count + $0], settings)
+        let nodes = try MeasuredNode.numbered(count, named: "crowd-\(transport)", in: fleet) { _, ports in
+            MeasuredNode.Options(transport: transport, key: options.key, seeds: Array(ports.prefix(Self.seedCount)))
         }
         // A hundred farewells, one after the other, would take a minute.
         defer { for node in nodes { node.crash() } }
@@ -62,11 +58,7 @@ struct CrowdBenchmark: Sendable {
         try form(nodes, &found)
         progress("they idle")
         // The cluster is founded some seconds after the last join, which causes traffic.
-        for node in nodes {
-            try waitUntil(60, "\(node.name) is founded", pause: 500_000) { () throws(BenchmarkError) in
-                try node.isFounded()
-            }
-        }
+        for node in nodes { try waitUntil(60, "\(node.name) is founded", pause: 500_000, node.isFounded) }
         usleep(Self.gossipMicroseconds)
         func mean(_ figure: (ProcessFigures) -> Double) -> Double {
             nodes.reduce(0) { $0 + figure($1.figures) } / Double(count)

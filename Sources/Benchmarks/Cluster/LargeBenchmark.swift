@@ -106,22 +106,16 @@ struct LargeBenchmark: Sendable {
 
     private func sync(_ transport: String, source: String, _ progress: (String) -> Void) throws -> Found {
         var found = Found()
-        let ports = try Fleet.freePorts(6)
-        let nodes = (0..<3).map { index in
-            MeasuredNode(
-                "large-\(transport)-\(index + 1)", in: fleet, port: ports[index], httpPort: ports[3 + index],
-                MeasuredNode.Options(
-                    transport: transport, key: options.key, seeds: index == 2 ? [] : [ports[0], ports[1]],
-                    logLevel: "info"))
+        let nodes = try MeasuredNode.numbered(3, named: "large-\(transport)", in: fleet) { index, ports in
+            MeasuredNode.Options(
+                transport: transport, key: options.key, seeds: index == 2 ? [] : [ports[0], ports[1]], logLevel: "info")
         }
         let (donor, joiner, idle) = (nodes[0], nodes[1], nodes[2])
         defer { for node in nodes { node.stop() } }
         progress("the donor opens them")
         try FileManager.default.copyItem(atPath: source, toPath: donor.databasePath)
-        try donor.start()
-        try waitUntil(300, "the donor is ready", pause: 20_000) { () throws(BenchmarkError) in try donor.isReady() }
-        try idle.start()
-        try waitUntil(30, "an empty node is ready", pause: 20_000) { () throws(BenchmarkError) in try idle.isReady() }
+        try donor.start(within: 300, "the donor is ready", pause: 20_000)
+        try idle.start(within: 30, "an empty node is ready", pause: 20_000)
         let emptyMegabytes = idle.figures.residentMegabytes
         idle.stop()
 
@@ -132,14 +126,9 @@ struct LargeBenchmark: Sendable {
             HTTPRequestText.create("live-\($0)", "Buy groceries and cook dinner")
         }
         try writer.start()
-        let stopwatch = Stopwatch()
         do {
             defer { found.liveWrites = writer.stop() }
-            try joiner.start()
-            try waitUntil(3_600, "the new node is ready", pause: 10_000) { () throws(BenchmarkError) in
-                try joiner.isReady()
-            }
-            found.seconds = stopwatch.seconds
+            found.seconds = try joiner.start(within: 3_600, "the new node is ready", pause: 10_000)
             found.donorGrowth = donor.figures.peakMegabytes - donorMegabytes
             found.joinerGrowth = joiner.figures.peakMegabytes - emptyMegabytes
         }
@@ -148,20 +137,13 @@ struct LargeBenchmark: Sendable {
         try repair(donor, joiner, count, &found, progress)
         progress("restarts")
         joiner.stop()
-        found.restartSeconds = try restart(joiner)
+        found.restartSeconds = try joiner.start(within: 300, "\(joiner.name) is ready", pause: 10_000)
         // The scrub has begun by then.
         usleep(3_000_000)
         found.idleMegabytes = joiner.figures.residentMegabytes
         joiner.crash()
-        found.recoverySeconds = try restart(joiner)
+        found.recoverySeconds = try joiner.start(within: 300, "\(joiner.name) is ready", pause: 10_000)
         return found
-    }
-
-    private func restart(_ node: MeasuredNode) throws(BenchmarkError) -> Double {
-        let stopwatch = Stopwatch()
-        try node.start()
-        try waitUntil(300, "\(node.name) is ready", pause: 10_000) { () throws(BenchmarkError) in try node.isReady() }
-        return stopwatch.seconds
     }
 
     private func repair(
@@ -175,13 +157,9 @@ struct LargeBenchmark: Sendable {
             guard answer.status == 200 else { throw BenchmarkError.node("no update", log: donor.logEnd) }
         }
         let logged = joiner.logBytes
-        let (used, stopwatch) = (ResourceUse.now, Stopwatch())
-        try joiner.start()
+        let used = ResourceUse.now
         // Polls rarely, since each request adds to the counted traffic.
-        try waitUntil(300, "the repaired node is ready", pause: 100_000) { () throws(BenchmarkError) in
-            try joiner.isReady()
-        }
-        found.repairSeconds = stopwatch.seconds
+        found.repairSeconds = try joiner.start(within: 300, "the repaired node is ready", pause: 100_000)
         found.repairBytes = Double((ResourceUse.now - used).loopbackBytes)
         _ = try TestedCluster(nodes: [donor, joiner]).untilEqual(count: count, within: 30)
         found.roundTrips = joiner.loggedFigure("replication.round_trips", from: logged)

@@ -19,7 +19,7 @@ struct LatencyBenchmark {
             progress("latency: \(transport) forms")
             clusters.append(
                 try TestedCluster.start(
-                    3, named: "latency-\(transport)", in: fleet, transport: transport, key: options.key
+                    named: "latency-\(transport)", in: fleet, transport: transport, key: options.key
                 ).cluster)
         }
         let count = options.latencyRounds

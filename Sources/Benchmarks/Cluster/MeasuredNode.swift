@@ -43,6 +43,17 @@ final class MeasuredNode {
         figures = ProcessFigures(pid: 0)
     }
 
+    /// Nodes on free ports, named `name-1`, `name-2` and so on. `options` gets the index of one, and the ports of all.
+    static func numbered(
+        _ count: Int, named name: String, in fleet: Fleet, options: (Int, [UInt16]) -> Options
+    ) throws(BenchmarkError) -> [MeasuredNode] {
+        let ports = try Fleet.freePorts(count)
+        return try Fleet.freePorts(count).enumerated().map { index, httpPort in
+            MeasuredNode(
+                "\(name)-\(index + 1)", in: fleet, port: ports[index], httpPort: httpPort, options(index, ports))
+        }
+    }
+
     /// Starts a node that stands alone, and waits until it is ready.
     static func alone(_ name: String, in fleet: Fleet) throws(BenchmarkError) -> MeasuredNode {
         let node = MeasuredNode(name, in: fleet, port: 0, httpPort: try Fleet.freePorts(1)[0], Options())
@@ -66,24 +77,30 @@ final class MeasuredNode {
         figures = ProcessFigures(pid: process?.processIdentifier ?? 0)
     }
 
+    /// Starts the node, and returns the seconds until it is ready. The parameters are those of `waitUntil`.
+    @discardableResult
+    func start(within seconds: Double, _ what: String, pause: UInt32) throws(BenchmarkError) -> Double {
+        let stopwatch = Stopwatch()
+        try start()
+        try waitUntil(seconds, what, pause: pause, isReady)
+        return stopwatch.seconds
+    }
+
     /// Sends SIGKILL, and does not wait for the end. `crash` must follow.
     func kill() { if let process { Glibc.kill(process.processIdentifier, SIGKILL) } }
 
     /// Kills the process with SIGKILL. What was not durable is lost.
     func crash() {
         connection = nil
-        guard let process else { return }
-        fleet.end(process)
-        self.process = nil
+        if let process = process.take() { fleet.end(process) }
     }
 
     /// Sends SIGTERM and waits for the end, for 10 s at most. Then kills the process.
     func stop() {
         connection = nil
-        guard let process else { return }
+        guard let process = process.take() else { return }
         process.terminate()
         fleet.end(process, after: 10)
-        self.process = nil
     }
 
     // MARK: Requests
@@ -106,16 +123,10 @@ final class MeasuredNode {
     /// Returns `false` also while the node does not listen yet. Throws when the process has ended.
     func isReady() throws(BenchmarkError) -> Bool {
         guard process?.isRunning == true else { throw .node("\(name) ended", log: logEnd) }
-        do throws(BenchmarkError) {
-            return try ask(HTTPRequestText.get("/health/ready")).status == 200
-        } catch {
-            return false
-        }
+        return (try? ask(HTTPRequestText.get("/health/ready")))?.status == 200
     }
 
-    func waitUntilReady() throws(BenchmarkError) {
-        try waitUntil(30, "\(name) ready") { () throws(BenchmarkError) in try isReady() }
-    }
+    func waitUntilReady() throws(BenchmarkError) { try waitUntil(30, "\(name) ready", isReady) }
 
     func info() throws(BenchmarkError) -> Info {
         let answer = try ask(HTTPRequestText.get("/health/info"))

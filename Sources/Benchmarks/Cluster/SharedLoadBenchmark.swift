@@ -25,7 +25,7 @@ struct SharedLoadBenchmark: Sendable {
 
     private func createsPerSecond(over transport: String) throws(BenchmarkError) -> Double {
         let cluster = try TestedCluster.start(
-            3, named: "shared-\(transport)", in: fleet, transport: transport, key: options.key
+            named: "shared-\(transport)", in: fleet, transport: transport, key: options.key
         ).cluster
         defer { cluster.stop() }
         let load = try HTTPLoad(

@@ -5,20 +5,14 @@ internal import Runtime
 struct TestedCluster {
     let nodes: [MeasuredNode]
 
-    /// Starts `count` nodes at once. Returns when all are ready and each sees all alive, with the seconds that this
+    /// Starts three nodes at once. Returns when all are ready and each sees all alive, with the seconds that this
     /// took. The `spare` nodes are not started. A node continues with the database of its name if there is one.
     static func start(
-        _ count: Int, spare: Int = 0, named name: String, in fleet: Fleet, transport: String, key: String
+        spare: Int = 0, named name: String, in fleet: Fleet, transport: String, key: String
     ) throws(BenchmarkError) -> (cluster: TestedCluster, spare: [MeasuredNode], seconds: Double) {
-        let ports = try Fleet.freePorts(2 * (count + spare))
-        let seeds = Array(ports[..<count])
-        var nodes: [MeasuredNode] = []
-        for index in 0..<(count + spare) {
-            let options = MeasuredNode.Options(transport: transport, key: key, seeds: seeds)
-            nodes.append(
-                MeasuredNode(
-                    "\(name)-\(index + 1)", in: fleet, port: ports[index],
-                    httpPort: ports[count + spare + index], options))
+        let count = 3
+        let nodes = try MeasuredNode.numbered(count + spare, named: name, in: fleet) { _, ports in
+            MeasuredNode.Options(transport: transport, key: key, seeds: Array(ports[..<count]))
         }
         let cluster = TestedCluster(nodes: Array(nodes[..<count]))
         let stopwatch = Stopwatch()

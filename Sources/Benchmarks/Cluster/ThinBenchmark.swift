@@ -62,7 +62,7 @@ struct ThinBenchmark {
     private func measureWrites(
         over transport: String, beside ports: [UInt16], _ table: inout BenchmarkReport.Table
     ) throws(BenchmarkError) {
-        let cluster = try TestedCluster.start(3, named: "thin", in: fleet, transport: transport, key: options.key)
+        let cluster = try TestedCluster.start(named: "thin", in: fleet, transport: transport, key: options.key)
             .cluster
         defer { cluster.stop() }
         let services = try ports.map { (port) throws(BenchmarkError) in

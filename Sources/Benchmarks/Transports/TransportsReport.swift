@@ -205,7 +205,7 @@ struct TransportsReport: Sendable {
         plotted.map { contestant, kind in
             LineChart.Series(
                 name: contestant.isLimit ? "baseline, \(contestant.name)" : contestant.name,
-                points: values.compactMap { x in figure(contestant, x).map { .init(x: Double(x), y: $0) } },
+                points: values.compactMap { x in figure(contestant, x).map { (x: Double(x), y: $0) } },
                 kind: kind, isDashed: contestant.isLimit)
         }.filter { !$0.points.isEmpty }
     }

@@ -57,7 +57,7 @@ package struct PlanningReport: Sendable {
                     LineChart.Series(
                         name: name,
                         points: findings.compactMap { finding in
-                            value(finding).map { LineChart.Point(x: Double(finding.nodes), y: $0) }
+                            value(finding).map { (x: Double(finding.nodes), y: $0) }
                         })
                 }))
     }
