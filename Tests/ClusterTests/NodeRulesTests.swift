@@ -24,6 +24,16 @@ struct NodeRulesTests {
         #expect(node.core.isReady && !node.core.replication.isSynced)
     }
 
+    @Test("The transport is introduced to a member that joins")
+    func introduction() throws {
+        var node = try TestedCore()
+        let id = try node.dialSeed()
+        node.feed(.exchange(id, .opened))
+        node.feed(.exchange(id, .received(try TestedCore.state(of: 2, at: peerAddress))))
+        let peers = node.effects.compactMap { if case .introduce(let peer, false) = $0 { peer } else { nil } }
+        #expect(Set(peers) == [peerAddress])
+    }
+
     @Test("The core takes no further batch of changes while one is being merged")
     func intake() throws {
         var node = try TestedCore()

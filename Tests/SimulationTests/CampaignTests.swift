@@ -33,6 +33,16 @@ struct CampaignTests {
         #expect(Run.result(of: plan, seed: 8).fingerprint != first.fingerprint)
     }
 
+    @Test("Rival changes of keys cut no member off under loss, cuts and crashes", arguments: TransportKind.allCases)
+    func keys(transport: TransportKind) throws {
+        var plan = try Self.plan("loss", transport)
+        (plan.options.faults.keyRotations, plan.options.faults.splits, plan.options.faults.crashes) = (20, 2, 6)
+        plan.writesPerSecond = 1
+        let results = (1...3).map { Run.result(of: plan, seed: $0) }
+        #expect(results.flatMap(\.violations) == [])
+        #expect(results.allSatisfy { $0.stats.keyChanges > 20 })
+    }
+
     @Test("Without walks the checkers notice lost writes and different replicas")
     func withoutWalks() throws {
         var plan = try Self.plan("crashes", .udp)

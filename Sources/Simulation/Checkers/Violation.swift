@@ -44,6 +44,10 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case hangingDisk = "hanging disk"
         /// The store failed although its disk did not, or SQLite finds its files damaged.
         case store
+        /// A node lacks the key that another one seals with, although no command on keys had leave to cut it off.
+        case cutOff = "cut off"
+        /// A change of the key has failed without a fault, or a node does not learn which key it lacks.
+        case rotation
         /// A queue holds more than its limit.
         case queueBound = "queue bound"
         /// A table of a core holds more than its limit.

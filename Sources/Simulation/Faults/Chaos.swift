@@ -103,6 +103,7 @@ struct Chaos {
             Fault(name: "snapshot", perMinute: faults.snapshots, strike: revert),
             Fault(name: "silent seeds", perMinute: faults.silentSeeds, strike: silenceSeeds),
             Fault(name: "replacement", perMinute: faults.replacements, strike: replaceAll),
+            Fault(name: "key rotation", perMinute: faults.keyRotations, strike: rotateKeys),
             Fault(name: "burst", perMinute: faults.bursts, strike: burst),
             Fault(name: "overload", perMinute: faults.overloads, strike: overload),
         ]

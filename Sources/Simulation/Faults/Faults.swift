@@ -128,6 +128,8 @@ package struct Faults: Hashable, Sendable {
     package var silentSeeds = 0.0
     /// All nodes are replaced by empty ones, one after the other.
     package var replacements = 0.0
+    /// An operator adds a key, uses it, and removes the old one.
+    package var keyRotations = 0.0
 
     /// A client writes `burstWrites` todos to one node at once.
     package var bursts = 0.0
@@ -199,6 +201,7 @@ package struct Faults: Hashable, Sendable {
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
+        "key-rotations": \.keyRotations,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
@@ -363,6 +366,7 @@ package struct Faults: Hashable, Sendable {
         $0.snapshots = 0.5
         $0.silentSeeds = 0.3
         $0.replacements = 0.3
+        $0.keyRotations = 1
         $0.quickCollection = 0.7
         $0.shortRetention = 0.2
         $0.evictions = 0.5

@@ -98,4 +98,16 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case guests
     /// A member keeps its todos against a floor that it has cause to doubt.
     case floorDoubt
+    /// `keys use` and `keys remove` are refused if they would cut a member off.
+    case keyRefusals
+    /// Members that are down hold up `keys remove`.
+    case absentKeyHolders
+    /// Tickets keep the changes of keys by two operators apart.
+    case keyTickets
+    /// A changed keyring survives restarts.
+    case keyringFile
+    /// A request about keys is repeated when its exchange breaks.
+    case keyRetries
+    /// A member that has missed a new key is told its name.
+    case keyWatch
 }

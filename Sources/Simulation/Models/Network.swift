@@ -22,6 +22,8 @@ struct Network: Sendable {
     private struct Path: Sendable {
         /// Number of cuts that block it now.
         var cuts = 0
+        /// Whether the receiver has the key that the sender seals with. For the checkers, a lacking key is a cut.
+        var isReadable = true
         /// When the last cut ended.
         var mendedAt: EngineInstant?
     }
@@ -35,6 +37,7 @@ struct Network: Sendable {
     /// By `place(_:_:)`.
     private var paths: [Path]
     private var cutCount = 0
+    private var unreadableCount = 0
     private var lastMend: EngineInstant?
     var connections: [Connection]
     /// When the processor has set up all connections that were begun.
@@ -58,11 +61,14 @@ struct Network: Sendable {
 
     private func hasPassed(_ from: Int, _ to: Int, since instant: EngineInstant) -> Bool {
         let path = paths[place(from, to)]
-        return path.cuts == 0 && (path.mendedAt.map { $0 <= instant } ?? true)
+        return path.cuts == 0 && path.isReadable && (path.mendedAt.map { $0 <= instant } ?? true)
     }
 
-    /// Whether no cut has been anywhere since `instant`.
-    func hasBeenWhole(since instant: EngineInstant) -> Bool {
+    /// Whether no cut has been anywhere since `instant`, and no key has been lacking.
+    func hasBeenWhole(since instant: EngineInstant) -> Bool { unreadableCount == 0 && hasBeenUncut(since: instant) }
+
+    /// Whether no path is cut, and none has changed since `instant`.
+    func hasBeenUncut(since instant: EngineInstant) -> Bool {
         cutCount == 0 && (lastMend.map { $0 <= instant } ?? true)
     }
 
@@ -83,7 +89,16 @@ struct Network: Sendable {
     mutating func mendAll(at now: EngineInstant) {
         guard cutCount > 0 else { return }
         (cutCount, lastMend) = (0, now)
-        for place in paths.indices where paths[place].cuts > 0 { paths[place] = Path(cuts: 0, mendedAt: now) }
+        for place in paths.indices where paths[place].cuts > 0 { (paths[place].cuts, paths[place].mendedAt) = (0, now) }
+    }
+
+    func isReadable(_ from: Int, _ to: Int) -> Bool { paths[place(from, to)].isReadable }
+
+    mutating func setReadable(_ isReadable: Bool, _ from: Int, _ to: Int, at now: EngineInstant) {
+        let place = place(from, to)
+        guard paths[place].isReadable != isReadable else { return }
+        (paths[place].isReadable, paths[place].mendedAt, lastMend) = (isReadable, now, now)
+        unreadableCount += isReadable ? -1 : 1
     }
 
     func place(_ from: Int, _ to: Int) -> Int { from * count + to }

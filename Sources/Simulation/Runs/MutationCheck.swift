@@ -107,6 +107,14 @@ package struct MutationCheck: Sendable {
         Scene(.guests, "guests", .zmq, nodes: 3),
         Scene(.floorDoubt, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "snapshots": 6]),
         Scene(.startWait, "none", .zmq, nodes: 3, seconds: 60, rates: ["silent-seeds": 10]),
+        // A node with a full disk does not take the new key.
+        Scene(.keyRefusals, "none", .udp, seconds: 120, writes: 1, rates: ["key-rotations": 10, "full-disks": 10]),
+        Scene(.absentKeyHolders, "none", .udp, seconds: 180, writes: 1, rates: ["key-rotations": 4, "leaves": 10]),
+        Scene(.keyTickets, "none", .udp, seconds: 120, writes: 1, rates: ["key-rotations": 6]),
+        Scene(.keyringFile, "none", .zmq, seconds: 120, writes: 1, rates: ["key-rotations": 6, "crashes": 10]),
+        Scene(.keyRetries, "none", .zmq, nodes: 3, writes: 1, rates: ["key-rotations": 10]),
+        // A node must be down during a whole rotation, and no later command may tell it the name.
+        Scene(.keyWatch, "none", .udp, nodes: 9, seconds: 240, writes: 1, rates: ["key-rotations": 3, "leaves": 20]),
     ]
 
     /// The plan of one run, with or without the mechanism.

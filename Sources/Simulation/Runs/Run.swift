@@ -87,6 +87,7 @@ package struct Run {
         world.checkData()
         world.checkFiles()
         world.checkSpread()
+        world.checkRotation()
         for node in world.present {
             let root = node.replica.summary.root
             world.trace.note(UInt64(truncatingIfNeeded: root), UInt64(truncatingIfNeeded: root >> 64))
@@ -102,6 +103,7 @@ package struct Run {
     /// Mends everything, and waits until the cluster is whole and equal again.
     private func heal() -> Duration? {
         world.mend()
+        world.repairKeys()
         let start = world.now
         var nextLook = start + World.operatorPatience
         while world.now < start + plan.healTime {
@@ -109,6 +111,7 @@ package struct Run {
             world.run(until: world.now + .milliseconds(50))
             if world.now >= nextLook {
                 world.followStatus()
+                world.repairKeys()
                 nextLook = world.now + World.operatorPatience
             }
             let areProved = world.present.allSatisfy { $0.process?.isProving == false }

@@ -37,6 +37,7 @@ final class SimulatedNode {
     var view = NodeView()
     var clock = NodeClock()
     var disk = SimulatedDisk()
+    var keys = SimulatedKeys()
     /// The result of its last hand-over.
     var handOver: HandOver.End?
     /// The node leaves for good. Its database goes too, if the hand-over ends as safe.
@@ -96,6 +97,7 @@ final class SimulatedNode {
         swap(&replica, &other.replica)
         swap(&discardedAt, &other.discardedAt)
         swap(&disk, &other.disk)
+        swap(&keys, &other.keys)
         swap(&handOver, &other.handOver)
     }
 
@@ -180,6 +182,10 @@ final class SimulatedProcess {
     var unanswered = Deque<[DatabaseResult]>()
     /// The process takes no more writes and is about to end.
     var isLeaving = false
+    /// It leads a command on keys.
+    var isRollingKeys = false
+    /// The number of members that its last command on keys has listed.
+    var keyMemberCount = 0
     /// The hold on the wall clock that its core has asked for last.
     var clockHold = ClockHold.none
     /// When it began to serve clients.

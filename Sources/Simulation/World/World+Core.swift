@@ -92,7 +92,13 @@ extension World {
         case .setPeers(let peers):
             node.process?.transport.setPeers(peers)
             connectPeers(of: index, peers)
-        case .introduce, .saveKeys, .setKeys, .keysRolled: break
+        case .introduce: break
+        case .saveKeys(let file): save(file, on: node)
+        case .setKeys(let ring): changeRing(to: ring, on: node)
+        case .keysRolled(let end):
+            say("\(node.name) has led keys: \(end.map { $0.members.map { $0.problem ?? "done" } })")
+            node.process?.isRollingKeys = false
+            if case .success(let rollout) = end { node.process?.keyMemberCount = rollout.members.count }
         case .dial(let id, let address): dial(id, address, from: index)
         case .exchange(let id, let step): follow(step, id, on: index)
         case .abandon(let id): abandon(id, on: index)

@@ -49,6 +49,8 @@ extension World {
             return schedule(.exchange(.unanswered(number)), in: Self.connectTimeout)
         }
         guard let acceptor = nodes[to].process else { return breakExchange(number, side: 0, seen: .refused) }
+        // The acceptor seals with its first key, and the dialler tries all of its own.
+        guard network.isReadable(to, from) else { return breakExchange(number, side: 0, seen: .otherKey) }
         acceptor.acceptedCount += 1
         let acceptedID = ExchangeID.accepted(acceptor.acceptedCount, on: id.channel)
         exchange.sides[1] = .init(node: to, epoch: nodes[to].epoch, id: acceptedID)

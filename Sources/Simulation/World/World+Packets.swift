@@ -53,6 +53,7 @@ extension World {
             }
             return
         }
+        guard network.isReadable(from, to) else { return }
         for (channel, arrival) in process.transport.receive(content, from: nodes[from].address) {
             switch channel {
             case .membership: feed(.arrived([arrival], on: .membership), to: to)

@@ -107,6 +107,7 @@ extension World {
         if options.without.contains(.heads) { replication.maxHeads = 0 }
         let core = NodeCore(
             local, start: start, membership: membershipConfiguration, replication: replication,
+            keys: loadKeys(of: node),
             seed: (generator.next(), generator.next()), at: now)
         return SimulatedProcess(core: core, transport: model, startedAt: now)
     }

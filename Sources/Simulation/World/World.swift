@@ -1,3 +1,4 @@
+internal import Cluster
 package import Membership
 package import Replication
 package import Transport
@@ -51,6 +52,7 @@ package final class World {
         case resume(Int, epoch: Int)
         case unread(Int, epoch: Int)
         case resolved(String, by: Int, epoch: Int)
+        case keysSaved(Int, epoch: Int, isDone: Bool)
         case action(Int)
     }
 
@@ -102,6 +104,8 @@ package final class World {
     private(set) var astray: Set<Int> = []
     /// Number of writes that clients have tried.
     var writeCount = 0
+    /// Number of rotations of the key that operators have begun.
+    var rotationCount = 0
     /// Gets a line for each notable event, where a caller watches.
     private let watch: ((String) -> Void)?
     private var queue = EventQueue<Event>()
@@ -230,6 +234,8 @@ package final class World {
             if nodes[index].epoch == epoch { readUnread(index) }
         case .resolved(let seed, let index, let epoch):
             if nodes[index].epoch == epoch { finishResolving(seed, by: index) }
+        case .keysSaved(let index, let epoch, let isDone):
+            if nodes[index].epoch == epoch { order(.keysSaved(isDone: isDone), on: index) }
         case .action(let number):
             let action = actions.removeValue(forKey: number)
             action?(self)

@@ -44,6 +44,8 @@ package struct WorldStats: Hashable, Sendable {
     package var rescued = 0
     /// How often the operator had to decide about a doubtful floor.
     package var disputes = 0
+    /// How often the keyring of a node changed.
+    package var keyChanges = 0
     /// Faults that struck.
     package var faults = 0
 }
