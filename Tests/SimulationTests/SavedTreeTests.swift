@@ -24,7 +24,7 @@ struct SavedTreeTests {
     func flippedBit(isProved: Bool) {
         let world = filled(seed: 1, without: isProved ? [] : [.scrub])
         world.end(1, .closed)
-        #expect(world.nodes[1].replica.flipBit(ofText: "key 7"))
+        #expect(world.nodes[1].files?.flipBit(ofText: "key 7") == true)
         (world.nodes[1].disk.isDamaged, world.ledger.allowsDamage) = (true, true)
         world.start(1)
         // The scrub begins after the proof.
@@ -47,7 +47,7 @@ struct SavedTreeTests {
             #expect(world.reach(within: .seconds(15)) { $0.isWhole && $0.areSynced })
         }
         for index in damaged {
-            #expect(world.nodes[index].replica.flipBit(ofText: ByteString("key \(index + 7)")))
+            #expect(world.nodes[index].files?.flipBit(ofText: ByteString("key \(index + 7)")) == true)
             world.nodes[index].disk.isDamaged = true
             world.scrub(world.nodes[index])
         }

@@ -40,8 +40,6 @@ package struct ClientLedger: Sendable {
     private(set) var todos: [ByteString: Todo] = [:]
     /// Writes that clients were told are done.
     package private(set) var acknowledgedCount = 0
-    /// Writes that were refused or failed.
-    package private(set) var refusedCount = 0
     /// Acknowledged writes that are no longer expected, since a fault destroyed the only database that had them, for
     /// example when an old backup replaced it. Counted by register: a create counts three times.
     package private(set) var exemptedCount = 0
@@ -93,8 +91,6 @@ package struct ClientLedger: Sendable {
             || isLacking(todo.completed, row.completed?.stamp, held?.completed?.stamp)
     }
 
-    mutating func refused() { refusedCount += 1 }
-
     /// A database is thrown away. Writes that it held and that none of `survivors` has are no longer expected,
     /// whichever node acknowledged them.
     mutating func exempt(_ discarded: any Replica, survivors: [any Replica]) {
@@ -103,8 +99,11 @@ package struct ClientLedger: Sendable {
             guard var todo = todos[key] else { continue }
             let held = survivors.compactMap { $0[key]?.row }
             func exempt<Value>(_ versions: inout [Version<Value>], _ stamp: (Row) -> Stamp) {
-                exemptedCount += Self.exempt(&versions) { version in
-                    stamp(discarded.row) >= version && !held.contains { stamp($0) >= version }
+                for (index, version) in versions.enumerated() where version.isAcknowledged {
+                    guard stamp(discarded.row) >= version.stamp, !held.contains(where: { stamp($0) >= version.stamp })
+                    else { continue }
+                    versions[index].isAcknowledged = false
+                    exemptedCount += 1
                 }
             }
             exempt(&todo.presence) { $0.presence.stamp }
@@ -112,15 +111,6 @@ package struct ClientLedger: Sendable {
             exempt(&todo.completed) { $0.completed?.stamp ?? $0.presence.stamp }
             todos[key] = todo
         }
-    }
-
-    private static func exempt<Value>(_ versions: inout [Version<Value>], where isGone: (Stamp) -> Bool) -> Int {
-        var count = 0
-        for index in versions.indices where versions[index].isAcknowledged && isGone(versions[index].stamp) {
-            versions[index].isAcknowledged = false
-            count += 1
-        }
-        return count
     }
 }
 

@@ -83,7 +83,7 @@ extension World {
     private func error(of row: Row) -> Int64 { row.latestStamp.time.milliseconds - trueMilliseconds }
 
     private func hearsMost(_ node: SimulatedNode) -> Bool {
-        let since = now + (.zero - Self.hearing)
+        let since = ago(Self.hearing)
         guard now - .zero > Self.hearing, node.hasBeenWell(since: since), !hasHadCopy(since: since)
         else { return false }
         let right = nodes.count { other in
@@ -249,7 +249,7 @@ extension World {
     private static let longestStart: Duration = .seconds(12)
 
     func checkStarts() {
-        let since = now + (.zero - Self.longestStart)
+        let since = ago(Self.longestStart)
         guard now - .zero > Self.longestStart else { return }
         for node in nodes where node.hasBeenWell(since: since) && node.process?.core.replication.isReady == false {
             guard !node.isCopy, !node.disk.isFull, node.disk.slowUntil <= since, node.disk.wellSince <= since else {
@@ -282,7 +282,9 @@ extension World {
             for occupancy in process.core.occupancy {
                 check(occupancy, .memoryBound, of: node)
             }
-            for occupancy in process.transport.occupancy + [process.inbox.occupancy] {
+            let inbox = Occupancy(
+                "bytes of changes waiting", process.inbox.waiting.bytes, limit: SimulatedProcess.maxInboxBytes)
+            for occupancy in process.transport.occupancy + [inbox] {
                 check(occupancy, .queueBound, of: node)
             }
         }

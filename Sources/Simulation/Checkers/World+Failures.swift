@@ -24,7 +24,7 @@ extension World {
         if subject.process != nil { failedViews[FailedView(observer: observer, member: index)] = now }
         if neverPaused(subject) { stats.healthyFailures += 1 }
         let isOwn = accuser == nodes[observer].name
-        let since = now + (.zero - (isOwn ? Self.ownTrouble : Self.toldTrouble))
+        let since = ago(isOwn ? Self.ownTrouble : Self.toldTrouble)
         guard since > .zero, let accuserIndex = nodes.firstIndex(where: { $0.name == accuser }),
             subject.hasRun(since: since), subject.longPauseEnd.map({ $0 < since }) ?? true,
             !subject.isPausedNow || subject.stillSince.map({ now - $0 <= Self.longestPause }) ?? true,
@@ -49,10 +49,10 @@ extension World {
         guard options.transport == .udp, faults.loss == 0, faults.tailRate == 0, faults.corruption == 0,
             accuser == nodes[observer].name, nodes[index].name == member.name, !isHeldBack(nodes[index])
         else { return }
-        let since = now + (.zero - Self.ownTrouble)
+        let since = ago(Self.ownTrouble)
         // A pause of the observer is no excuse.
         guard nodes[index].hasBeenWell(since: since), nodes[observer].hasRun(since: since),
-            couldProbe(observer, index, since: since), couldAllTalk(since: now + (.zero - Self.toldTrouble))
+            couldProbe(observer, index, since: since), couldAllTalk(since: ago(Self.toldTrouble))
         else { return }
         violate(.falseSuspicion, "\(accuser) suspects \(member.name)")
     }

@@ -12,7 +12,7 @@ extension World {
     /// directly or through one other node.
     func expectSoon(_ rows: [EncodedRow], from writer: Int) {
         guard options.faults.onlyTouchPaths, nodes.count > 2 else { return }
-        let since = now + (.zero - Self.settling)
+        let since = ago(Self.settling)
         guard now - .zero > Self.settling else { return }
         let peers = nodes.indices.map(peerIndices)
         perform(in: Self.soon) { world in

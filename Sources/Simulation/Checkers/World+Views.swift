@@ -50,7 +50,7 @@ extension World {
     /// A node that says that it is synced has what each living member that it knows had 12 s ago. So does a node that
     /// gives its lag behind that member as zero.
     private func checkSync(of node: SimulatedNode, with other: SimulatedNode) {
-        guard let old = other.view.sample(before: now + (.zero - Self.longestIgnorance)),
+        guard let old = other.view.sample(before: ago(Self.longestIgnorance)),
             node.replica.summary != other.replica.summary,
             let process = node.process, couldKnow(node, of: other)
         else { return }
@@ -80,7 +80,7 @@ extension World {
 
     /// Whether `node` has been well for `time`, and has seen `other` as alive all that time.
     private func hasKnown(_ other: SimulatedNode, for time: Duration, at node: SimulatedNode) -> Bool {
-        let since = now + (.zero - time)
+        let since = ago(time)
         guard let process = node.process, node.hasBeenWell(since: since) else { return false }
         return process.joinTimes[other.name].map { $0 <= since } ?? false
     }
@@ -89,7 +89,7 @@ extension World {
     /// synced also has what the nodes before it had, unless its donor may have been cut off.
     private func couldKnow(_ node: SimulatedNode, of other: SimulatedNode) -> Bool {
         if hasKnown(other, for: Self.longestIgnorance, at: node) { return true }
-        guard let process = node.process, !node.hasRun(since: now + (.zero - Self.longestIgnorance)) else {
+        guard let process = node.process, !node.hasRun(since: ago(Self.longestIgnorance)) else {
             return false
         }
         return network.hasBeenWhole(since: process.startedAt + (.zero - Self.toldTrouble))

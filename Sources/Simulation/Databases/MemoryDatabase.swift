@@ -102,22 +102,10 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult] {
-        var results: [DatabaseResult] = []
-        switch rest {
-        case .whole: results = commitTransaction(at: wall)
-        case .notBegun, .after: batch = []
-        }
-        (locals, merges, stall) = ([], [], StallWatch())
-        return results
+        defer { (batch, locals, merges, stall) = ([], [], [], StallWatch()) }
+        guard case .whole = rest else { return [] }
+        return commitTransaction(at: wall)
     }
-
-    func flipBit() -> Bool { false }
-
-    func flipBit(ofText key: ByteString) -> Bool { false }
-
-    func integrityFault() -> String? { nil }
-
-    func words(for error: StoreError) -> String { error.description }
 
     func copy(seed: UInt64) -> any NodeDatabase { MemoryDatabase(replica) }
 

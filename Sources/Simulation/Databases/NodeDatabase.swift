@@ -81,14 +81,6 @@ protocol NodeDatabase: Replica, AnyObject {
 
     /// The process has ended. Gives the results of the last transaction, which no caller has learned.
     func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult]
-    /// Flips one bit of the files. `false` where there are no files.
-    func flipBit() -> Bool
-    /// Flips one bit in the text of a todo. `false` where the files do not hold the text.
-    func flipBit(ofText key: ByteString) -> Bool
-    /// Damage in the files of the running process; `nil` for none.
-    func integrityFault() -> String?
-    /// The text of an error, the same in every run of one seed.
-    func words(for error: StoreError) -> String
     /// A database with a copy of the current files.
     func copy(seed: UInt64) -> any NodeDatabase
 }

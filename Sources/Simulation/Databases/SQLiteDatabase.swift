@@ -191,11 +191,13 @@ final class SQLiteDatabase: NodeDatabase {
         return contents.summary
     }
 
+    /// Flips one bit of the files. `false` where they are empty.
     func flipBit() -> Bool {
         contents.isKept = false
         return disk.flipBit()
     }
 
+    /// Flips one bit in the text of a todo. `false` where the files do not hold the text.
     func flipBit(ofText key: ByteString) -> Bool {
         guard let text = rows[key]?.row.text?.value else { return false }
         contents.isKept = false
@@ -211,14 +213,15 @@ final class SQLiteDatabase: NodeDatabase {
         try body(store)
     }
 
+    /// Damage in the files of the running process; `nil` for none.
     func integrityFault() -> String? {
         disk.undisturbed {
             contents.forget()
-            do throws(StoreError) { return try store?.integrityFault() } catch { return words(for: error) }
+            do throws(StoreError) { return try store?.integrityFault() } catch {
+                return VirtualDisk.unnumbered(error.description)
+            }
         }
     }
-
-    func words(for error: StoreError) -> String { VirtualDisk.unnumbered(error.description) }
 
     // MARK: Writing
 
@@ -253,34 +256,20 @@ final class SQLiteDatabase: NodeDatabase {
                 if case .success(.done(let removed)) = result {
                     for row in removed { contents.noteChange(of: row.key) }
                 }
-                switch result {
-                case .success(let answer): note(request, .collected(answer))
-                case .failure(let error): note(request, .failed(error))
-                }
+                note(request, result) { .collected($0) }
             }
         case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
             store.merge(rows, from: floor) { [unowned self] result in
                 for row in rows { contents.noteChange(of: row.row.key) }
-                switch result {
-                case .success(let outcome): note(request, .merged(outcome))
-                case .failure(let error): note(request, .failed(error))
-                }
+                note(request, result) { .merged($0) }
             }
         case .adopt(let cluster, _):
             store.adopt(cluster) { [unowned self] result in
                 contents.forget()
-                switch result {
-                case .success: note(request, .adopted)
-                case .failure(let error): note(request, .failed(error))
-                }
+                note(request, result) { _ in .adopted }
             }
         case .save(let members):
-            store.saveKnownMembers(members) { [unowned self] result in
-                switch result {
-                case .success: note(request, .saved)
-                case .failure(let error): note(request, .failed(error))
-                }
-            }
+            store.saveKnownMembers(members) { [unowned self] result in note(request, result) { _ in .saved } }
         }
         // A result at this moment can only be a refusal: accepted work has to wait for its commit.
         return takeResults().first
@@ -311,6 +300,15 @@ final class SQLiteDatabase: NodeDatabase {
     private func condition(of write: ClientWrite, _ store: SteppedStore) -> TodoCondition? {
         guard write.isConditional, let todo = try? store.todo(externID: write.key.string) else { return nil }
         return TodoCondition(demanded: .some([todo.version]))
+    }
+
+    private func note<Value>(
+        _ request: Request, _ result: Result<Value, StoreError>, _ outcome: (Value) -> DatabaseResult.Outcome
+    ) {
+        switch result {
+        case .success(let value): note(request, outcome(value))
+        case .failure(let error): note(request, .failed(error))
+        }
     }
 
     private func note(

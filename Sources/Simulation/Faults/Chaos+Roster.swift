@@ -51,16 +51,10 @@ extension World {
         order(.retire, on: index)
     }
 
-    func order(_ input: NodeCore.Input, on index: Int) {
-        feed(input, to: index)
-        settle(index)
-    }
-
     /// Stops a node whose retirement is confirmed, as soon as it is not paused.
-    func stopRetired(_ index: Int, epoch: Int) {
-        perform(in: .milliseconds(10)) { world in
-            guard world.nodes[index].epoch == epoch else { return }
-            if world.nodes[index].isPausedNow { world.stopRetired(index, epoch: epoch) } else { world.leave(index) }
+    func stopRetired(_ index: Int) {
+        perform(in: .milliseconds(10), whileRunning: index) { world in
+            if world.nodes[index].isPausedNow { world.stopRetired(index) } else { world.leave(index) }
         }
     }
 
@@ -77,7 +71,7 @@ extension World {
 
     func deliver(changes message: [UInt8], from sender: PeerAddress, to index: Int) {
         guard let process = nodes[index].process, !process.isPaused else { return }
-        process.inbox.append(Arrival(message: message, sender: sender, delivery: .unicast))
+        process.inbox.append([Arrival(message: message, sender: sender, delivery: .unicast)])
         takeChanges(index)
         settle(index)
     }

@@ -34,32 +34,16 @@ struct ModelPacket: Sendable {
 }
 
 /// Raw UDP, with the gossip and the packet layout of the plugin.
-struct DatagramModel: TransportModel {
-    private var gossip: Gossip
-
+extension Gossip: TransportModel {
     init(seed: UInt64, relays: Bool) {
         var configuration = GossipConfiguration()
         // Without repetitions each message goes out once, to the peers that it is sent to directly.
         if !relays { configuration.transmitFactor = 0 }
-        gossip = Gossip(configuration: configuration, seed: seed)
+        self.init(configuration: configuration, seed: seed)
     }
-
-    var maxMessageBytes: Int { gossip.maxMessageBytes }
-    var nextDeadline: EngineInstant? { gossip.nextDeadline }
-    var occupancy: [Occupancy] { gossip.occupancy }
-
-    mutating func send(_ message: [UInt8], on channel: Channel, to peer: PeerAddress) {
-        gossip.send(message, on: channel, to: peer)
-    }
-
-    mutating func broadcast(_ message: [UInt8], on channel: Channel, options: BroadcastOptions) {
-        gossip.broadcast(message, on: channel, options: options)
-    }
-
-    mutating func setPeers(_ peers: [Peer]) { gossip.setPeers(peers) }
 
     mutating func take(at now: EngineInstant) -> [ModelPacket] {
-        gossip.nextPackets(at: now, limit: 64).map { ModelPacket(destination: $0.destination, content: $0.content) }
+        nextPackets(at: now, limit: 64).map { ModelPacket(destination: $0.destination, content: $0.content) }
     }
 
     func receive(_ content: [UInt8], from sender: PeerAddress) -> [(channel: Channel, arrival: Arrival)] {
@@ -76,14 +60,10 @@ struct StreamModel: TransportModel {
     /// Frames on their way to the sockets. They are taken after each input.
     private static let maxOutgoing = 1 << 16
 
-    private let stream: UInt64
     private var heads = StreamHeads()
     private var peers: [Peer] = []
     private var packers: PerChannel<BroadcastPacker>
     private var outgoing: [ModelPacket] = []
-    private var followers: [PeerAddress: StreamFollower] = [:]
-    /// Frames that a publisher has sent and that never arrived.
-    private(set) var lostCount = 0
 
     /// The way of broadcasts in a large cluster.
     private var overlay: Overlay?
@@ -94,7 +74,6 @@ struct StreamModel: TransportModel {
     init(stream: UInt64, at address: PeerAddress, hasOverlay: Bool) {
         place = hasOverlay ? Self.place(of: address) : nil
         generator = SeededGenerator(seed: stream)
-        self.stream = max(1, stream)
         packers = PerChannel {
             BroadcastPacker(
                 channel: $0, version: Hello.versions.upperBound, stream: max(1, stream),
@@ -157,11 +136,8 @@ struct StreamModel: TransportModel {
             }
         }
         guard let frame = try? BroadcastFrame.decode(content),
-            case .messages(let channel, let sequence, let messages) = frame.content
+            case .messages(let channel, _, let messages) = frame.content
         else { return [] }
-        lostCount +=
-            followers[sender, default: StreamFollower()].note(
-                frame: sequence, channel: channel, stream: frame.stream)
         return messages.map { message in
             (
                 channel,

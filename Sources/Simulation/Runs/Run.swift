@@ -33,16 +33,12 @@ package struct Run {
         package var stats: WorldStats
         /// Writes that clients were told are done.
         package var acknowledgedCount: Int
-        /// Writes that were refused or failed.
-        package var refusedCount: Int
         /// See `ClientLedger.exemptedCount`. Each contested todo of the `Graveyard` counts too.
         package var exemptedCount: Int
         /// Time from the end of all faults until everything was whole and equal; `nil` where that did not happen.
         package var healedAfter: Duration?
         /// Equal for equal runs.
         package var fingerprint: UInt64
-        /// Todos that are not deleted at the end.
-        package var todoCount: Int
         /// How fast writes spread; `nil` where more than packets went wrong.
         package var spread: Spread?
     }
@@ -53,8 +49,7 @@ package struct Run {
 
     /// Runs one seed. `watch` gets a line for each notable event.
     package static func result(of plan: Plan, seed: UInt64, watch: ((String) -> Void)? = nil) -> Result {
-        var run = Run(plan, seed: seed, watch)
-        return run.run()
+        Run(plan, seed: seed, watch).run()
     }
 
     private init(_ plan: Plan, seed: UInt64, _ watch: ((String) -> Void)?) {
@@ -65,7 +60,7 @@ package struct Run {
         if plan.options.faults.onlyTouchPackets { world.spread = Spread(nodeCount: plan.options.nodeCount) }
     }
 
-    private mutating func run() -> Result {
+    private func run() -> Result {
         Chaos(faults: plan.options.faults, end: .zero + .seconds(3) + plan.chaosTime).beginEarly(in: world)
         for index in world.nodes.indices {
             world.perform(in: world.generator.duration(in: .zero...(.milliseconds(500)))) { $0.start(index) }
@@ -73,7 +68,7 @@ package struct Run {
         world.run(until: .zero + .seconds(3))
         let end = world.now + plan.chaosTime
         Chaos(faults: plan.options.faults, end: end).begin(in: world)
-        Workload(plan: plan, end: end).begin(in: world)
+        Workload(plan: plan, end: end).schedule(in: world)
         while world.now < end {
             world.run(until: min(end, world.now + .seconds(1)))
             world.checkBounds()
@@ -94,10 +89,9 @@ package struct Run {
         }
         return Result(
             seed: seed, violations: world.violations, stats: world.stats,
-            acknowledgedCount: world.ledger.acknowledgedCount, refusedCount: world.ledger.refusedCount,
+            acknowledgedCount: world.ledger.acknowledgedCount,
             exemptedCount: world.ledger.exemptedCount + world.graveyard.contested.count, healedAfter: healedAfter,
-            fingerprint: world.fingerprint,
-            todoCount: world.present[0].replica.rows.values.count { !$0.row.isDeleted }, spread: world.spread)
+            fingerprint: world.fingerprint, spread: world.spread)
     }
 
     /// Mends everything, and waits until the cluster is whole and equal again.
@@ -132,9 +126,8 @@ struct Workload {
     let plan: Run.Plan
     let end: EngineInstant
 
-    func begin(in world: World) { plan(in: world) }
-
-    private func plan(in world: World) {
+    /// Schedules the next write, which schedules the one after it.
+    func schedule(in world: World) {
         let mean = 1e9 / max(plan.writesPerSecond, 0.001)
         let uniform = Double.random(in: Double.leastNonzeroMagnitude..<1, using: &world.generator)
         let wait = Duration.nanoseconds(Int64(-Chaos.logarithm(uniform) * mean))
@@ -142,7 +135,7 @@ struct Workload {
         world.perform(in: wait) { world in
             write(in: world)
             world.checkRead("shared-\(world.pick(0..<plan.sharedKeys))", on: world.pick(0..<world.nodes.count))
-            plan(in: world)
+            schedule(in: world)
         }
     }
 
@@ -189,10 +182,10 @@ extension World {
             if node.disk.isSpoilt { discardDatabase(of: node.index, for: nil) }
             if node.disk.needsRestart { kill(node.index) } else if node.disk.isDamaged { scrub(node) }
             // The next step of the upkeep was among the actions.
-            keepUp(node, epoch: node.epoch)
+            keepUp(node)
             if node.process == nil { start(node.index) }
             if let told = node.process?.core.membership.local.address, told != node.address {
-                noticeAddress(of: node.index, node.epoch)
+                noticeAddress(of: node.index)
             }
         }
     }

@@ -39,9 +39,8 @@ enum ExchangeEvent: Sendable {
     case dialled(Int)
     /// The dial of a silent host has timed out.
     case unanswered(Int)
-    case message(Int, side: Int, [UInt8])
-    /// The end of the stream has arrived at this side.
-    case end(Int, side: Int)
+    /// `nil` is the end of the stream.
+    case message(Int, side: Int, [UInt8]?)
     /// The kernel tries to deliver held-up messages again.
     case retry(Int, side: Int)
 }

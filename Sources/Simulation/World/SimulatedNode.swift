@@ -82,6 +82,9 @@ final class SimulatedNode {
     /// The id in the current database. A new database brings a new one.
     var nodeID: NodeID { replica.nodeID }
 
+    /// The database, unless it is one in memory.
+    var files: SQLiteDatabase? { replica as? SQLiteDatabase }
+
     /// Gives the node a new name from its next start on, or its first name again with `isBack`.
     func rename(isBack: Bool) {
         names.change(isBack: isBack)
@@ -159,6 +162,8 @@ struct NodeNames: Sendable {
 /// Everything that a process loses when it dies. It is a class so that its core is changed in place: while a copy of
 /// the core exists, the next change would copy all of the core's state.
 final class SimulatedProcess {
+    static let maxInboxBytes = 16 << 20
+
     var core: NodeCore
     var transport: any TransportModel
     /// Inputs that wait while the effects of an earlier one are carried out.
@@ -172,11 +177,11 @@ final class SimulatedProcess {
     /// When the current pause began.
     var pausedSince: EngineInstant?
     /// Packets that arrived during the pause, in order.
-    var unread: [World.Event] = []
+    var unread: [(content: [UInt8], from: Int)] = []
     /// When the next wake is scheduled.
     var wakeAt: EngineInstant?
-    /// Changes that wait until the core takes them.
-    var inbox = Inbox()
+    /// Changes that wait until the core takes them. The oldest ones are dropped, as in the queue of a plugin.
+    let inbox = BatchQueue<Arrival>(maxBytes: maxInboxBytes, maxCount: .max) { $0.message.count + 64 }
     let startedAt: EngineInstant
     /// Results of commits, oldest first, whose callers have no answer yet.
     var unanswered = Deque<[DatabaseResult]>()

@@ -55,8 +55,9 @@ extension World {
         process.isBusy = false
     }
 
-    func wake(_ index: Int) {
-        feed(.tick, to: index)
+    /// Hands one input to the core of a node, and sends what follows from it.
+    func order(_ input: NodeCore.Input, on index: Int) {
+        feed(input, to: index)
         settle(index)
     }
 
@@ -69,16 +70,16 @@ extension World {
         let deadline = max(next, now + .microseconds(10))
         if let planned = process.wakeAt, planned <= deadline { return }
         process.wakeAt = deadline
-        schedule(.wake(index, epoch: nodes[index].epoch), at: deadline)
+        schedule(.process(.wake, index, epoch: nodes[index].epoch), at: deadline)
     }
 
     /// Hands over changes that have arrived, as many as the core takes now.
     func takeChanges(_ index: Int) {
-        while let process = nodes[index].process, !process.inbox.isEmpty {
+        while let process = nodes[index].process, process.inbox.waiting.count > 0 {
             guard !process.isBusy, process.held.isEmpty else { return }
             let wanted = process.withCore { $0.wantedArrivals(on: .replication) }
             guard wanted > 0 else { return }
-            feed(.arrived(process.inbox.take(limit: wanted), on: .replication), to: index)
+            feed(.arrived(process.inbox.takeNow(limit: wanted), on: .replication), to: index)
         }
     }
 
@@ -102,7 +103,7 @@ extension World {
         case .dial(let id, let address): dial(id, address, from: index)
         case .exchange(let id, let step): follow(step, id, on: index)
         case .abandon(let id): abandon(id, on: index)
-        case .farewellSaid: endSoon(index)
+        case .farewellSaid: perform(in: NodeCore.farewell, whileRunning: index) { $0.end(index, .closed) }
         case .holdClock(let hold): node.process?.clockHold = hold
         case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(Floor(), by: node)), on: index)
         case .collect(let request): commit(.collect(mutated(request), for: nil), on: index)
@@ -118,20 +119,19 @@ extension World {
 
     private func resolve(_ seed: String, for index: Int) {
         let time = generator.duration(in: .milliseconds(1)...(.milliseconds(30)))
-        schedule(.resolved(seed, by: index, epoch: nodes[index].epoch), in: time)
+        schedule(.resolved(seed), on: index, in: time)
     }
 
     /// The name service answers with the addresses of all nodes in random order. Until all faults end, one answer in
     /// twenty is empty.
     func finishResolving(_ seed: String, by index: Int) {
         if nodes[index].isPausedNow {
-            return schedule(.resolved(seed, by: index, epoch: nodes[index].epoch), in: .milliseconds(50))
+            return schedule(.resolved(seed), on: index, in: .milliseconds(50))
         }
         let isSilent = !isMended && chance(0.05)
         let addresses =
             isSilent ? [] : nodes.filter { !removedSeeds.contains($0.index) }.map(\.address).shuffled(using: &generator)
-        feed(.resolved(seed, addresses), to: index)
-        settle(index)
+        order(.resolved(seed, addresses), on: index)
     }
 
     private func open(_ index: Int) {
@@ -189,7 +189,7 @@ extension World {
         case .becameSynced: checkEmptiness(of: nodes[index])
         case .retirementEnded(.done):
             checkHandOver(of: nodes[index])
-            stopRetired(index, epoch: nodes[index].epoch)
+            stopRetired(index)
         case .handedOver(let end):
             nodes[index].handOver = end
             if end == .safe { checkHandOver(of: nodes[index]) }

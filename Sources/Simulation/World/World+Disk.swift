@@ -9,10 +9,7 @@ extension World {
     /// A client writes. `false` when the node does not take the write.
     @discardableResult
     package func write(_ kind: WriteKind, key: String, on index: Int) -> Bool {
-        guard isServing(index) else {
-            ledger.refused()
-            return false
-        }
+        guard isServing(index) else { return false }
         checkFirstService(of: nodes[index])
         let isConditional = options.store == .sqlite && diskChance(0.2)
         let arrival = reading(nodes[index]).milliseconds
@@ -40,30 +37,30 @@ extension World {
         node.disk.isCommitting = true
         // Mostly the writer thread begins at once. Else it comes late and finds more work.
         let delay: Duration = diskChance(0.9) ? .zero : diskGenerator.duration(in: .zero...(.milliseconds(2)))
-        schedule(.begin(index, epoch: node.epoch), in: delay)
+        schedule(.begin, on: index, in: delay)
     }
 
     /// The writer thread begins a transaction with all that waits, or with a part of it.
     func beginTransaction(_ index: Int) {
         let node = nodes[index]
         if node.process?.isPaused == true {
-            return schedule(.begin(index, epoch: node.epoch), in: .milliseconds(10))
+            return schedule(.begin, on: index, in: .milliseconds(10))
         }
         var size = TransactionSize(localRequests: .max, mergeRows: .max)
         if diskChance(0.2) { size = TransactionSize(localRequests: diskPick(1..<8), mergeRows: diskPick(1..<200)) }
         guard node.replica.beginTransaction(size) else { return node.disk.isCommitting = false }
         let slowest: Duration = now < node.disk.slowUntil ? options.faults.slowCommit : .milliseconds(1)
-        schedule(.commit(index, epoch: node.epoch), in: generator.duration(in: .microseconds(100)...slowest))
+        schedule(.commit, on: index, in: generator.duration(in: .microseconds(100)...slowest))
     }
 
     func finishCommit(_ index: Int) {
         let node = nodes[index]
         // The kernel finishes the commit of a paused process, which learns of it after the pause.
         if node.process?.isPaused == true {
-            return schedule(.commit(index, epoch: node.epoch), in: .milliseconds(10))
+            return schedule(.commit, on: index, in: .milliseconds(10))
         }
         if !isMended, now < node.disk.hangsUntil {
-            schedule(.commit(index, epoch: node.epoch), in: .milliseconds(10))
+            schedule(.commit, on: index, in: .milliseconds(10))
             return watchDisk(of: node)
         }
         node.disk.isCommitting = false
@@ -76,8 +73,8 @@ extension World {
         }
         node.floorBeforeCommit = node.replica.collection.state.floor
         node.process?.unanswered.append(results)
-        schedule(.answer(index, epoch: node.epoch), in: step())
-        schedule(.tell(index, epoch: node.epoch), in: step())
+        schedule(.answer, on: index, in: step())
+        schedule(.tell, on: index, in: step())
         dieIfDue(index, after: .commit)
         beginCommit(index)
     }
@@ -109,7 +106,7 @@ extension World {
     /// Answers the clients and walks whose work is in the oldest unanswered commit.
     func answerOldest(_ index: Int) {
         guard let process = nodes[index].process, !process.unanswered.isEmpty else { return }
-        if process.isPaused { return schedule(.answer(index, epoch: nodes[index].epoch), in: .milliseconds(10)) }
+        if process.isPaused { return schedule(.answer, on: index, in: .milliseconds(10)) }
         for result in process.unanswered.removeFirst() { answer(result, on: index) }
         takeChanges(index)
         settle(index)
@@ -118,11 +115,10 @@ extension World {
 
     /// Tells the peers what was committed here.
     func tell(_ index: Int) {
-        if nodes[index].isPausedNow { return schedule(.tell(index, epoch: nodes[index].epoch), in: .milliseconds(10)) }
+        if nodes[index].isPausedNow { return schedule(.tell, on: index, in: .milliseconds(10)) }
         let rows = nodes[index].replica.committed.takeNow(limit: 4_096)
         guard !rows.isEmpty else { return }
-        feed(.committed(rows), to: index)
-        settle(index)
+        order(.committed(rows), on: index)
         dieIfDue(index, after: .tell)
     }
 
@@ -135,20 +131,18 @@ extension World {
         case (.write, .written(let encoded, _)):
             checkWritten(encoded, on: nodes[index])
             expectSoon([encoded], from: index)
-        case (.write, _): ledger.refused()
         case (.merge(let token, _, _), .merged(let merge)): feed(.merged(token, merge), to: index)
         case (.merge(let token, _, _), _): feed(.mergeFailed(token), to: index)
         case (.walkMerge(let id, _, _), .merged(let merge)):
             feed(.exchange(id, .answered(.merge(merge))), to: index)
-        case (.walkMerge(let id, _, _), _): feed(.exchange(id, .storeFailed), to: index)
         case (.adopt(_, for: let id?), .adopted): feed(.exchange(id, .answered(.adopted)), to: index)
-        case (.adopt(_, for: let id?), _): feed(.exchange(id, .storeFailed), to: index)
         case (.collect(_, for: let id?), .collected(let answer)):
             feed(.exchange(id, .answered(.collect(answer))), to: index)
-        case (.collect(_, for: let id?), _): feed(.exchange(id, .storeFailed), to: index)
+        case (.walkMerge(let id, _, _), _), (.adopt(_, for: let id?), _), (.collect(_, for: let id?), _):
+            feed(.exchange(id, .storeFailed), to: index)
         case (.collect(let request, for: nil), .collected(let answer)): feed(.collected(request, answer), to: index)
         case (.collect(let request, for: nil), _): feed(.collected(request, nil), to: index)
-        case (.save, _), (.adopt(_, for: nil), _): break
+        case (.write, _), (.save, _), (.adopt(_, for: nil), _): break
         }
     }
 
@@ -174,7 +168,7 @@ extension World {
         let node = nodes[index]
         guard !node.isCopy, !node.hasOutsideWrites else { return }
         exempt(node.replica, of: index)
-        guard node.replica.flipBit() else { return }
+        guard node.files?.flipBit() == true else { return }
         node.disk.needsRestart = true
         noteDamage(of: node)
     }
@@ -185,7 +179,8 @@ extension World {
         let rows = node.replica.sortedRows.filter { !$0.row.isDeleted }
         guard !node.isCopy, !node.hasOutsideWrites, !rows.isEmpty else { return }
         exempt(node.replica, of: index)
-        if node.replica.flipBit(ofText: rows[diskPick(0..<rows.count)].key) { noteDamage(of: node) }
+        let key = rows[diskPick(0..<rows.count)].key
+        if node.files?.flipBit(ofText: key) == true { noteDamage(of: node) }
     }
 
     private func noteDamage(of node: SimulatedNode) {
@@ -206,7 +201,7 @@ extension World {
     /// one.
     func noteFailure(_ error: StoreError, of index: Int) {
         let node = nodes[index]
-        let words = "\(node.name): \(node.replica.words(for: error))"
+        let words = "\(node.name): \(VirtualDisk.unnumbered(error.description))"
         say(words)
         switch error {
         case .corrupt, .notADatabase, .foreign, .newerVersion, .invalidRow, .failed, .cannotOpen, .rowChanged:
@@ -225,7 +220,7 @@ extension World {
     /// After the healing: SQLite's integrity check finds no fault in files that were never damaged.
     func checkFiles() {
         for node in present where !node.disk.isDamaged {
-            if let fault = node.replica.integrityFault() { violate(.store, "\(node.name): \(fault)") }
+            if let fault = node.files?.integrityFault() { violate(.store, "\(node.name): \(fault)") }
         }
     }
 

@@ -34,8 +34,9 @@ extension World {
         switch event {
         case .dialled(let number): dialled(number)
         case .unanswered(let number): breakExchange(number, side: 0, seen: .noAnswer)
-        case .message(let number, let side, let message): arrived(message, number, side)
-        case .end(let number, let side): arrived(nil, number, side)
+        case .message(let number, let side, let message):
+            exchanges[number]?.sides[side].heldUp.append(message)
+            passOn(number, side)
         case .retry(let number, let side):
             exchanges[number]?.sides[side].isRetried = false
             passOn(number, side)
@@ -122,12 +123,6 @@ extension World {
 
     // MARK: - Messages
 
-    /// `nil` is the end of the stream.
-    private func arrived(_ message: [UInt8]?, _ number: Int, _ side: Int) {
-        exchanges[number]?.sides[side].heldUp.append(message)
-        passOn(number, side)
-    }
-
     /// Moves held-up messages to the inbox, in order, once nothing holds them up any more.
     private func passOn(_ number: Int, _ side: Int) {
         guard let own = exchanges[number]?.sides[side], !own.heldUp.isEmpty else { return }
@@ -184,7 +179,7 @@ extension World {
         if exchange.sides[1 - side].isClosed || exchange.isCut {
             exchanges[number] = nil
         } else {
-            schedule(.exchange(.end(number, side: 1 - side)), at: nextArrival(number, 1 - side))
+            schedule(.exchange(.message(number, side: 1 - side, nil)), at: nextArrival(number, 1 - side))
         }
     }
 
@@ -207,8 +202,7 @@ extension World {
                 continue
             }
             process.exchanges[id] = nil
-            feed(.exchange(id, .ended(place == side ? error : .closed)), to: own.node)
-            settle(own.node)
+            order(.exchange(id, .ended(place == side ? error : .closed)), on: own.node)
         }
     }
 

@@ -31,7 +31,7 @@ extension World {
     /// See `ClientLedger.Span.horizon`. Damage may have changed the bound of the clock.
     func horizon(on node: SimulatedNode) -> Int64? {
         guard !node.disk.isDamaged else { return nil }
-        let isPastBound = !options.faults.touchClocks && node.hasRun(since: now + (Duration.zero - .seconds(5)))
+        let isPastBound = !options.faults.touchClocks && node.hasRun(since: ago(.seconds(5)))
         return ledger.latestMilliseconds + (isPastBound ? 0 : Self.boundLeadMilliseconds)
     }
 

@@ -43,9 +43,7 @@ extension World {
     func save(_ file: KeyringFile, on node: SimulatedNode) {
         if !node.disk.isFull { node.keys.file = file }
         let longest = node.disk.slowUntil > now ? options.faults.slowCommit : .milliseconds(5)
-        schedule(
-            .keysSaved(node.index, epoch: node.epoch, isDone: !node.disk.isFull),
-            in: generator.duration(in: .zero...longest))
+        schedule(.keysSaved(isDone: !node.disk.isFull), on: node.index, in: generator.duration(in: .zero...longest))
     }
 
     /// As in the plugins, the removal of a key breaks the node's exchanges, and ZeroMQ starts anew with another sealing

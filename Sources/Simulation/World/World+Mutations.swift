@@ -63,12 +63,7 @@ extension World {
         let first = process.firstDonor ?? address
         process.firstDonor = first
         if first == address { return true }
-        let epoch = nodes[index].epoch
-        perform(in: .milliseconds(100)) { world in
-            guard world.nodes[index].epoch == epoch else { return }
-            world.feed(.exchange(id, .ended(.noAnswer)), to: index)
-            world.settle(index)
-        }
+        perform(in: .milliseconds(100), whileRunning: index) { $0.order(.exchange(id, .ended(.noAnswer)), on: index) }
         return false
     }
 

@@ -17,7 +17,7 @@ extension World {
         func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &outsideGenerator) }
         let node = nodes[pick(nodes.count)]
         // No checksum covers a row between an outside write and its stamp, so damage is kept apart from these writes.
-        guard let database = node.replica as? SQLiteDatabase, !node.disk.isDamaged, !node.isCopy else { return }
+        guard let database = node.files, !node.disk.isDamaged, !node.isCopy else { return }
         let rows = database.sortedRows
         guard !rows.isEmpty else { return }
         let row = rows[pick(rows.count)].row
@@ -54,7 +54,7 @@ extension World {
     /// Enters the outside writes that the store has taken over into the ledger. From now on they must not be lost. Call
     /// this after each start, commit and upkeep.
     func noteOutsideWrites(on node: SimulatedNode) {
-        guard let database = node.replica as? SQLiteDatabase else { return }
+        guard let database = node.files else { return }
         let writes = database.takeStampedWrites()
         if !writes.isEmpty, database.readingCount > 0, !node.disk.isDamaged {
             violate(.store, "\(node.name) has read all rows for a write of another program")
@@ -76,7 +76,7 @@ extension World {
 
 extension SimulatedNode {
     /// Whether the store has yet to take over a write of another program.
-    var hasOutsideWrites: Bool { (replica as? SQLiteDatabase)?.hasOutsideWrites == true }
+    var hasOutsideWrites: Bool { files?.hasOutsideWrites == true }
 }
 
 extension WriteKind {

@@ -39,7 +39,7 @@ extension World {
                 Damage.decode(content)
                 continue
             }
-            schedule(.packet(content, from: from, to: to, epoch: nodes[to].epoch), in: pathDelay)
+            schedule(.packet(content, from: from), on: to, in: pathDelay)
         }
     }
 
@@ -48,16 +48,14 @@ extension World {
         guard let process = nodes[to].process else { return }
         guard !process.isPaused else {
             // The buffer of a socket is bounded. The newest packets beyond it are lost.
-            if process.unread.count < 4_096 {
-                process.unread.append(.packet(content, from: from, to: to, epoch: nodes[to].epoch))
-            }
+            if process.unread.count < 4_096 { process.unread.append((content, from)) }
             return
         }
         guard network.isReadable(from, to) else { return }
         for (channel, arrival) in process.transport.receive(content, from: nodes[from].address) {
             switch channel {
             case .membership: feed(.arrived([arrival], on: .membership), to: to)
-            case .replication: process.inbox.append(arrival)
+            case .replication: process.inbox.append(CollectionOfOne(arrival))
             }
         }
         takeChanges(to)
@@ -93,7 +91,7 @@ extension World {
         let delay = pathDelay + (isLost ? .milliseconds(220) : .zero)
         let arrival = max(network.connections[place].lastArrival, now + delay)
         network.connections[place].lastArrival = arrival
-        schedule(.packet(content, from: from, to: to, epoch: nodes[to].epoch), at: arrival)
+        schedule(.process(.packet(content, from: from), to, epoch: nodes[to].epoch), at: arrival)
     }
 
     /// Notes that a connection passes nothing. It breaks after `Network.heartbeatTimeout`.
@@ -164,10 +162,7 @@ extension World {
             }
             network.connections[place].state = .up
             network.connections[place].lastArrival = now
-            if nodes[from].process?.isPaused == false {
-                feed(.connected, to: from)
-                settle(from)
-            }
+            if nodes[from].process?.isPaused == false { order(.connected, on: from) }
         case .up:
             guard let since = network.connections[place].cutSince else { return }
             if network.connects(from, to) {

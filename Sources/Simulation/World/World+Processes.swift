@@ -3,6 +3,7 @@ internal import Membership
 internal import Replication
 internal import Store
 internal import Transport
+internal import TransportUDP
 
 /// Processes: how they start, stop and pause.
 extension World {
@@ -25,9 +26,8 @@ extension World {
         }
         trace.note(1, UInt64(index), now.nanoseconds)
         say("\(node.name) starts")
-        feed(.begin(seeds: seeds, knownMembers: knownMembers), to: index)
-        settle(index)
-        keepUp(node, epoch: node.epoch)
+        order(.begin(seeds: seeds, knownMembers: knownMembers), on: index)
+        keepUp(node)
     }
 
     /// The number of this start; `nil` where the database cannot be opened. Then the node tries again after 1 s, or its
@@ -51,7 +51,7 @@ extension World {
     /// Looks for damage that the store does not find at a start: in an index after a clean end, or in pages without any
     /// reference. Users would notice the wrong answers; here SQLite's integrity check stands for them.
     private func isNoticed(_ node: SimulatedNode) -> Bool {
-        guard node.disk.isDamaged, let fault = node.replica.integrityFault() else { return false }
+        guard node.disk.isDamaged, let fault = node.files?.integrityFault() else { return false }
         _ = node.replica.end(.killed, .notBegun, at: reading(node))
         noteFailure(.corrupt(path: "", reason: fault), of: node.index)
         return true
@@ -61,20 +61,18 @@ extension World {
     package func changeAddress(of index: Int) {
         nodes[index].changeAddress()
         say("\(nodes[index].name) lives at \(nodes[index].address) now")
-        let epoch = nodes[index].epoch
         let delay = generator.duration(in: .zero...(.milliseconds(1_200)))
         // Until then, and while the others learn the new address, the node is as silent as a paused one.
         nodes[index].isAwayUntil = now + delay + .milliseconds(500)
-        perform(in: delay) { $0.noticeAddress(of: index, epoch) }
+        perform(in: delay, whileRunning: index) { $0.noticeAddress(of: index) }
     }
 
-    func noticeAddress(of index: Int, _ epoch: Int) {
-        guard nodes[index].epoch == epoch, let place = localMember(nodes[index]) else { return }
+    func noticeAddress(of index: Int) {
+        guard let place = localMember(nodes[index]) else { return }
         if nodes[index].isPausedNow {
-            return perform(in: .milliseconds(100)) { $0.noticeAddress(of: index, epoch) }
+            return perform(in: .milliseconds(100), whileRunning: index) { $0.noticeAddress(of: index) }
         }
-        feed(.moved(place), to: index)
-        settle(index)
+        order(.moved(place), on: index)
     }
 
     private func localMember(_ node: SimulatedNode) -> LocalMember? {
@@ -95,7 +93,7 @@ extension World {
         if hasShortMemory { replication.syncTimeout = .seconds(5) }
         let model: any TransportModel
         switch options.transport {
-        case .udp: model = DatagramModel(seed: generator.next(), relays: !options.without.contains(.relays))
+        case .udp: model = Gossip(seed: generator.next(), relays: !options.without.contains(.relays))
         case .zmq: model = StreamModel(stream: generator.next(), at: node.address, hasOverlay: options.hasOverlay)
         }
         replication.maxMessageBytes = model.maxMessageBytes
@@ -170,8 +168,7 @@ extension World {
         guard node.process != nil, diskChance(0.5) else { return crash(index, end) }
         let step: SimulatedDisk.Step = [.commit, .answer, .tell][diskPick(0..<3)]
         node.disk.lastStep = (step, end)
-        let epoch = node.epoch
-        perform(in: .milliseconds(500)) { world in if node.epoch == epoch { world.crash(index, end) } }
+        perform(in: .milliseconds(500), whileRunning: index) { $0.crash(index, end) }
     }
 
     func dieIfDue(_ index: Int, after step: SimulatedDisk.Step) {
@@ -183,25 +180,13 @@ extension World {
         guard let process = nodes[index].process, !process.isPaused, !process.isLeaving else { return }
         say("\(nodes[index].name) leaves")
         process.isLeaving = true
-        leaveWhenDrained(index, epoch: nodes[index].epoch)
+        leaveWhenDrained(index)
     }
 
     /// Waits until the writes that were accepted are committed and answered.
-    private func leaveWhenDrained(_ index: Int, epoch: Int) {
-        let node = nodes[index]
-        guard node.epoch == epoch else { return }
-        guard isQuiet(node) else {
-            return perform(in: .milliseconds(5)) { $0.leaveWhenDrained(index, epoch: epoch) }
-        }
-        feed(.leave, to: index)
-        settle(index)
-    }
-
-    func endSoon(_ index: Int) {
-        let epoch = nodes[index].epoch
-        perform(in: NodeCore.farewell) { world in
-            if world.nodes[index].epoch == epoch { world.end(index, .closed) }
-        }
+    private func leaveWhenDrained(_ index: Int) {
+        if isQuiet(nodes[index]) { return order(.leave, on: index) }
+        perform(in: .milliseconds(5), whileRunning: index) { $0.leaveWhenDrained(index) }
     }
 
     /// Whether no commit is under way, all callers have their answers, and the peers know all changes.
@@ -216,7 +201,7 @@ extension World {
         say("\(nodes[index].name) stands still for \(time.inSeconds) s")
         nodes[index].process?.pausedSince = now
         notePause(of: nodes[index])
-        schedule(.resume(index, epoch: nodes[index].epoch), in: time)
+        schedule(.resume, on: index, in: time)
     }
 
     func resume(_ index: Int) {
@@ -228,9 +213,9 @@ extension World {
         if chance(0.5) {
             readUnread(index)
         } else {
-            schedule(.unread(index, epoch: nodes[index].epoch), in: generator.duration(in: .zero...(.milliseconds(20))))
+            schedule(.unread, on: index, in: generator.duration(in: .zero...(.milliseconds(20))))
         }
-        if nodes[index].process != nil { wake(index) }
+        if nodes[index].process != nil { order(.tick, on: index) }
     }
 
     /// Hands over what arrived during a pause.
@@ -238,8 +223,6 @@ extension World {
         feedHeld(index)
         let unread = nodes[index].process?.unread ?? []
         nodes[index].process?.unread = []
-        for event in unread {
-            if case .packet(let content, let from, let to, _) = event { deliver(content, from: from, to: to) }
-        }
+        for (content, from) in unread { deliver(content, from: from, to: index) }
     }
 }

@@ -4,10 +4,10 @@ internal import Transport
 /// The upkeep of real stores, by the schedule of the service. A store in memory needs none.
 extension World {
     /// Runs the jobs that are due, and goes on until the process ends.
-    func keepUp(_ node: SimulatedNode, epoch: Int) {
-        guard node.epoch == epoch, let process = node.process, let database = keptDatabase(of: node) else { return }
+    func keepUp(_ node: SimulatedNode) {
+        guard let process = node.process, let database = keptDatabase(of: node) else { return }
         guard !process.isPaused, isMended || now >= node.disk.hangsUntil else {
-            return perform(in: .milliseconds(20)) { $0.keepUp(node, epoch: epoch) }
+            return perform(in: .milliseconds(20), whileRunning: node.index) { $0.keepUp(node) }
         }
         var (schedule, scrub) = process.upkeep ?? (UpkeepSchedule(collectionInterval: nil), Scrub())
         while true {
@@ -25,8 +25,8 @@ extension World {
             schedule.note(outcome, of: job, duration: duration, at: now)
         }
         process.upkeep = (schedule, scrub)
-        if database.committed.waiting.count > 0 { self.schedule(.tell(node.index, epoch: epoch), in: .zero) }
-        perform(in: schedule.nextDeadline - now) { $0.keepUp(node, epoch: epoch) }
+        if database.committed.waiting.count > 0 { self.schedule(.tell, on: node.index, in: .zero) }
+        perform(in: schedule.nextDeadline - now, whileRunning: node.index) { $0.keepUp(node) }
     }
 
     /// Makes a whole pass of the scrub at once.
@@ -37,6 +37,6 @@ extension World {
     }
 
     private func keptDatabase(of node: SimulatedNode) -> SQLiteDatabase? {
-        options.without.contains(.scrub) ? nil : node.replica as? SQLiteDatabase
+        options.without.contains(.scrub) ? nil : node.files
     }
 }

@@ -40,20 +40,21 @@ package struct WorldOptions: Sendable {
 /// The same options and seed give the same trace on every run and in every build. So nothing here may
 /// depend on wall time, on addresses in memory or on the order of hashed collections.
 package final class World {
-    enum Event: Sendable {
-        case packet([UInt8], from: Int, to: Int, epoch: Int)
-        case wake(Int, epoch: Int)
-        case begin(Int, epoch: Int)
-        case commit(Int, epoch: Int)
-        case answer(Int, epoch: Int)
-        case tell(Int, epoch: Int)
+    enum Event {
+        /// It is dropped if the node's process of that epoch has ended.
+        case process(ProcessEvent, Int, epoch: Int)
         case exchange(ExchangeEvent)
         case connection(from: Int, to: Int)
-        case resume(Int, epoch: Int)
-        case unread(Int, epoch: Int)
-        case resolved(String, by: Int, epoch: Int)
-        case keysSaved(Int, epoch: Int, isDone: Bool)
-        case action(Int)
+        /// It is dropped if actions were cancelled after that epoch.
+        case action((World) -> Void, epoch: Int)
+    }
+
+    enum ProcessEvent {
+        case packet([UInt8], from: Int)
+        case wake, resume, unread
+        case begin, commit, answer, tell
+        case resolved(String)
+        case keysSaved(isDone: Bool)
     }
 
     /// Without a host name the first three nodes are the seeds.
@@ -109,9 +110,8 @@ package final class World {
     /// Gets a line for each notable event, where a caller watches.
     private let watch: ((String) -> Void)?
     private var queue = EventQueue<Event>()
-    /// Later actions of faults and clients, by number.
-    private var actions: [Int: (World) -> Void] = [:]
-    private var actionCount = 0
+    /// How often actions were cancelled.
+    private var actionEpoch = 0
     private(set) var hasHostName = false
     /// See `Faults.shortMemory`.
     private(set) var hasShortMemory = false
@@ -191,15 +191,27 @@ package final class World {
 
     func schedule(_ event: Event, at instant: EngineInstant) { queue.add(event, at: max(now, instant)) }
 
+    /// Schedules an event of the node's current process.
+    func schedule(_ event: ProcessEvent, on index: Int, in delay: Duration) {
+        schedule(.process(event, index, epoch: nodes[index].epoch), in: delay)
+    }
+
     /// Schedules `action`.
     package func perform(in delay: Duration, _ action: @escaping (World) -> Void) {
-        actionCount += 1
-        actions[actionCount] = action
-        schedule(.action(actionCount), in: delay)
+        schedule(.action(action, epoch: actionEpoch), in: delay)
+    }
+
+    /// Schedules an action that is dropped if the node's current process ends before.
+    func perform(in delay: Duration, whileRunning index: Int, _ action: @escaping (World) -> Void) {
+        let epoch = nodes[index].epoch
+        perform(in: delay) { world in if world.nodes[index].epoch == epoch { action(world) } }
     }
 
     /// Drops all actions that `perform` has scheduled.
-    func cancelActions() { actions = [:] }
+    func cancelActions() { actionEpoch += 1 }
+
+    /// The instant `time` before now, at the earliest the start of the world.
+    func ago(_ time: Duration) -> EngineInstant { now + (.zero - time) }
 
     /// `true` with this probability.
     package func chance(_ probability: Double) -> Bool {
@@ -211,34 +223,28 @@ package final class World {
     private func handle(_ event: Event) {
         stats.events += 1
         switch event {
-        case .packet(let content, let from, let to, let epoch):
-            guard nodes[to].epoch == epoch else { return }
-            deliver(content, from: from, to: to)
-        case .wake(let index, let epoch):
-            guard nodes[index].epoch == epoch, nodes[index].process?.wakeAt == now else { return }
-            nodes[index].process?.wakeAt = nil
-            if nodes[index].process?.isPaused == false { wake(index) }
-        case .begin(let index, let epoch):
-            if nodes[index].epoch == epoch { beginTransaction(index) }
-        case .commit(let index, let epoch):
-            if nodes[index].epoch == epoch { finishCommit(index) }
-        case .answer(let index, let epoch):
-            if nodes[index].epoch == epoch { answerOldest(index) }
-        case .tell(let index, let epoch):
-            if nodes[index].epoch == epoch { tell(index) }
+        case .process(let event, let index, let epoch): if nodes[index].epoch == epoch { handle(event, on: index) }
         case .exchange(let event): handle(event)
         case .connection(let from, let to): proceedConnection(from, to)
-        case .resume(let index, let epoch):
-            if nodes[index].epoch == epoch { resume(index) }
-        case .unread(let index, let epoch):
-            if nodes[index].epoch == epoch { readUnread(index) }
-        case .resolved(let seed, let index, let epoch):
-            if nodes[index].epoch == epoch { finishResolving(seed, by: index) }
-        case .keysSaved(let index, let epoch, let isDone):
-            if nodes[index].epoch == epoch { order(.keysSaved(isDone: isDone), on: index) }
-        case .action(let number):
-            let action = actions.removeValue(forKey: number)
-            action?(self)
+        case .action(let action, let epoch): if epoch == actionEpoch { action(self) }
+        }
+    }
+
+    private func handle(_ event: ProcessEvent, on index: Int) {
+        switch event {
+        case .packet(let content, let from): deliver(content, from: from, to: index)
+        case .wake:
+            guard let process = nodes[index].process, process.wakeAt == now else { return }
+            process.wakeAt = nil
+            if !process.isPaused { order(.tick, on: index) }
+        case .resume: resume(index)
+        case .unread: readUnread(index)
+        case .begin: beginTransaction(index)
+        case .commit: finishCommit(index)
+        case .answer: answerOldest(index)
+        case .tell: tell(index)
+        case .resolved(let seed): finishResolving(seed, by: index)
+        case .keysSaved(let isDone): order(.keysSaved(isDone: isDone), on: index)
         }
     }
 }
