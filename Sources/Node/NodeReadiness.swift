@@ -1,3 +1,5 @@
+package import Replication
+
 /// The node is ready, or the reason why it is not.
 package enum NodeReadiness: Sendable, Equatable, CaseIterable {
     case ready
@@ -5,22 +7,8 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
     case starting
     /// The node opens and reads its database, or takes over an older one.
     case opening
-    /// The node looks for other nodes that may have data.
-    case awaitingSeeds
-    /// The node receives the data of another node.
-    case syncing
-    /// The node has no data, and a seed has another key.
-    case otherKey
-    /// The node has no data, and a seed has another transport.
-    case otherTransport
-    /// Another node has this node's name.
-    case nameTaken
-    /// The node was evicted, or has old data, and compares with another node first.
-    case guest
-    /// A node with the same id has started earlier.
-    case copy
-    /// The node hands its data over, to leave for good.
-    case retiring
+    /// The member serves no clients.
+    case closed(Closure)
     /// Other nodes cannot reach this one, so it may lack their changes. It still serves todos.
     case unreachable
     /// The node has heard no other node for longer than `cluster.max_staleness`. It still serves todos.
@@ -29,4 +17,9 @@ package enum NodeReadiness: Sendable, Equatable, CaseIterable {
     case diskHangs
     /// The node was told to stop. It may still serve todos.
     case stopping
+
+    /// In the order of the declaration.
+    package static var allCases: [Self] {
+        [.ready, .starting, .opening] + Closure.allCases.map(closed) + [.unreachable, .stale, .diskHangs, .stopping]
+    }
 }

@@ -6,6 +6,7 @@ import Logging
 import Membership
 import NIOConcurrencyHelpers
 import NIOCore
+import Replication
 import Testing
 
 @testable import AutoClusterSync
@@ -29,7 +30,8 @@ struct RESTFixture {
     ) {
         let (isReady, status) = (isReady, status)
         let health = HealthEndpoints(
-            readiness: { isReady.withLockedValue { $0 } ? .ready : .syncing }, status: { status.withLockedValue { $0 } }
+            readiness: { isReady.withLockedValue { $0 } ? .ready : .closed(.syncing) },
+            status: { status.withLockedValue { $0 } }
         )
         api = API.node(service, health: health, further: further, unsent: unsent, basePath: basePath) {
             isReady.withLockedValue { $0 }

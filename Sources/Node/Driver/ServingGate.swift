@@ -4,7 +4,7 @@ internal import Runtime
 /// Whether a member serves clients. Its driver sets the gate, and each request reads it.
 final class ServingGate: Sendable {
     private let flag = AtomicFlag()
-    private let reason = LockedBox(NodeReadiness.awaitingSeeds)
+    private let reason = LockedBox(NodeReadiness.closed(.awaitingSeeds))
 
     var isOpen: Bool { flag.isSet }
 
@@ -12,19 +12,7 @@ final class ServingGate: Sendable {
     var readiness: NodeReadiness { reason.value }
 
     func set(_ closure: Closure?) {
-        let readiness: NodeReadiness =
-            switch closure {
-            case nil: .ready
-            case .awaitingSeeds: .awaitingSeeds
-            case .syncing: .syncing
-            case .otherKey: .otherKey
-            case .otherTransport: .otherTransport
-            case .nameTaken: .nameTaken
-            case .guest: .guest
-            case .copy: .copy
-            case .retiring: .retiring
-            }
-        flag.set(readiness == .ready)
-        reason.value = readiness
+        flag.set(closure == nil)
+        reason.value = closure.map(NodeReadiness.closed) ?? .ready
     }
 }

@@ -1,5 +1,5 @@
 /// Why a node serves no clients.
-package enum Closure: Hashable, Sendable {
+package enum Closure: Hashable, Sendable, CaseIterable {
     /// The node starts, and waits for nodes that may have data.
     case awaitingSeeds
     /// The node starts, and gets the data of a peer.

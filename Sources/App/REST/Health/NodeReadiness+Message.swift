@@ -1,4 +1,5 @@
 internal import AutoClusterSyncNode
+internal import Replication
 
 extension NodeReadiness {
     /// One sentence.
@@ -7,15 +8,15 @@ extension NodeReadiness {
         case .ready: "Node is ready"
         case .starting: "the node is starting"
         case .opening: "the node is reading its database"
-        case .awaitingSeeds: "the node is waiting for its seeds, which may have data; /health/info names them"
-        case .syncing: "the node is still syncing"
-        case .otherKey: "a seed has another key, or only one side has a key: check cluster.encrypt_key"
-        case .otherTransport: "a seed has another transport: check node.transport.kind"
-        case .nameTaken: "another node has this node's name: change node.name, or stop one of them"
-        case .guest: "the node was evicted or has old data, and catches up first"
-        case .copy:
+        case .closed(.awaitingSeeds): "the node is waiting for its seeds, which may have data; /health/info names them"
+        case .closed(.syncing): "the node is still syncing"
+        case .closed(.otherKey): "a seed has another key, or only one side has a key: check cluster.encrypt_key"
+        case .closed(.otherTransport): "a seed has another transport: check node.transport.kind"
+        case .closed(.nameTaken): "another node has this node's name: change node.name, or stop one of them"
+        case .closed(.guest): "the node was evicted or has old data, and catches up first"
+        case .closed(.copy):
             "another node runs on a copy of this database; stop one, and run 'auto-cluster-sync adopt' on its file"
-        case .retiring: "the node is leaving the cluster for good"
+        case .closed(.retiring): "the node is leaving the cluster for good"
         case .unreachable:
             "other nodes cannot reach this one at the address that it tells them; its log and /health/info name it"
         case .stale: "the node has heard nothing of the others for longer than cluster.max_staleness"
