@@ -227,7 +227,7 @@ package actor NodeDriver {
             case .dial(let id, let peer):
                 links[id] = ExchangeLink()
                 jobs.append([.dial(id, peer)])
-            case .exchange(let id, let step): links[id]?.follow(step)
+            case .exchange(let id, let step): links[id]?.steps.append([step])
             case .abandon(let id): links[id]?.abandon()
             case .farewellSaid: farewells.append([()])
             case .holdClock(let hold): heldClock.set(hold)
@@ -306,9 +306,7 @@ package actor NodeDriver {
             for exchange in batch {
                 acceptedCount += 1
                 let id = ExchangeID.accepted(acceptedCount, on: channel)
-                let link = ExchangeLink()
-                link.attach(exchange)
-                links[id] = link
+                links[id, default: ExchangeLink()].attach(exchange)
                 await feed(.accepted(id, from: exchange.peer))
                 jobs.append([.serve(id, exchange)])
             }
@@ -318,9 +316,9 @@ package actor NodeDriver {
     /// Carries out the core's steps on one exchange, until the exchange is over.
     private func converse(_ id: ExchangeID, over exchange: any Exchange) async {
         var end: ExchangeError?
-        if let link = links[id] {
+        if let steps = links[id]?.steps {
             do throws(ExchangeError) {
-                while let step = await link.nextStep() {
+                while let step = await steps.next(limit: 1)?.first {
                     guard try await follow(step, id, over: exchange) else { break }
                 }
             } catch { end = error }
