@@ -182,10 +182,6 @@ struct MembershipLog {
         logger.log(.error, "Could not read or keep the list of members", [.reason: "\(error)", .repeats: repeats])
     }
 
-    func noteMalformed(from peer: PeerAddress) {
-        logger.log(.debug, "Dropped an unreadable message", [.peerAddress: peer])
-    }
-
     /// Logs an event of the transport. A refused peer is a warning only while no dial of this node has named an
     /// unsuitable peer: the message about a dial is better, since it has the address from the configuration.
     mutating func note(_ event: TransportEvent, at now: EngineInstant) {

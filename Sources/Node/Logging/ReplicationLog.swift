@@ -63,7 +63,7 @@ struct ReplicationLog {
             guard let repeats = repeated.note("walk \(peer.nodeID)", at: now) else { return }
             logger.log(
                 .info, "Could not compare with a peer; trying again",
-                [.peerAddress: peer.address, .reason: Self.describe(error), .repeats: repeats])
+                [.peerAddress: peer.address, .reason: error.reason, .repeats: repeats])
         case .obstructed(let peer, let obstacle):
             guard let repeats = repeated.note("obstacle \(peer.nodeID)", at: now) else { return }
             logger.log(
@@ -170,23 +170,12 @@ struct ReplicationLog {
         logger.log(
             .error, "The database fails while replicating; trying again", [.reason: "\(error)", .repeats: repeats])
     }
+}
 
-    func noteServeFailure(_ error: WalkError, peer: PeerAddress) {
-        logger.log(.debug, "A peer's exchange ended early", [.peerAddress: peer, .reason: Self.describe(error)])
-    }
-
-    func notePushFailure(_ error: WalkError, peer: PeerAddress) {
-        logger.log(.debug, "Could not push changes", [.peerAddress: peer, .reason: Self.describe(error)])
-    }
-
-    func noteServed(_ outcome: WalkOutcome, peer: PeerAddress) {
-        logger.log(
-            .debug, "Served a peer's comparison",
-            [.peerAddress: peer, .merged: outcome.mergedCount, .sent: outcome.sentCount])
-    }
-
-    private static func describe(_ error: WalkError) -> String {
-        switch error {
+extension WalkError {
+    /// For the log.
+    var reason: String {
+        switch self {
         case .exchange(let error): return "\(error)"
         case .refused(let refusal): return "refused: \(refusal)"
         case .malformed: return "the peer broke the protocol"
