@@ -27,7 +27,7 @@ struct SettingFlags: ParsableArguments {
         let container = try decoder.container(keyedBy: Key.self)
         for (name, setting) in Self.settings {
             let key = Key(stringValue: name)
-            if case .list = setting.form {
+            if setting.list != nil {
                 let items = try container.decode(Option<[String]>.self, forKey: key).wrappedValue
                 values[name] = items.isEmpty ? nil : items.joined(separator: ",")
             } else {
@@ -44,7 +44,7 @@ extension SettingFlags: CustomReflectable {
 
     private static func option(_ name: String, _ setting: Setting) -> Any {
         let names = CommandLineNames.both(name)
-        guard case .list = setting.form else {
+        guard setting.list != nil else {
             return Option<String?>(name: names, help: ArgumentHelp("\(setting.flagHelp)", valueName: setting.rule.noun))
         }
         let help = "\(setting.flagHelp) Separate them by commas, or repeat the flag."

@@ -8,18 +8,15 @@ internal import Foundation
 /// The reader, the flags, the error messages, `-h`, `configs/reference.yaml` and `docs/configuration.md` follow from
 /// the table of settings: see `SettingsTable`.
 struct Setting: Sendable {
-    /// The file has one text for the setting, or a list of texts.
-    enum Form: Sendable {
-        case single
-        case list(List)
-    }
+    /// Puts one value into the draft.
+    typealias Assignment = @Sendable (inout SettingsDraft) -> Void
 
     struct List: Sendable {
         let maximum: Int
         /// The end of the message "a list of up to 256 …".
         let noun: String
         /// Sets an empty list.
-        let clear: @Sendable (inout SettingsDraft) -> Void
+        let clear: Assignment
 
         /// The values in one text, as a flag or a variable has them: between commas or blanks. A text without any is
         /// its own only item, which the rule refuses.
@@ -39,27 +36,15 @@ struct Setting: Sendable {
     let standard: String
     /// For people. The first sentence is the help text of the flag.
     let help: String
-    let form: Form
-    let rule: Rule
+    /// `nil`: the setting has a single value.
+    let list: List?
+    let rule: ValueRule<Assignment>
+
     /// Puts the value of a text into the draft. Returns `false` if the rule does not accept the text.
-    let accept: @Sendable (String, inout SettingsDraft) -> Bool
-
-    /// The part of a `ValueRule` that does not depend on the type of the value.
-    struct Rule: Sendable {
-        let expectation: String
-        let noun: String
-        let isSecret: Bool
-        let isSecretsPath: Bool
-        let isEmptyAbsent: Bool
-        let isGuard: Bool
-        let refusal: @Sendable (String) -> String
-
-        init(_ rule: ValueRule<some Sendable>) {
-            (expectation, noun) = (rule.expectation, rule.noun)
-            (isSecret, isEmptyAbsent, isGuard) = (rule.isSecret, rule.isEmptyAbsent, rule.isGuard)
-            isSecretsPath = rule.isSecretsPath
-            refusal = rule.refusal
-        }
+    func accept(_ text: String, _ draft: inout SettingsDraft) -> Bool {
+        guard let assign = rule.read(text) else { return false }
+        assign(&draft)
+        return true
     }
 }
 
@@ -70,12 +55,8 @@ extension Setting {
         set: @escaping @Sendable (inout SettingsDraft, Value) -> Void
     ) {
         self.init(
-            key: key, flag: flag, standard: standard, help: help, form: .single, rule: Rule(rule)
-        ) { text, draft in
-            guard let value = rule.read(text) else { return false }
-            set(&draft, value)
-            return true
-        }
+            key: key, flag: flag, standard: standard, help: help, list: nil,
+            rule: rule.map { value in { set(&$0, value) } })
     }
 
     /// A list of up to `maximum` values.
@@ -85,21 +66,8 @@ extension Setting {
     ) -> Self {
         Setting(
             key: key, flag: flag, standard: rule.isGuard ? "null" : "", help: help,
-            form: .list(List(maximum: maximum, noun: noun) { $0[keyPath: path] = [] }), rule: Rule(rule)
-        ) { text, draft in
-            guard let value = rule.read(text) else { return false }
-            draft[keyPath: path, default: []].append(value)
-            return true
-        }
-    }
-}
-
-extension SettingsDraft {
-    fileprivate subscript<Value>(
-        keyPath path: WritableKeyPath<Self, [Value]?>, default standard: [Value]
-    ) -> [Value] {
-        get { self[keyPath: path] ?? standard }
-        set { self[keyPath: path] = newValue }
+            list: List(maximum: maximum, noun: noun) { $0[keyPath: path] = [] },
+            rule: rule.map { value in { $0[keyPath: path] = ($0[keyPath: path] ?? []) + [value] } })
     }
 }
 

@@ -9,12 +9,6 @@ struct SettingRelations {
     let flags: [String: String]
     private(set) var faults: [ConfigurationFault] = []
 
-    init(table: SettingsTable, lines: [String: Int], flags: [String: String]) {
-        self.table = table
-        self.lines = lines
-        self.flags = flags
-    }
-
     /// Checks the settings that only the file can have.
     mutating func checkFile(_ draft: SettingsDraft) {
         let tls = ["cert", "key", "client_ca"].map { "node.http.tls.\($0)" }

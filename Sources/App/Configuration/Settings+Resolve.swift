@@ -75,7 +75,7 @@ extension SettingsDraft {
                 continue
             }
             var items = [text]
-            if case .list(let list) = setting.form {
+            if let list = setting.list {
                 items = Setting.List.items(in: text)
                 guard items.count <= list.maximum else {
                     faults.append(
@@ -85,7 +85,7 @@ extension SettingsDraft {
                 list.clear(&self)
             }
             for item in items where !setting.accept(item, &self) {
-                faults.append(ConfigurationFault(location: "-\(flag)", message: setting.rule.refusal(item)))
+                faults.append(ConfigurationFault(location: "-\(flag)", message: setting.rule.refusal(of: item)))
             }
         }
         return faults

@@ -52,13 +52,11 @@ struct SettingsReader {
         }
         let faultCount = faults.count
         var isGiven = false
-        switch setting.form {
-        case .single:
-            guard let value = value(of: node, setting, at: path) else { break }
+        if let list = setting.list {
+            isGiven = readList(node, setting, list, at: path, into: &draft)
+        } else if let value = value(of: node, setting, at: path) {
             accept([value.text], of: value, node, setting, at: path, into: &draft)
             isGiven = true
-        case .list(let list):
-            isGiven = readList(node, setting, list, at: path, into: &draft)
         }
         if isGiven || faults.count > faultCount && !node.isAbsent { lines[key] = node.line }
     }
@@ -183,7 +181,7 @@ struct SettingsReader {
             if !setting.accept(item, &draft) {
                 let refusal =
                     value.names.isEmpty
-                    ? rule.refusal(item) : "expected \(rule.expectation), found \(origin), which is not shown"
+                    ? rule.refusal(of: item) : "expected \(rule.expectation), found \(origin), which is not shown"
                 fault(node, path, value.hasOtherSyntax ? "\(refusal); \(hint)" : refusal)
             } else if rule.isSecretsPath, !value.names.isEmpty, SmallFile.isMissing(item.trimmed(of: \.isLineEnd)) {
                 // The variable may hold the secret itself, and the message for a missing file would show it.

@@ -58,15 +58,8 @@ extension TransportOption {
 
     func rule(schemes: [String]) -> ValueRule<TransportValue> {
         switch form {
-        case .address:
-            let rule = ValueRule<HostAndPort>.address(ports: 0...UInt16.max, schemes: schemes)
-            return ValueRule<TransportValue>(
-                expectation: rule.expectation, noun: rule.noun, isEmptyAbsent: rule.isEmptyAbsent
-            ) { text in
-                rule.parse(text).map { .address($0) }
-            }
-        case .text(let expectation, let accepts):
-            return ValueRule<TransportValue>(expectation: expectation) { accepts($0) ? .text($0) : nil }
+        case .address: ValueRule.address(ports: 0...UInt16.max, schemes: schemes).map { .address($0) }
+        case .text(let expectation, let accepts): ValueRule(expectation: expectation) { accepts($0) ? .text($0) : nil }
         }
     }
 }

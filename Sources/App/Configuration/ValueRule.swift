@@ -29,8 +29,16 @@ struct ValueRule<Value: Sendable>: Sendable {
     /// it count only where they can be part of the value, as in a path.
     func read(_ text: String) -> Value? { parse(text.trimmed(of: \.isLineEnd)) ?? parse(text.trimmed()) }
 
+    /// The same rule for values that are made from those of this one.
+    func map<Other>(_ transform: @escaping @Sendable (Value) -> Other) -> ValueRule<Other> {
+        ValueRule<Other>(
+            expectation: expectation, noun: noun, isSecret: isSecret, isEmptyAbsent: isEmptyAbsent, isGuard: isGuard,
+            isSecretsPath: isSecretsPath
+        ) { parse($0).map(transform) }
+    }
+
     /// The message for a `text` that `parse` refused.
-    @Sendable func refusal(of text: String) -> String {
+    func refusal(of text: String) -> String {
         guard !isSecret else {
             return "expected \(expectation), found \(text.utf8.count) characters, which are not shown"
         }

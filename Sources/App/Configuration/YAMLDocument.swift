@@ -46,11 +46,6 @@ struct YAMLDocument {
 
     private static let noMemory = "there is no memory to read the file"
 
-    private init(source: YAMLSource, parser: UnsafeMutablePointer<yaml_parser_t>) {
-        self.source = source
-        self.parser = parser
-    }
-
     private mutating func root() throws(ConfigurationFault) -> YAMLNode? {
         var root: YAMLNode?
         while true {
