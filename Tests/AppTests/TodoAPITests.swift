@@ -157,18 +157,14 @@ struct TodoAPITests {
             (951_782_400_000, "2000-02-29T00:00:00.000Z"), (4_107_542_400_000, "2100-03-01T00:00:00.000Z"),
             (Int64.max, "9999-12-31T23:59:59.999Z"), (Int64.min, "0001-01-01T00:00:00.000Z"),
         ] {
-            var buffer = ByteBuffer()
-            buffer.writeTimestamp(milliseconds: milliseconds)
-            #expect(String(buffer: buffer) == text)
+            #expect(Timestamp.format(milliseconds) == text)
         }
         let formatter = ISO8601DateFormatter()
         for index in 0..<2000 {
             let milliseconds = Int64(index) * 86_399_999 * 17 - 20_000_000_000_000 / 12
-            var buffer = ByteBuffer()
-            buffer.writeTimestamp(milliseconds: milliseconds)
             let seconds = (Double(milliseconds) / 1000).rounded(.down)
             let expected = formatter.string(from: Date(timeIntervalSince1970: seconds)).prefix(19)
-            #expect(String(buffer: buffer).prefix(19) == expected)
+            #expect(Timestamp.format(milliseconds).prefix(19) == expected)
         }
         #expect(HTTPDate.text(second: 784_111_777) == "Sun, 06 Nov 1994 08:49:37 GMT")
         #expect(HTTPDate.text(second: -1) == "Wed, 31 Dec 1969 23:59:59 GMT")

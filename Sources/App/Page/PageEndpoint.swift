@@ -24,13 +24,11 @@ struct PageEndpoint: Sendable {
     private func state() async -> ByteBuffer {
         // The page asks for the todos again, and shows a failure then.
         let todos = parts.isServing ? try? await parts.page(after: nil, limit: Self.todoCount, isCompleted: nil) : nil
-        var state = ByteBuffer(staticString: #"{"info":"#)
-        state.writeJSON(await health.status())
-        state.writeStaticString(#","rates":"#)
-        state.writeJSON(health.rates.value.json)
-        state.writeStaticString(#","todos":"#)
-        state.writeJSON(todos.map { JSONValue.array($0.map(\.json)) } ?? .null)
-        state.writeStaticString("}")
+        var state = ByteBuffer()
+        state.writeJSON([
+            "info": await health.status().json, "rates": health.rates.value.json,
+            "todos": todos.map { .array($0.map(\.json)) } ?? .null,
+        ])
         return state
     }
 }

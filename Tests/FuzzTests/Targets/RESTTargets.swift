@@ -174,9 +174,7 @@ extension FuzzTarget {
 
     private static func checkTime(_ input: [UInt8]) throws {
         let milliseconds = input.prefix(8).reduce(Int64(0)) { $0 << 8 | Int64($1) }
-        var buffer = ByteBuffer()
-        buffer.writeTimestamp(milliseconds: milliseconds)
-        let text = String(buffer: buffer)
+        let text = Timestamp.format(milliseconds)
         try require(text.utf8.count == 24, "\(milliseconds) is written as \(text)")
         // The format covers the years 1 to 9999. Times outside are written as the nearest limit.
         guard (-62_135_596_800_000...253_402_300_799_999).contains(milliseconds) else {

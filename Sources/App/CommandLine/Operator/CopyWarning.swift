@@ -19,8 +19,7 @@ struct CopyWarning {
         text = "the \(kind) may lack writes: \(doubt)"
     }
 
-    /// The member of a result in JSON.
-    var member: (String, JSONValue) { ("warning", .string(text)) }
+    var json: JSONValue { .string(text) }
 
     /// Writes to the standard error. A failure to do so changes no result.
     func show() {

@@ -45,9 +45,9 @@ struct ExportCommand: AsyncParsableCommand {
         let warning = CopyWarning("export", doubt: doubt)
         if let target {
             try target.finish()
-            var members: [(String, JSONValue)] = [("file", .string(file)), ("todo_count", .integer(count))]
-            if let warning { members.append(warning.member) }
-            try result.show("Exported \(count.counted("todo")) to \(file)", .object(JSONObject(members)))
+            try result.show(
+                "Exported \(count.counted("todo")) to \(file)",
+                .object(ifAny: ["file": .string(file), "todo_count": .integer(count), "warning": warning?.json]))
         }
         try warning?.raise()
     }

@@ -25,11 +25,9 @@ struct VerifiedBackup {
     }
 
     func json(file: String) -> JSONValue {
-        var members: [(String, JSONValue)] = [
-            ("file", .string(file)), ("todo_count", .integer(todoCount)), ("fingerprint", .string(label.fingerprint)),
-            ("made_at", .string(Timestamp.format(label.madeAtMilliseconds))),
-        ]
-        if let warning { members.append(warning.member) }
-        return .object(JSONObject(members))
+        .object(ifAny: [
+            "file": .string(file), "todo_count": .integer(todoCount), "fingerprint": .string(label.fingerprint),
+            "made_at": .string(Timestamp.format(label.madeAtMilliseconds)), "warning": warning?.json,
+        ])
     }
 }

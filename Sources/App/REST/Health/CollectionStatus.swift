@@ -40,13 +40,12 @@ struct CollectionStatus: Sendable, Equatable {
                 "since": .string(Timestamp.format(holdup.sinceMilliseconds)),
             ]
         }
-        var members: [(String, JSONValue)] = [("tombstones", .integer(tombstoneCount))]
-        if !state.floor.isEmpty { members.append(("floor", .string(Timestamp.format(state.floor.time.milliseconds)))) }
-        members += [
-            ("roster", .array(state.roster.replicas.map(\.name).sorted().map { .string($0) })),
-            ("held_up_by", .array(holdups)), ("rescued", .integer(store.rescuedCount)),
-        ]
-        json = .object(JSONObject(members))
+        json = .object(ifAny: [
+            "tombstones": .integer(tombstoneCount),
+            "floor": state.floor.isEmpty ? nil : .string(Timestamp.format(state.floor.time.milliseconds)),
+            "roster": .array(state.roster.replicas.map(\.name).sorted().map { .string($0) }),
+            "held_up_by": .array(holdups), "rescued": .integer(store.rescuedCount),
+        ])
     }
 }
 

@@ -1,5 +1,7 @@
 internal import AutoClusterSyncNode
 internal import Membership
+internal import Operations
+internal import Store
 
 /// The content of `/health/info`.
 struct NodeStatus: Sendable, Equatable {
@@ -51,4 +53,50 @@ struct NodeStatus: Sendable, Equatable {
     var syncWaits: [String] = []
     /// Why the disk takes no writes.
     var diskFault: String?
+}
+
+extension NodeStatus {
+    var json: JSONValue {
+        .object(ifAny: [
+            "node_name": .string(nodeName),
+            "ready": .boolean(readiness == .ready),
+            "activity": readiness == .ready ? nil : .string(readiness.message),
+            "unreachable": unreachableAddress.map(JSONValue.string),
+            "synced": .boolean(isSynced),
+            "waits_for": syncWaits.isEmpty ? nil : .array(syncWaits.map(JSONValue.string)),
+            "cluster_mode": .boolean(isClusterMode),
+            "transport": transport.map(JSONValue.string),
+            "member_count": .integer(members.count),
+            "members": .array(members.map(Self.json)),
+            "todo_count": todoCount.map(JSONValue.integer),
+            "fingerprint": fingerprint.map(JSONValue.string),
+            "held_back": heldBackCount.map(JSONValue.integer),
+            "disk_fault": diskFault.map(JSONValue.string),
+            "collection": collection?.json,
+        ])
+    }
+
+    private static func json(_ member: Member) -> JSONValue {
+        .object(ifAny: [
+            "name": .string(member.name),
+            "addr": .string(member.address),
+            "status": .string(member.status.rawValue),
+            "http": member.http.map(JSONValue.string),
+            "last_seen": member.lastSeenMilliseconds.map(Timestamp.format).map(JSONValue.string),
+            "lag": member.lag.map { seconds(max($0, .zero)) },
+            "clock_offset": member.clockOffset.map { seconds($0) },
+            "rtt": member.roundTrip.map { seconds($0, places: 6) },
+            "fingerprint": member.fingerprint.map(JSONValue.string),
+            "differs_since": member.differsSinceMilliseconds.map(Timestamp.format).map(JSONValue.string),
+            "obstacle": member.obstacle.map(JSONValue.string),
+        ])
+    }
+
+    /// Seconds with up to 18 decimal places.
+    private static func seconds(_ duration: Duration, places: Int = 3) -> JSONValue {
+        let (seconds, attoseconds) = (duration < .zero ? .zero - duration : duration).components
+        // The 1 in front keeps the leading zeros.
+        let fraction = String(1_000_000_000_000_000_000 + attoseconds).dropFirst().prefix(places)
+        return .number("\(duration <= .milliseconds(-1) ? "-" : "")\(seconds).\(fraction)")
+    }
 }

@@ -17,14 +17,6 @@ extension ByteBuffer {
         }
     }
 
-    /// Writes a time such as `2026-01-02T03:04:05.678Z`, without quotes.
-    mutating func writeTimestamp(milliseconds: Int64) {
-        writeWithUnsafeMutableBytes(minimumWritableBytes: Timestamp.byteCount) { room in
-            Timestamp.write(milliseconds, into: room)
-            return Timestamp.byteCount
-        }
-    }
-
     /// Writes a todo. Both texts must be escaped already.
     private mutating func write(
         _ todo: Todo, _ externID: UnsafeBufferPointer<UInt8>, _ text: UnsafeBufferPointer<UInt8>
