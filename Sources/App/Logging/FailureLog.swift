@@ -3,12 +3,10 @@ internal import Logging
 internal import Runtime
 
 /// A `RepeatedLog` for many tasks at once. Requests that fail in the same way get one line a minute, with a count.
-final class FailureLog: Sendable {
+struct FailureLog: Sendable {
+    let logger: Logger
     private let clock = EngineClock()
-    private let logger: Logger
     private let repeated = LockedBox(RepeatedLog(interval: .seconds(60)))
-
-    init(logger: Logger) { self.logger = logger }
 
     func note(_ error: any Error, operation: String) {
         let reason = "\(error)"

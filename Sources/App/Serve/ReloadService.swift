@@ -5,13 +5,8 @@ internal import UnixSignals
 /// Reads the credentials again at each SIGHUP, and checks once a minute whether the certificate ends soon.
 struct ReloadService: Service {
     let credentials: HTTPCredentials
-    private let signals: UnixSignalsSequence
-
-    /// - Parameter signals: each SIGHUP. Without this sequence the signal would end the process.
-    init(_ credentials: HTTPCredentials, _ signals: UnixSignalsSequence) {
-        self.credentials = credentials
-        self.signals = signals
-    }
+    /// Each SIGHUP. Without this sequence the signal would end the process.
+    let signals: UnixSignalsSequence
 
     /// Runs until told to stop.
     func run() async {

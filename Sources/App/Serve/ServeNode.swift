@@ -46,7 +46,7 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
     let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
     let parts = NodeParts(Node(settings.node, logger: logger), signals: signals)
     do {
-        try await run(settings, ReloadService(credentials, hangups), parts, signals, tap, logger)
+        try await run(settings, ReloadService(credentials: credentials, signals: hangups), parts, signals, tap, logger)
     } catch {
         await parts.node.close()
         throw error
@@ -68,10 +68,11 @@ private func run(
     let wantsToken = credentials.tokens != nil
     let feed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
     var api = API.node(
-        parts, health: health, further: [feed.endpoint] + AdminEndpoints(parts, logger: logger).all, unsent: unsent,
+        parts, health: health, further: [feed.endpoint] + AdminEndpoints(parts: parts, logger: logger).all,
+        unsent: unsent,
         basePath: settings.http.basePath, isReady: { parts.isServing })
     api.endpoints +=
-        KeyEndpoints(parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]
+        KeyEndpoints(parts: parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]
     api.tags.append(AdminEndpoints.tag)
     api.adminTokens = credentials.adminTokens
     api = api.documented(limits: limits, wantsToken: wantsToken)

@@ -33,7 +33,7 @@ struct ClockCommand: ParsableCommand {
         guard restamp else {
             let limit = try at.map { try milliseconds($0) } ?? now + WallReading.allowedSkewMilliseconds
             let survey = try StampSurvey.read(file, laterThan: HybridTime(milliseconds: limit, counter: .max))
-            return print(ClockReport(survey, now: now, cut: at == nil ? nil : limit).text)
+            return print(ClockReport(survey: survey, now: now, cut: at == nil ? nil : limit).text)
         }
         guard let at else { throw ValidationError("--restamp needs --at, the same for all files of the cluster") }
         let cut = try milliseconds(at)
@@ -60,16 +60,10 @@ struct ClockCommand: ParsableCommand {
 
 /// The text of a survey, for people.
 struct ClockReport {
-    private let survey: StampSurvey
-    private let now: Int64
-    private let cut: Int64?
-
-    /// - Parameter cut: the time against which the rows were counted; `nil`: `now` and the allowed skew.
-    init(_ survey: StampSurvey, now: Int64, cut: Int64?) {
-        self.survey = survey
-        self.now = now
-        self.cut = cut
-    }
+    let survey: StampSurvey
+    let now: Int64
+    /// The time against which the rows were counted; `nil`: `now` and the allowed skew.
+    let cut: Int64?
 
     /// Several lines, without a line break at the end.
     var text: String {

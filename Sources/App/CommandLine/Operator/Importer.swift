@@ -13,9 +13,7 @@ struct Importer {
 
     init(_ client: NodeClient) { self.client = client }
 
-    var summary: String {
-        "Created \(createdCount) todo\(createdCount == 1 ? "" : "s"), skipped \(skippedCount) that existed"
-    }
+    var summary: String { "Created \(createdCount.counted("todo")), skipped \(skippedCount) that existed" }
 
     /// Stops at the first fault, after it has sent the todos before.
     mutating func run(_ file: inout TodoFile) async throws {

@@ -33,8 +33,7 @@ struct TodoFile {
     var notes: [String] {
         var notes: [String] = []
         if reader.titleLineCount > 0 {
-            notes.append(
-                "Ignored \(reader.titleLineCount) line\(reader.titleLineCount == 1 ? "" : "s") above the header.")
+            notes.append("Ignored \(reader.titleLineCount.counted("line")) above the header.")
         }
         if !ignored.isEmpty {
             notes.append(

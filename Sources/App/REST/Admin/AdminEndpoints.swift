@@ -11,15 +11,10 @@ internal import Store
 struct AdminEndpoints: Sendable {
     static let tag = API.Tag("admin", "For operators. These operations need an admin token; without one, loopback.")
 
-    private let parts: NodeParts
-    private let logger: Logger
+    let parts: NodeParts
+    let logger: Logger
     private let backups = DownloadSlot()
     private let exports = DownloadSlot()
-
-    init(_ parts: NodeParts, logger: Logger) {
-        self.parts = parts
-        self.logger = logger
-    }
 
     var all: [Endpoint] {
         [

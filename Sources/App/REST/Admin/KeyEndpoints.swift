@@ -7,10 +7,8 @@ internal import Operations
 
 /// Carries out the operations below `/admin/keys`, one at a time.
 struct KeyEndpoints: Sendable {
-    private let parts: NodeParts
+    let parts: NodeParts
     private let turns = AsyncSemaphore(1, maximumWaiting: 8)
-
-    init(_ parts: NodeParts) { self.parts = parts }
 
     var all: [Endpoint] {
         [
@@ -45,18 +43,15 @@ struct KeyEndpoints: Sendable {
 
     private static func report(_ rollout: KeyRollout, lacked: KeyName?) -> JSONValue {
         let members = rollout.members.map { member in
-            var fields: [(String, JSONValue)] = [
-                ("name", .string(member.name)), ("followed", .boolean(rollout.hasFollowed(member))),
-            ]
-            if let names = member.answer?.names { fields.append(("keys", .array(names.map { .string("\($0)") }))) }
-            if let problem = member.problem { fields.append(("problem", .string(problem))) }
-            return JSONValue.object(JSONObject(fields))
+            JSONValue.object(ifAny: [
+                "name": .string(member.name), "followed": .boolean(rollout.hasFollowed(member)),
+                "keys": (member.answer?.names).map { .array($0.map { .string("\($0)") }) },
+                "problem": member.problem.map(JSONValue.string),
+            ])
         }
-        var fields: [(String, JSONValue)] = [
-            ("complete", .boolean(rollout.members.allSatisfy(rollout.hasFollowed))), ("members", .array(members)),
-        ]
-        if let change = rollout.change { fields.append(("name", .string("\(change.name)"))) }
-        if let lacked { fields.append(("lacks", .string("\(lacked)"))) }
-        return .object(JSONObject(fields))
+        return .object(ifAny: [
+            "complete": .boolean(rollout.members.allSatisfy(rollout.hasFollowed)), "members": .array(members),
+            "name": rollout.change.map { .string("\($0.name)") }, "lacks": lacked.map { .string("\($0)") },
+        ])
     }
 }

@@ -1,10 +1,11 @@
 internal import NIOSSL
+internal import Runtime
 
 /// Finds certificates in `node.http.tls.client_ca` that cannot vouch for any client. The server accepts a client only
 /// if a chain leads from the client's certificate to a self-signed one in this file.
 enum ClientCA {
-    /// Returns the reasons why some certificates are of no use. Throws the reasons if none is of use.
-    static func check(_ certificates: [NIOSSLCertificate]) throws(Fault) -> [String] {
+    /// Returns warnings with the reasons why some certificates are of no use. Throws the reasons if none is of use.
+    static func check(_ certificates: [NIOSSLCertificate], key: String, path: String) throws(UnusableFile) -> [String] {
         var names: [CertificateNames] = []
         var hasUnknownKey = false
         for certificate in certificates {
@@ -20,12 +21,10 @@ enum ClientCA {
         if usable.count < names.count {
             reasons.append("it has an intermediate CA without the root that signed it; put the root beside it")
         }
-        guard !usable.isEmpty || reasons.isEmpty else { throw Fault(description: reasons.joined(separator: "; ")) }
-        return reasons
-    }
-
-    struct Fault: Error, CustomStringConvertible {
-        var description: String
+        guard !usable.isEmpty || reasons.isEmpty else {
+            throw UnusableFile(key: key, path: path, reason: reasons.joined(separator: "; "))
+        }
+        return reasons.map { "\(key): \($0)" }
     }
 }
 
@@ -42,11 +41,7 @@ private struct CertificateNames {
         guard let body = inner.next() else { return nil }
         var fields = DERReader(body.content)
         // The fields are: version (missing if it is 1), serial number, algorithm, issuer, validity, subject.
-        guard var field = fields.next() else { return nil }
-        if field.tag == 0xa0 {
-            guard let serial = fields.next() else { return nil }
-            field = serial
-        }
+        guard let first = fields.next(), first.tag != 0xa0 || fields.next() != nil else { return nil }
         guard fields.next() != nil, let issuer = fields.next(), fields.next() != nil, let subject = fields.next() else {
             return nil
         }

@@ -43,11 +43,7 @@ enum TLSContext {
         if let path = files.clientCA {
             let key = "node.http.tls.client_ca"
             let roots = try certificates(path, key: key, reader)
-            do throws(ClientCA.Fault) {
-                warnings += try ClientCA.check(roots).map { "\(key): \($0)" }
-            } catch {
-                throw UnusableFile(key: key, path: path, reason: error.description)
-            }
+            warnings += try ClientCA.check(roots, key: key, path: path)
             configuration.trustRoots = .certificates(roots)
             configuration.verifySignatureAlgorithms = signatures
             configuration.certificateVerification = .noHostnameVerification
