@@ -55,10 +55,9 @@ struct MemberRecord: Sendable {
 
     /// An alive message about the member.
     var alive: AliveBody {
-        var alive = AliveBody(
-            incarnation: incarnation, node: name, address: address, meta: meta, versions: versions.bytes)
-        alive.isMapped = isMapped
-        return alive
+        AliveBody(
+            incarnation: incarnation, node: name, address: address, meta: meta, versions: versions.bytes,
+            isMapped: isMapped)
     }
 
     var member: Member {
@@ -126,11 +125,18 @@ struct MemberTable: Sendable {
 
     subscript(list: List) -> [Int] { lists[list.rawValue] }
 
-    /// The member in `slot`, which this table returned and which was not removed since.
+    /// The member in `slot`, which this table returned and which was not removed since. To change its list use
+    /// `move`, for its address `setAddress`.
     subscript(slot: Int) -> MemberRecord {
         _read {
             guard let record = records[slot] else { preconditionFailure("slot \(slot) is empty") }
             yield record
+        }
+        _modify {
+            // The slot is emptied first, so that the record changes in place and is not copied.
+            guard var record = records[slot].take() else { preconditionFailure("slot \(slot) is empty") }
+            defer { records[slot] = record }
+            yield &record
         }
     }
 
@@ -139,19 +145,10 @@ struct MemberTable: Sendable {
     /// The confirmed, living member at `address`.
     func livingSlot(at address: PeerAddress) -> Int? { slotByLivingAddress[address] }
 
-    /// Changes a member in place. For its list use `move`, for its address `setAddress`.
-    mutating func update(_ slot: Int, _ change: (inout MemberRecord) -> Void) {
-        guard var record = records[slot] else { return }
-        // The slot is emptied first, so that the record changes in place and is not copied.
-        records[slot] = nil
-        change(&record)
-        records[slot] = record
-    }
-
     /// Marks every unconfirmed member so that its join is broadcast when it is confirmed.
     mutating func markUnconfirmedAsNews() {
         for list in [List.vouched, .plain, .checking] {
-            for slot in self[list] where !self[slot].isNews { update(slot) { $0.isNews = true } }
+            for slot in self[list] where !self[slot].isNews { self[slot].isNews = true }
         }
     }
 
@@ -182,7 +179,7 @@ struct MemberTable: Sendable {
         let record = self[slot]
         guard record.address != address else { return }
         if record.list == .live { forgetAddress(of: slot) }
-        update(slot) { $0.address = address }
+        self[slot].address = address
         if record.list == .live { slotByLivingAddress[address] = slot }
     }
 
@@ -237,16 +234,14 @@ struct MemberTable: Sendable {
 
     private mutating func shuffleLive(using generator: inout SeededGenerator) {
         lists[List.live.rawValue].shuffle(using: &generator)
-        for index in 0..<liveCount { setPlace(lists[List.live.rawValue][index], index) }
+        for index in 0..<liveCount { self[lists[List.live.rawValue][index]].place = index }
     }
 
     private mutating func enter(_ slot: Int, _ list: List, using generator: inout SeededGenerator) {
         let place = lists[list.rawValue].count
         lists[list.rawValue].append(slot)
-        update(slot) { record in
-            record.list = list
-            record.place = place
-        }
+        self[slot].list = list
+        self[slot].place = place
         guard list == .live else { return }
         slotByLivingAddress[self[slot].address] = slot
         // The new member gets a random place among those not yet probed in this round (SWIM §4.3).
@@ -269,7 +264,7 @@ struct MemberTable: Sendable {
         let last = lists[record.list.rawValue].removeLast()
         if last != slot {
             lists[record.list.rawValue][place] = last
-            setPlace(last, place)
+            self[last].place = place
         }
     }
 
@@ -281,9 +276,7 @@ struct MemberTable: Sendable {
     private mutating func swapLive(_ first: Int, _ second: Int) {
         guard first != second else { return }
         lists[List.live.rawValue].swapAt(first, second)
-        setPlace(lists[List.live.rawValue][first], first)
-        setPlace(lists[List.live.rawValue][second], second)
+        self[lists[List.live.rawValue][first]].place = first
+        self[lists[List.live.rawValue][second]].place = second
     }
-
-    private mutating func setPlace(_ slot: Int, _ place: Int) { update(slot) { $0.place = place } }
 }

@@ -8,7 +8,7 @@ extension MemberlistCodec {
         case .indirectPing(let body): return encode(body)
         case .ack(let body):
             return map(.ack, [("Payload", { $0.write(body.payload) }), ("SeqNo", { $0.write(body.sequence) })])
-        case .nack(let body): return map(.nack, [("SeqNo", { $0.write(body.sequence) })])
+        case .nack(let sequence): return map(.nack, [("SeqNo", { $0.write(sequence) })])
         case .suspect(let body): return encode(body, as: .suspect)
         case .dead(let body): return encode(body, as: .dead)
         case .alive(let body):

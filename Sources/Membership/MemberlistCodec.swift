@@ -49,7 +49,7 @@ package enum MemberlistCodec {
         case (.ping, _): return .ping(try ping(&reader))
         case (.indirectPing, false): return .indirectPing(try indirectPing(&reader))
         case (.ack, _): return .ack(try ack(&reader))
-        case (.nack, false): return .nack(NackBody(sequence: try ack(&reader).sequence))
+        case (.nack, false): return .nack(sequence: try ack(&reader).sequence)
         case (.suspect, false): return .suspect(try accusation(&reader))
         case (.dead, false): return .dead(try accusation(&reader))
         case (.alive, false): return .alive(try alive(&reader, nameKey: "Node").member)

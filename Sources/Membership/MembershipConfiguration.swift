@@ -132,7 +132,8 @@ package struct MembershipConfiguration: Hashable, Sendable {
         require(leftRetention > .zero, "left_retention", "must be above 0")
         require((1...65_536).contains(maxRelays), "max_relays", "must be 1 to 65536")
         require((0...1_024).contains(leaveFanOut), "leave_fan_out", "must be 0 to 1024")
-        return faults + joining.validate()
+        joining.validate(require)
+        return faults
     }
 
     /// One invalid setting.
@@ -141,12 +142,6 @@ package struct MembershipConfiguration: Hashable, Sendable {
         package var key: String
         /// The rule that the setting breaks, such as `must be above 0`.
         package var reason: String
-
-        /// Creates a fault from its two parts.
-        package init(key: String, reason: String) {
-            self.key = key
-            self.reason = reason
-        }
 
         /// The form `key: reason`.
         package var description: String { "\(key): \(reason)" }
@@ -210,11 +205,7 @@ package struct JoinConfiguration: Hashable, Sendable {
     /// Time between the beginnings of two tries after the start.
     var retryDistance: Duration { .seconds(1) / maxRetriesPerSecond }
 
-    func validate() -> [MembershipConfiguration.Fault] {
-        var faults: [MembershipConfiguration.Fault] = []
-        func require(_ holds: Bool, _ key: String, _ reason: String) {
-            if !holds { faults.append(.init(key: key, reason: reason)) }
-        }
+    fileprivate func validate(_ require: (_ holds: Bool, _ key: String, _ reason: String) -> Void) {
         require(joinTimeout >= .zero, "join_timeout", "must not be negative")
         require(refusalPeriod >= .zero, "refusal_period", "must not be negative")
         require(hearsayPeriod >= .zero, "hearsay_period", "must not be negative")
@@ -232,6 +223,5 @@ package struct JoinConfiguration: Hashable, Sendable {
         require((1...4_096).contains(maxSeeds), "max_seeds", "must be 1 to 4096")
         require((1...256).contains(maxAddressesPerSeed), "max_addresses_per_seed", "must be 1 to 256")
         require((1...256).contains(maxAttemptsAtOnce), "max_attempts_at_once", "must be 1 to 256")
-        return faults
     }
 }

@@ -47,7 +47,7 @@ extension MembershipEngine {
 
     mutating func confirmationFailed(_ name: String) {
         guard let slot = table.slot(named: name), table[slot].list == .checking else { return }
-        table.update(slot) { $0.unansweredPings += 1 }
+        table[slot].unansweredPings += 1
         if table[slot].unansweredPings >= configuration.confirmationAttempts {
             if table[slot].hasDialled { emit(.joinerUnreached(table[slot].member)) }
             forget(slot)
@@ -63,12 +63,10 @@ extension MembershipEngine {
     mutating func confirm(_ slot: Int) {
         guard !table[slot].isConfirmed else { return }
         let now = clock.time
-        table.update(slot) { record in
-            record.isConfirmed = true
-            record.lastSeen = now
-            record.statusChangedAt = now
-            record.cameAt = now
-        }
+        table[slot].isConfirmed = true
+        table[slot].lastSeen = now
+        table[slot].statusChangedAt = now
+        table[slot].cameAt = now
         table.move(slot, to: .live, using: &generator)
         if uses(.joinRush) { rush.noteJoin(knownCount: table.count, liveCount: table.liveCount, at: now) }
         noteCluster(of: slot)
@@ -95,8 +93,7 @@ extension MembershipEngine {
             if table[other].address == new.address || !table[other].status.isLiving {
                 forget(other)
             } else {
-                let now = clock.time
-                table.update(other) { $0.replacedAt = now }
+                table[other].replacedAt = clock.time
             }
         }
     }
@@ -127,7 +124,7 @@ extension MembershipEngine {
     /// Removes a member from the table.
     mutating func forget(_ slot: Int) {
         let record = table.remove(slot)
-        suspicions.end(record.name)
+        suspicions[record.name] = nil
         vivaldi.forget(record.name)
         if record.isConfirmed { joiner.memberSettled(record.name) }
         emit(.memberForgotten(record.member))

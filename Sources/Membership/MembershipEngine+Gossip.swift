@@ -14,7 +14,7 @@ extension MembershipEngine {
         case .ack(let body):
             measure(body, from: peer)
             receiveAck(body.sequence)
-        case .nack(let body): prober.nacked(body.sequence)
+        case .nack(let sequence): prober.nacked(sequence)
         case .suspect(let body): applySuspect(body, from: peer)
         case .dead(let body): applyDead(body, from: peer)
         case .alive(let body) where isLost(body.address, toldBy: peer): stats.ignoredMessages += 1
@@ -130,27 +130,23 @@ extension MembershipEngine {
 
     private mutating func store(_ alive: AliveBody, _ versions: ProtocolVersions, in slot: Int) {
         table.setAddress(slot, alive.address)
-        table.update(slot) { record in
-            record.incarnation = alive.incarnation
-            record.versions = versions
-            record.meta = alive.meta
-            record.isMapped = alive.isMapped
-            record.isNews = true
-        }
+        table[slot].incarnation = alive.incarnation
+        table[slot].versions = versions
+        table[slot].meta = alive.meta
+        table[slot].isMapped = alive.isMapped
+        table[slot].isNews = true
     }
 
     /// Called when a confirmed member has shown that it lives. Ends its suspicion, lists it as alive and broadcasts the
     /// news.
     private mutating func announceAlive(_ slot: Int, before: MemberRecord) {
-        suspicions.end(before.name)
+        suspicions[before.name] = nil
         let now = clock.time
         // A suspect was only silent. Any other member that raises its incarnation was gone or has restarted.
-        if before.status != .suspect { table.update(slot) { $0.cameAt = now } }
+        if before.status != .suspect { table[slot].cameAt = now }
         if before.status != .alive {
-            table.update(slot) { record in
-                record.status = .alive
-                record.statusChangedAt = now
-            }
+            table[slot].status = .alive
+            table[slot].statusChangedAt = now
             table.move(slot, to: .live, using: &generator)
         }
         let member = table[slot].member
@@ -176,19 +172,17 @@ extension MembershipEngine {
             passRefutationOn(body, to: peer)
             return
         }
-        if suspicions.deadline(of: body.node) != nil {
+        if suspicions[body.node] != nil {
             confirmSuspicion(body)
             return
         }
         guard table[slot].status == .alive else { return }
         let now = clock.time
-        table.update(slot) { record in
-            record.incarnation = body.incarnation
-            record.status = .suspect
-            record.statusChangedAt = now
-        }
+        table[slot].incarnation = body.incarnation
+        table[slot].status = .suspect
+        table[slot].statusChangedAt = now
         let suspicion = newSuspicion(of: table[slot], by: body.from)
-        suspicions.begin(suspicion, of: body.node)
+        suspicions[body.node] = suspicion
         stats.suspicions += 1
         clock.add(.suspicion(body.node), at: suspicion.deadline)
         emit(.memberSuspected(table[slot].member, by: body.from))
@@ -224,11 +218,11 @@ extension MembershipEngine {
     /// Adjusts all suspicions after the number of members that can confirm them has fallen.
     private mutating func reviewSuspicions() {
         let suspectCount = suspicions.count
-        for name in suspicions.names {
+        for name in suspicions.keys.sorted() {
             guard let slot = table.slot(named: name) else { continue }
             let needed = neededConfirmations(
                 suspectCount: suspectCount, newcomerCount: newcomerCount(after: table[slot]))
-            guard let deadline = suspicions.lower(name, toNeeded: needed) else { continue }
+            guard let deadline = suspicions[name]?.lower(toNeeded: needed) else { continue }
             clock.add(.suspicion(name), at: deadline)
         }
     }
@@ -240,8 +234,7 @@ extension MembershipEngine {
             member.address.host == peer.host, let slot = table.slot(named: member.node),
             table[slot].member.address == member.address
         else { return }
-        let now = clock.time
-        table.update(slot) { $0.cameAt = now }
+        table[slot].cameAt = clock.time
         reviewSuspicions()
     }
 
@@ -263,17 +256,16 @@ extension MembershipEngine {
         let isMember =
             body.from == local.name
             || table.slot(named: body.from).map { table[$0].isConfirmed } ?? false
-        guard isMember, let deadline = suspicions.confirm(body.node, by: body.from) else { return }
+        guard isMember, let deadline = suspicions[body.node]?.confirm(by: body.from) else { return }
         clock.add(.suspicion(body.node), at: deadline)
         perform(.broadcast(.suspect(body), about: body.node))
     }
 
     mutating func suspicionEnded(_ name: String) {
-        guard !isLeaving, let deadline = suspicions.deadline(of: name), deadline <= clock.time,
+        guard !isLeaving, let deadline = suspicions[name]?.deadline, deadline <= clock.time,
             let slot = table.slot(named: name)
         else { return }
-        applyDead(
-            AccusationBody(incarnation: table[slot].incarnation, node: name, from: local.name), from: nil)
+        applyDead(accusation(of: table[slot]), from: nil)
     }
 
     mutating func applyDead(_ body: AccusationBody, from peer: PeerAddress?, source: Source = .anyone) {
@@ -287,16 +279,14 @@ extension MembershipEngine {
             return
         }
         guard let slot = accused(body) else { return }
-        suspicions.end(body.node)
+        suspicions[body.node] = nil
         let before = table[slot].status
         guard before.isLiving else { return }
         let hasLeft = body.from == body.node || serf.intents.isLeaving(table[slot], at: clock.time)
         let now = clock.time
-        table.update(slot) { record in
-            record.incarnation = body.incarnation
-            record.status = hasLeft ? .left : .failed
-            record.statusChangedAt = now
-        }
+        table[slot].incarnation = body.incarnation
+        table[slot].status = hasLeft ? .left : .failed
+        table[slot].statusChangedAt = now
         table.move(slot, to: .retired, using: &generator)
         let member = table[slot].member
         if hasLeft {

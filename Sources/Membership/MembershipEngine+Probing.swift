@@ -17,7 +17,7 @@ extension MembershipEngine {
     /// `duration` stretched by local health. Small clusters do not stretch it: several crashes at once would look like
     /// a fault of this node, and would be detected too late.
     private func stretched(_ duration: Duration) -> Duration {
-        table.liveCount <= table.fixedOrderLimit ? duration : prober.stretched(duration)
+        table.liveCount <= table.fixedOrderLimit ? duration : health.scale(duration)
     }
 
     mutating func probeTick() {
@@ -86,7 +86,7 @@ extension MembershipEngine {
         applySuspect(accusation(of: table[slot]), from: nil)
     }
 
-    private func accusation(of record: MemberRecord) -> AccusationBody {
+    func accusation(of record: MemberRecord) -> AccusationBody {
         AccusationBody(incarnation: record.incarnation, node: record.name, from: local.name)
     }
 
@@ -178,11 +178,10 @@ extension MembershipEngine {
         case .confirming: confirm(slot)
         case .direct, .indirect: changeHealth(by: -1)
         }
-        let now = clock.time
-        table.update(slot) { $0.lastSeen = now }
+        table[slot].lastSeen = clock.time
         if let replacedAt = table[slot].replacedAt, probe.began > replacedAt {
             // The node's other name lives too, so its database was copied.
-            table.update(slot) { $0.replacedAt = nil }
+            table[slot].replacedAt = nil
             emit(.memberUpdated(table[slot].member))
         }
     }
@@ -220,10 +219,12 @@ extension MembershipEngine {
 
     mutating func relayEnded(_ sequence: UInt32) {
         guard let relay = prober.endRelay(sequence), relay.wantsNack else { return }
-        perform(.send(.nack(NackBody(sequence: relay.sequence)), to: relay.asker))
+        perform(.send(.nack(sequence: relay.sequence), to: relay.asker))
     }
 
     mutating func changeHealth(by delta: Int) {
-        if let score = prober.changeHealth(by: delta) { emit(.localHealthChanged(score)) }
+        let before = health.score
+        health.apply(delta)
+        if health.score != before { emit(.localHealthChanged(health.score)) }
     }
 }

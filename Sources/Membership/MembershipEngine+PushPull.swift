@@ -118,7 +118,8 @@ extension MembershipEngine {
     ) -> [Effect] {
         enter(now)
         own.answered(peer, isCopy: false)
-        reportAttempt(outcome, peer)
+        joiner.report(outcome, from: peer, at: clock.time, using: &generator)
+        takeStartDecision()
         return takeEffects()
     }
 
@@ -190,9 +191,7 @@ extension MembershipEngine {
             // Another cluster's node answered at a member's address, so the member is gone. This counts only for an
             // address that this node dialled: what a stranger says of its own address proves nothing.
             if weDialled, let slot = table.livingSlot(at: peer) {
-                applyDead(
-                    AccusationBody(
-                        incarnation: table[slot].incarnation, node: table[slot].name, from: local.name), from: nil)
+                applyDead(accusation(of: table[slot]), from: nil)
             }
         }
     }
@@ -252,12 +251,11 @@ extension MembershipEngine {
         case .alive:
             applyAlive(member, from: listener, source: source, isNews: isNews)
             if isSender, !weDialled, let slot = table.slot(named: member.node) {
-                table.update(slot) { $0.hasDialled = true }
+                table[slot].hasDialled = true
             }
             // The member answered this node's dial, which is the best proof.
             if weDialled, let slot = table.slot(named: member.node), table[slot].address == peer {
-                let now = clock.time
-                table.update(slot) { $0.lastSeen = now }
+                table[slot].lastSeen = clock.time
                 confirm(slot)
             }
         case .left:
@@ -322,11 +320,6 @@ extension MembershipEngine {
         } else if joiner.takeWaitNotice() {
             emit(.startWaits)
         }
-    }
-
-    private mutating func reportAttempt(_ outcome: SeedJoiner.Outcome, _ peer: PeerAddress) {
-        joiner.report(outcome, from: peer, at: clock.time, using: &generator)
-        takeStartDecision()
     }
 
     private mutating func perform(_ steps: [SeedJoiner.Step]) {

@@ -109,7 +109,7 @@ extension MembershipEngine {
         guard !isLeaving else { return takeEffects() }
         own.leave(at: clock.time)
         prober.endAllProbes()
-        suspicions.endAll()
+        suspicions = [:]
         if serf.isInUse, !isHeldBack {
             announce(.leave)
             serf.delaysFarewell = true

@@ -93,7 +93,7 @@ extension MembershipEngine {
     package var clusterSize: Int { table.liveCount + 1 }
 
     /// Lifeguard's local health score; 0 is healthy.
-    package var localHealth: Int { prober.healthScore }
+    package var localHealth: Int { health.score }
 
     /// Fill level of everything that other nodes can fill.
     package var occupancy: [Occupancy] {

@@ -46,7 +46,7 @@ package struct MembershipEngine: Sendable {
     }
 
     /// The source of a statement about a member, from the least to the most trusted.
-    enum Source: Int, Comparable {
+    enum Source: Comparable {
         /// Any other peer.
         case anyone
         /// A datagram from a living member's address, or a caller's list where it speaks of the caller's own host.
@@ -55,8 +55,6 @@ package struct MembershipEngine: Sendable {
         case dialled
         /// What a peer that this node dialled says about itself.
         case itself
-
-        static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
     }
 
     /// Highest incarnation that is believed. Accusations must be below it, so that there is always room for the
@@ -90,11 +88,15 @@ package struct MembershipEngine: Sendable {
     var lane: ConfirmationLane
     var rush: JoinRush
     var prober: Prober
-    var suspicions = Suspicions()
+    var health: LocalHealth
+    /// The running suspicions, by name. Go through them sorted, so that timers are always added in the same order.
+    var suspicions: [String: Suspicion] = [:]
     var joiner: SeedJoiner
     var serf: SerfLayer
     var vivaldi: Vivaldi
-    private var outbox = Outbox()
+    /// The effects of the present input.
+    private var effects: [Effect] = []
+    private var answers = RateWindow(every: .seconds(1))
 
     /// Creates a node that knows no other member. `configuration` must pass `validate()`. All randomness follows from
     /// `seed`. In production it should be unpredictable, since ping numbers come from it.
@@ -114,7 +116,8 @@ package struct MembershipEngine: Sendable {
         table = MemberTable(fixedOrderLimit: Self.smallClusterLimit(configuration))
         lane = ConfirmationLane(configuration)
         rush = JoinRush(at: now)
-        prober = Prober(sequences: sequences, healthLimit: configuration.localHealthLimit)
+        prober = Prober(sequences: sequences)
+        health = LocalHealth(limit: configuration.localHealthLimit)
         joiner = SeedJoiner(configuration: configuration.joining, local: local)
         serf = SerfLayer(isInUse: local.tags.usesSerf)
         vivaldi = Vivaldi(seed: local.nodeID.rawValue)
@@ -177,7 +180,9 @@ package struct MembershipEngine: Sendable {
             case .suspicion: false
             }
         }
-        for (name, deadline) in suspicions.deadlines { clock.add(.suspicion(name), at: deadline) }
+        for (name, suspicion) in suspicions.sorted(by: { $0.key < $1.key }) {
+            clock.add(.suspicion(name), at: suspicion.deadline)
+        }
     }
 
     /// Above this number the obsolete timers are removed.
@@ -193,19 +198,20 @@ package struct MembershipEngine: Sendable {
         emit(.pauseNoticed(lateness))
     }
 
-    mutating func perform(_ effect: Effect) { outbox.add(effect) }
+    mutating func perform(_ effect: Effect) { effects.append(effect) }
 
-    mutating func emit(_ event: MembershipEvent) { outbox.add(.emit(event)) }
+    mutating func emit(_ event: MembershipEvent) { effects.append(.emit(event)) }
 
     /// Sends a correction to a peer with an outdated view, at most `maxAnswersPerSecond`.
     mutating func answer(_ message: MembershipMessage, to peer: PeerAddress) {
-        outbox.answer(message, to: peer, at: clock.time)
+        if answers.take(of: Self.maxAnswersPerSecond, at: clock.time) { perform(.send(message, to: peer)) }
     }
 
     /// Every input ends with this call.
     mutating func takeEffects() -> [Effect] {
         // An answered probe must not wake the node again: waking is most of the cost of an idle node.
         while case .probeStage(let sequence)? = clock.firstTimer, !prober.isAwaited(sequence) { clock.removeFirst() }
-        return outbox.takeAll()
+        defer { effects = [] }
+        return effects
     }
 }

@@ -5,7 +5,9 @@ package enum MembershipMessage: Hashable, Sendable {
     case ping(PingBody)
     case indirectPing(IndirectPingBody)
     case ack(AckBody)
-    case nack(NackBody)
+    /// A helper reports that the target of this indirect ping did not answer. This also shows that the helper can be
+    /// reached.
+    case nack(sequence: UInt32)
     case suspect(AccusationBody)
     case alive(AliveBody)
     case dead(AccusationBody)
@@ -25,15 +27,7 @@ package struct PingBody: Hashable, Sendable {
     /// The address for the ack; `nil` for the address that the ping came from.
     package var source: PeerAddress?
     /// The sender's name; may be empty.
-    package var sourceNode: String
-
-    /// Creates a ping.
-    package init(sequence: UInt32, node: String, source: PeerAddress? = nil, sourceNode: String = "") {
-        self.sequence = sequence
-        self.node = node
-        self.source = source
-        self.sourceNode = sourceNode
-    }
+    package var sourceNode = ""
 }
 
 /// Asks a helper to ping `target`: the indirect probe of SWIM §3.1.
@@ -45,24 +39,11 @@ package struct IndirectPingBody: Hashable, Sendable {
     /// The target's name.
     package var node: String
     /// Whether the asker wants a nack if the target does not answer (Lifeguard §4).
-    package var wantsNack: Bool
+    package var wantsNack = true
     /// The address for the answer; `nil` for the address that the request came from.
     package var source: PeerAddress?
     /// The asker's name; may be empty.
-    package var sourceNode: String
-
-    /// Creates a request.
-    package init(
-        sequence: UInt32, target: PeerAddress, node: String, wantsNack: Bool = true, source: PeerAddress? = nil,
-        sourceNode: String = ""
-    ) {
-        self.sequence = sequence
-        self.target = target
-        self.node = node
-        self.wantsNack = wantsNack
-        self.source = source
-        self.sourceNode = sourceNode
-    }
+    package var sourceNode = ""
 }
 
 /// The answer to a ping, direct or passed on by a helper.
@@ -71,21 +52,6 @@ package struct AckBody: Hashable, Sendable {
     package var sequence: UInt32
     /// `Coordinate.payload`; `nil` unless a member uses Serf.
     package var payload: [UInt8]?
-
-    /// Creates an ack.
-    package init(sequence: UInt32, payload: [UInt8]? = nil) {
-        self.sequence = sequence
-        self.payload = payload
-    }
-}
-
-/// A helper reports that the target did not answer it. This also shows that the helper can be reached.
-package struct NackBody: Hashable, Sendable {
-    /// The sequence number of the indirect ping.
-    package var sequence: UInt32
-
-    /// Creates a nack.
-    package init(sequence: UInt32) { self.sequence = sequence }
 }
 
 /// The node `from` says that `node` does not answer or has failed. If both are the same node, it says farewell.
@@ -96,13 +62,6 @@ package struct AccusationBody: Hashable, Sendable {
     package var node: String
     /// The name of the accuser.
     package var from: String
-
-    /// Creates an accusation.
-    package init(incarnation: UInt32, node: String, from: String) {
-        self.incarnation = incarnation
-        self.node = node
-        self.from = from
-    }
 }
 
 /// A member's description of itself.
@@ -116,22 +75,10 @@ package struct AliveBody: Hashable, Sendable {
     /// The encoded tags (`MemberTags`); a foreign node may send any bytes.
     package var meta: [UInt8]?
     /// The version bytes of the wire, which `ProtocolVersions` reads.
-    package var versions: [UInt8]
+    package var versions = ProtocolVersions.current.bytes
     /// Whether an IPv4 address has 16 bytes on the wire, as that of an agent which listens on all interfaces. The form
     /// must stay: agents compare addresses by their bytes.
     var isMapped = false
-
-    /// Creates a description.
-    package init(
-        incarnation: UInt32, node: String, address: PeerAddress, meta: [UInt8]?,
-        versions: [UInt8] = ProtocolVersions.current.bytes
-    ) {
-        self.incarnation = incarnation
-        self.node = node
-        self.address = address
-        self.meta = meta
-        self.versions = versions
-    }
 }
 
 /// One side's whole member list, sent on a stream.
@@ -141,19 +88,9 @@ package struct PushPull: Hashable, Sendable {
     /// The members. This program lists itself first.
     package var nodes: [PushPullNode]
     /// An encoded `SerfState`; empty unless a member has used Serf.
-    package var userState: [UInt8]
+    package var userState: [UInt8] = []
     /// In an answer: the host that the request came from. It shows the requester how others see it.
     package var seenHost: PeerAddress.Host?
-
-    /// Creates a member list.
-    package init(
-        isJoin: Bool, nodes: [PushPullNode], userState: [UInt8] = [], seenHost: PeerAddress.Host? = nil
-    ) {
-        self.isJoin = isJoin
-        self.nodes = nodes
-        self.userState = userState
-        self.seenHost = seenHost
-    }
 }
 
 /// One member in a push/pull.
@@ -170,10 +107,4 @@ package struct PushPullNode: Hashable, Sendable {
     package var member: AliveBody
     /// The member's state in the sender's view.
     package var state: State
-
-    /// Creates an entry.
-    package init(member: AliveBody, state: State) {
-        self.member = member
-        self.state = state
-    }
 }

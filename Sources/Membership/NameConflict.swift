@@ -8,12 +8,6 @@ package struct NameConflict: Hashable, Sendable {
         package var nodeID: NodeID?
         /// The node's address.
         package var address: PeerAddress
-
-        /// Creates a party from its parts.
-        package init(nodeID: NodeID?, address: PeerAddress) {
-            self.nodeID = nodeID
-            self.address = address
-        }
     }
 
     /// The name that both nodes use.
@@ -24,12 +18,4 @@ package struct NameConflict: Hashable, Sendable {
     package var claimant: Party
     /// Whether the name is this node's own.
     package var isOwnName: Bool
-
-    /// Creates a conflict from its parts.
-    package init(name: String, holder: Party, claimant: Party, isOwnName: Bool) {
-        self.name = name
-        self.holder = holder
-        self.claimant = claimant
-        self.isOwnName = isOwnName
-    }
 }

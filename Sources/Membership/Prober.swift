@@ -1,7 +1,6 @@
 internal import Transport
 
-/// The pings whose answers this node awaits: its own probes, and indirect pings for other nodes. Also the local health
-/// score, which the results of probes change.
+/// The pings whose answers this node awaits: its own probes, and indirect pings for other nodes.
 struct Prober: Sendable {
     /// What the answer is for.
     private enum Purpose: Sendable {
@@ -17,15 +16,11 @@ struct Prober: Sendable {
     private var pings: [UInt32: Purpose] = [:]
     /// How many of `pings` are for other nodes.
     private(set) var relayCount = 0
-    private var health: LocalHealth
     private var askingBack = RateWindow(every: askingBackInterval)
     /// The addresses of the latest members that an operator has evicted, or forced to leave.
     private(set) var evicted: [PeerAddress] = []
 
-    init(sequences: SequenceNumbers, healthLimit: Int) {
-        self.sequences = sequences
-        health = LocalHealth(limit: healthLimit)
-    }
+    init(sequences: SequenceNumbers) { self.sequences = sequences }
 
     var pingCount: Int { pings.count }
     var probeCount: Int { pings.count - relayCount }
@@ -103,21 +98,6 @@ struct Prober: Sendable {
 
     /// A node at this address has answered a dial, so the two know of each other again.
     mutating func noteDialled(_ peer: PeerAddress) { evicted.removeAll { $0 == peer } }
-
-    // MARK: - Local health
-
-    /// Lifeguard's local health score; 0 is healthy.
-    var healthScore: Int { health.score }
-
-    /// Returns the new score if it changed.
-    mutating func changeHealth(by delta: Int) -> Int? {
-        let before = health.score
-        health.apply(delta)
-        return health.score == before ? nil : health.score
-    }
-
-    /// `duration` times the local health score plus one.
-    func stretched(_ duration: Duration) -> Duration { health.scale(duration) }
 }
 
 /// One probe under way, identified by the sequence number of its ping.

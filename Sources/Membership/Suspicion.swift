@@ -6,7 +6,7 @@ struct Suspicion: Sendable {
     private let startedAt: EngineInstant
     private let minimum, maximum: Duration
     /// Number of confirmations that bring the suspicion to its minimum.
-    private(set) var needed: Int
+    private var needed: Int
     /// The first accuser and the members that confirmed, at most `needed` of them.
     private var accusers: [String]
     /// When the suspect is declared failed.
@@ -22,18 +22,21 @@ struct Suspicion: Sendable {
         refreshDeadline()
     }
 
-    /// Counts `accuser`. Returns `false` if it has accused before, or if enough members have.
-    mutating func confirm(by accuser: String) -> Bool {
-        guard accusers.count <= needed, !accusers.contains(accuser) else { return false }
+    /// Counts `accuser`. Returns the new deadline; `nil` if it has accused before, or if enough members have.
+    mutating func confirm(by accuser: String) -> EngineInstant? {
+        guard accusers.count <= needed, !accusers.contains(accuser) else { return nil }
         accusers.append(accuser)
         refreshDeadline()
-        return true
+        return deadline
     }
 
-    /// Lowers `needed`, because fewer members are left that could confirm.
-    mutating func lower(toNeeded fewer: Int) {
-        needed = min(needed, fewer)
+    /// Lowers `needed`, because fewer members are left that could confirm. Returns the new deadline; `nil` if the
+    /// number was not higher.
+    mutating func lower(toNeeded fewer: Int) -> EngineInstant? {
+        guard fewer < needed else { return nil }
+        needed = fewer
         refreshDeadline()
+        return deadline
     }
 
     private mutating func refreshDeadline() {

@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import Testing
 import Transport
 

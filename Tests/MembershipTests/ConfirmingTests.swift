@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import Testing
 import Transport
 
@@ -93,7 +93,7 @@ struct ConfirmingTests {
         // The helpers answer, and say that "d" does not.
         func respond(_ effect: Effect, _ engine: inout MembershipEngine, _ now: EngineInstant) -> [Effect] {
             if case .send(.indirectPing(let request), let peer) = effect {
-                return engine.receive(.nack(NackBody(sequence: request.sequence)), from: peer, at: now)
+                return engine.receive(.nack(sequence: request.sequence), from: peer, at: now)
             }
             return effect.pingTarget?.hasPrefix("invented") == true ? [] : answer(effect, &engine, now)
         }

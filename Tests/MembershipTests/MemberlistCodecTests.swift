@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import TestSupport
 import Testing
 import Transport
@@ -178,7 +178,7 @@ struct MemberlistCodecTests {
         #expect(try MemberlistCodec.decode([0, 0x80]) == .ping(PingBody(sequence: 0, node: "")))
         // The development version of memberlist writes integers above 127 as signed. Text is also accepted as bin.
         let bytes: [UInt8] = [11, 0x81, 0xc4, 5] + Array("SeqNo".utf8) + [0xd1, 0x02, 0x4e]
-        #expect(try MemberlistCodec.decode(bytes) == .nack(NackBody(sequence: 590)))
+        #expect(try MemberlistCodec.decode(bytes) == .nack(sequence: 590))
     }
 
     @Test("A negative or too large number, a wrong address length and text that is not UTF-8 are refused")

@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import Testing
 import Transport
 
@@ -47,7 +47,7 @@ struct ProbingTests {
 
         _ = engine.receive(.indirectPing(request), from: address(50), at: milliseconds(2))
         let trace = engine.run(to: milliseconds(202), respond: answering())
-        let nacks = trace.filter { $0.effect == .send(.nack(NackBody(sequence: 77)), to: address(of: "b")) }
+        let nacks = trace.filter { $0.effect == .send(.nack(sequence: 77), to: address(of: "b")) }
         #expect(nacks.map(\.at) == [milliseconds(202)])
     }
 
@@ -106,7 +106,7 @@ struct ProbingTests {
                 switch rescue {
                 case "ack": return engine.receive(.ack(AckBody(sequence: ping.sequence)), from: address(77), at: now)
                 case "stream": return engine.streamPingAnswered(sequence: ping.sequence, at: now)
-                default: return engine.receive(.nack(NackBody(sequence: ping.sequence)), from: address(77), at: now)
+                default: return engine.receive(.nack(sequence: ping.sequence), from: address(77), at: now)
                 }
             }
             _ = engine.run(to: milliseconds(1_100))
@@ -118,7 +118,7 @@ struct ProbingTests {
     func unknownNumbers() {
         var engine = MembershipEngine.joined(["b"])
         #expect(engine.receive(.ack(AckBody(sequence: 1)), from: address(of: "b"), at: .zero).isEmpty)
-        #expect(engine.receive(.nack(NackBody(sequence: 1)), from: address(of: "b"), at: .zero).isEmpty)
+        #expect(engine.receive(.nack(sequence: 1), from: address(of: "b"), at: .zero).isEmpty)
         #expect(engine.streamPingAnswered(sequence: 1, at: .zero).isEmpty)
     }
 
@@ -130,7 +130,7 @@ struct ProbingTests {
             case .send(.ping(let ping), let peer) where ping.node != "d":
                 engine.receive(.ack(AckBody(sequence: ping.sequence)), from: peer, at: now)
             case .send(.indirectPing(let request), let peer):
-                engine.receive(.nack(NackBody(sequence: request.sequence)), from: peer, at: now)
+                engine.receive(.nack(sequence: request.sequence), from: peer, at: now)
             default: []
             }
         }

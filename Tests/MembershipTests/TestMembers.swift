@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import Transport
 
 typealias Effect = MembershipEngine.Effect

@@ -1,5 +1,5 @@
 import Foundation
-import Membership
+@testable import Membership
 import Testing
 import Transport
 
@@ -79,7 +79,7 @@ struct Vector: CustomTestStringConvertible, @unchecked Sendable {
         case 4: return alive(body, name: name).map { .alive($0) }
         case 5: return .dead(accusation)
         case 8: return bytes(expect["payload"]).map { .user($0) }
-        case 11: return .nack(NackBody(sequence: sequence))
+        case 11: return .nack(sequence: sequence)
         case 13: return .error(body["Error"] as? String ?? "")
         default: return nil
         }

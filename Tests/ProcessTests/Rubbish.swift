@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import Transport
 
 /// Makes random bytes, mutated messages, and valid messages that are forged.

@@ -47,8 +47,8 @@ extension MembershipEngine {
         if slot != nil || intent.time >= serf.joinedAt?.member ?? 0 { joiner.memberSettled(intent.node) }
         guard let slot else { return true }
         if table[slot].status == .failed {
-            let now = clock.time
-            table.update(slot) { ($0.status, $0.statusChangedAt) = (.left, now) }
+            table[slot].status = .left
+            table[slot].statusChangedAt = clock.time
             prober.noteEvicted([table[slot].address])
             emit(.memberLeft(table[slot].member))
         }

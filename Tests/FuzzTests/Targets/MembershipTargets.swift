@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import Transport
 
 extension FuzzTarget {
@@ -110,7 +110,7 @@ extension RandomValues {
                     sequence: number(), target: address(), node: name(), wantsNack: bool(), source: maybe(address()),
                     sourceNode: name()))
         case 2: .ack(AckBody(sequence: number(), payload: maybe(bytes(upTo: 40))))
-        case 3: .nack(NackBody(sequence: number()))
+        case 3: .nack(sequence: number())
         case 4: .suspect(accusation())
         case 5: .alive(member())
         case 6: .dead(accusation())
