@@ -21,21 +21,11 @@ struct BareStream: Sendable {
     static let encryptionNotConfigured = "Remote state is encrypted and encryption is not configured"
     static let remoteNotEncrypted = "Encryption is configured but remote state is not encrypted"
 
-    /// Decompresses messages, and adds up their sizes for the limit of the connection.
-    private struct Expansion {
-        let shared: ForeignStreams
-        var totalBytes = 0
-
-        mutating func expand(_ codes: ArraySlice<UInt8>) throws(ExchangeError) -> [UInt8] {
-            let message = try shared.expand(codes, after: totalBytes)
-            totalBytes += message.count
-            return message
-        }
-    }
-
     private let isDialler: Bool
     private let end: StreamFraming.Finder
-    private var expansion: Expansion
+    private let shared: ForeignStreams
+    /// The size of all decompressed messages, for the limit of the connection.
+    private var expandedBytes = 0
     private var buffer: [UInt8] = []
     private var position = 0
     private var isFirst = true
@@ -48,7 +38,7 @@ struct BareStream: Sendable {
     init(isDialler: Bool, shared: ForeignStreams, end: @escaping StreamFraming.Finder) {
         self.isDialler = isDialler
         self.end = end
-        expansion = Expansion(shared: shared)
+        self.shared = shared
     }
 
     /// memberlist's answer to a stream that it refuses: 0d, map {Error: text}.
@@ -90,9 +80,9 @@ struct BareStream: Sendable {
         if isOver { return [] }
         let outputs = look()
         if isOver { return outputs }
-        guard rest.isEmpty, !isReset else { return outputs + fail(.closed) }
+        guard rest.isEmpty, !isReset else { return outputs + [failed(.closed)] }
         // Without a handshake, only the first answer shows which protocol the other side speaks.
-        if isDialler, isFirst { return outputs + fail(.otherTransport) }
+        if isDialler, isFirst { return outputs + [failed(.otherTransport)] }
         isOver = true
         return outputs + [.ended]
     }
@@ -143,7 +133,9 @@ struct BareStream: Sendable {
         case .whole(let codes):
             position = codes.endIndex
             do {
-                return deliver(try expansion.expand(codes))
+                let message = try shared.expand(codes, after: expandedBytes)
+                expandedBytes += message.count
+                return deliver(message)
             } catch {
                 return failed(error)
             }
@@ -172,6 +164,4 @@ struct BareStream: Sendable {
         isOver = true
         return .failed(error, refusal: nil, reply: [])
     }
-
-    private mutating func fail(_ error: ExchangeError) -> [Output] { [failed(error)] }
 }

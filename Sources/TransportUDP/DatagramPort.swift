@@ -79,22 +79,21 @@ final class DatagramPort: @unchecked Sendable {
     }
 
     /// Runs the thread until the calling task is cancelled or the socket fails. Returns when the thread has ended.
-    func run() async throws(TransportError) {
+    func run() async -> Result<Void, TransportError> {
         let mayStart = lock.withLock {
             defer { hasStarted = true }
             return !hasStarted
         }
-        guard mayStart else { throw .failed(reason: "run was called twice") }
+        guard mayStart else { return .failure(.failed(reason: "run was called twice")) }
         defer {
             for queue in outbox.all { queue.finish() }
             closeDescriptor()
         }
-        let result = await withTaskCancellationHandler {
+        return await withTaskCancellationHandler {
             await runThread()
         } onCancel: {
             stop()
         }
-        try result.get()
     }
 
     /// Tells the thread to send the waiting messages and then end.

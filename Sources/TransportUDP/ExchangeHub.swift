@@ -102,18 +102,18 @@ final class ExchangeHub: ExchangePipeOwner, @unchecked Sendable {
     }
 
     /// Runs the thread until the calling task is cancelled. Returns when all connections and the thread have ended.
-    func run() async throws(TransportError) {
+    func run() async -> Result<Void, TransportError> {
         let mayStart = lock.withLock {
             defer { hasStarted = true }
             return !hasStarted
         }
-        guard mayStart else { throw .failed(reason: "run was called twice") }
+        guard mayStart else { return .failure(.failed(reason: "run was called twice")) }
         defer {
             stop()
             listener.close()
             wakeup.close()
         }
-        let result: Result<Void, TransportError> = await withTaskCancellationHandler {
+        return await withTaskCancellationHandler {
             do throws(TransportError) {
                 return try await OwnerThread.run { ExchangeLoop.run(self) }
             } catch {
@@ -122,7 +122,6 @@ final class ExchangeHub: ExchangePipeOwner, @unchecked Sendable {
         } onCancel: {
             stop()
         }
-        try result.get()
     }
 
     private func stop() {

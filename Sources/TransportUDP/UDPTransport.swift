@@ -98,8 +98,8 @@ package final class UDPTransport: Transport {
     /// See `Transport`. May be called only once.
     package func run() async throws(TransportError) {
         let result = await withTaskGroup(of: Result<Void, TransportError>.self) { group in
-            group.addTask { await Self.outcome { () async throws(TransportError) in try await self.port.run() } }
-            group.addTask { await Self.outcome { () async throws(TransportError) in try await self.hub.run() } }
+            group.addTask { await self.port.run() }
+            group.addTask { await self.hub.run() }
             // When one half ends, by cancellation or failure, the other is cancelled too.
             let first = await group.next() ?? .success(())
             group.cancelAll()
@@ -109,16 +109,5 @@ package final class UDPTransport: Transport {
         }
         inlets.finish()
         try result.get()
-    }
-
-    private static func outcome(
-        _ body: () async throws(TransportError) -> Void
-    ) async -> Result<Void, TransportError> {
-        do {
-            try await body()
-            return .success(())
-        } catch {
-            return .failure(error)
-        }
     }
 }
