@@ -26,10 +26,12 @@ struct Conversations<Talk: Sendable>: Sendable {
     static var limit: Int { 1_024 }
 
     private let channel: Channel
+    /// Time for a peer to send its next message, or to take one of this node's.
+    private let patience: Duration
     private var entries: [ExchangeID: Entry] = [:]
     private var dialCount: UInt64 = 0
 
-    init(on channel: Channel) { self.channel = channel }
+    init(on channel: Channel, patience: Duration) { (self.channel, self.patience) = (channel, patience) }
 
     var count: Int { entries.count }
     var isFull: Bool { entries.count >= Self.limit }
@@ -38,58 +40,62 @@ struct Conversations<Talk: Sendable>: Sendable {
     var nextDeadline: EngineInstant? { entries.values.lazy.compactMap { $0.deadline }.min() }
 
     /// Adds an exchange that this node dials. The transport has a deadline of its own for the dial.
-    mutating func dial(_ peer: PeerAddress, _ talk: Talk) -> ExchangeID {
+    mutating func dial(_ peer: PeerAddress, _ talk: Talk) -> NodeCore.Effect {
         dialCount += 1
         let id = ExchangeID.dialled(dialCount, on: channel)
         entries[id] = Entry(talk: talk, peer: peer, deadline: nil)
-        return id
+        return .dial(id, peer)
     }
 
-    mutating func accept(_ id: ExchangeID, from peer: PeerAddress, _ talk: Talk, until deadline: EngineInstant) {
-        entries[id] = Entry(talk: talk, peer: peer, deadline: deadline)
+    /// Adds an exchange that a peer has opened, and awaits its first message. Abandons it if there is no room.
+    mutating func accept(_ id: ExchangeID, from peer: PeerAddress, _ talk: Talk, at now: EngineInstant)
+        -> NodeCore.Effect
+    {
+        guard !isFull else { return .abandon(id) }
+        entries[id] = Entry(talk: talk, peer: peer, deadline: now + patience)
+        return .exchange(id, ExchangeStep(next: .receive))
     }
 
-    func peer(of id: ExchangeID) -> PeerAddress? { entries[id]?.peer }
-
-    /// Moves the state out, so that changing it needs no copy. `nil` for an unknown or finished exchange.
-    mutating func take(_ id: ExchangeID) -> Talk? {
-        guard let index = entries.index(forKey: id) else { return nil }
-        return entries.values[index].talk.take()
+    /// `nil` for an unknown or finished exchange.
+    subscript(id: ExchangeID) -> (peer: PeerAddress, talk: Talk)? {
+        guard let entry = entries[id], let talk = entry.talk else { return nil }
+        return (entry.peer, talk)
     }
 
-    /// Puts the changed state back without a next step. It is this node's turn, so the peer has no deadline.
+    /// Changes the state without a next step. It is this node's turn, so the peer has no deadline.
     mutating func put(_ talk: Talk, _ id: ExchangeID) {
-        guard let index = entries.index(forKey: id) else { return }
-        entries.values[index].talk = talk
-        entries.values[index].deadline = nil
+        entries[id]?.talk = talk
+        entries[id]?.deadline = nil
     }
 
-    /// Puts the changed state back with the next step, and returns the effect for that step. `talk` is `nil` if the
-    /// exchange is over after it.
+    /// Ends the exchange after these messages.
+    mutating func close(_ id: ExchangeID, sending messages: [[UInt8]] = [], at now: EngineInstant) -> NodeCore.Effect {
+        follow(ExchangeStep(messages: messages, next: .close), id, nil, at: now)
+    }
+
+    /// Changes the state, and returns the effect for the next step. `talk` is `nil` if the exchange is over after it.
     ///
-    /// The peer has until `deadline` to take the first message, or to send its next one. This node's store has no
-    /// deadline.
-    mutating func follow(
-        _ step: ExchangeStep, _ id: ExchangeID, _ talk: Talk?, until deadline: EngineInstant
-    ) -> NodeCore.Effect {
+    /// The peer gets a deadline to take the first message, or to send its next one. This node's store has none.
+    mutating func follow(_ step: ExchangeStep, _ id: ExchangeID, _ talk: Talk?, at now: EngineInstant)
+        -> NodeCore.Effect
+    {
         if let index = entries.index(forKey: id) {
             let asksStore = if case .ask = step.next { true } else { false }
             entries.values[index].talk = talk
             entries.values[index].unsentCount = step.messages.count
             entries.values[index].asksStore = asksStore
             entries.values[index].wasGranted = false
-            entries.values[index].deadline = asksStore && step.messages.isEmpty ? nil : deadline
+            entries.values[index].deadline = asksStore && step.messages.isEmpty ? nil : now + patience
         }
         return .exchange(id, step)
     }
 
-    /// Notes that the peer took a message. The peer's deadline moves to `deadline`, or ends if it is now the store's
-    /// turn.
-    mutating func sent(_ id: ExchangeID, until deadline: EngineInstant) {
+    /// Notes that the peer took a message. The peer's deadline moves on, or ends if it is now the store's turn.
+    mutating func sent(_ id: ExchangeID, at now: EngineInstant) {
         guard let index = entries.index(forKey: id), entries.values[index].unsentCount > 0 else { return }
         entries.values[index].unsentCount -= 1
         let isStoresTurn = entries.values[index].unsentCount == 0 && entries.values[index].asksStore
-        entries.values[index].deadline = isStoresTurn ? nil : deadline
+        entries.values[index].deadline = isStoresTurn ? nil : now + patience
     }
 
     mutating func remove(_ id: ExchangeID) { entries[id] = nil }

@@ -13,13 +13,7 @@ package struct ExchangeStep: Hashable, Sendable {
     }
 
     /// Encoded messages to send.
-    package var messages: [[UInt8]]
+    package var messages: [[UInt8]] = []
     /// The action after the messages.
     package var next: Next
-
-    /// Creates a step.
-    package init(sending messages: [[UInt8]] = [], then next: Next) {
-        self.messages = messages
-        self.next = next
-    }
 }

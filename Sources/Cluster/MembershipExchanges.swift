@@ -23,10 +23,7 @@ struct MembershipExchanges: Sendable {
         case answering
     }
 
-    /// Time for a peer to send its request or its answer, or to take one of this node's messages.
-    private static let answerLimit: Duration = .seconds(5)
-
-    private var talks = Conversations<Talk>(on: .membership)
+    private var talks = Conversations<Talk>(on: .membership, patience: .seconds(5))
     /// Number of invalid requests.
     private(set) var malformedCount = 0
 
@@ -45,14 +42,14 @@ struct MembershipExchanges: Sendable {
         guard peer.isLoopback || !engine.local.address.isLoopback else {
             return fail(.noAnswer, peer, &engine, at: now, &out)
         }
-        out.append(.dial(talks.dial(peer, .leading(.pushPull(isJoin: isJoin), isOpen: false)), peer))
+        out.append(talks.dial(peer, .leading(.pushPull(isJoin: isJoin), isOpen: false)))
         return []
     }
 
     /// No failure is reported: the engine does not wait for an answer.
     mutating func streamPing(_ ping: PingBody, to peer: PeerAddress, _ out: inout [NodeCore.Effect]) {
         guard !talks.isFull else { return }
-        out.append(.dial(talks.dial(peer, .leading(.streamPing(ping), isOpen: false)), peer))
+        out.append(talks.dial(peer, .leading(.streamPing(ping), isOpen: false)))
     }
 
     mutating func ask(
@@ -60,15 +57,13 @@ struct MembershipExchanges: Sendable {
         at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
         guard !talks.isFull else { return keys.take(.failure(.busy), for: call, at: now) }
-        out.append(.dial(talks.dial(peer, .leading(.keys(call, question), isOpen: false)), peer))
+        out.append(talks.dial(peer, .leading(.keys(call, question), isOpen: false)))
     }
 
     mutating func accept(
         _ id: ExchangeID, from peer: PeerAddress, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
-        guard !talks.isFull else { return out.append(.abandon(id)) }
-        talks.accept(id, from: peer, .serving, until: now + Self.answerLimit)
-        out.append(.exchange(id, ExchangeStep(then: .receive)))
+        out.append(talks.accept(id, from: peer, .serving, at: now))
     }
 
     // MARK: - Inputs
@@ -79,17 +74,15 @@ struct MembershipExchanges: Sendable {
     ) -> [MembershipEngine.Effect] {
         switch input {
         case .opened:
-            guard case .leading(let purpose, isOpen: false)? = talks.take(id) else { return [] }
-            let step = ExchangeStep(sending: [question(purpose, engine)], then: .receive)
-            out.append(talks.follow(step, id, .leading(purpose, isOpen: true), until: now + Self.answerLimit))
+            guard case .leading(let purpose, isOpen: false)? = talks[id]?.talk else { return [] }
+            let step = ExchangeStep(messages: [question(purpose, engine)], next: .receive)
+            out.append(talks.follow(step, id, .leading(purpose, isOpen: true), at: now))
             return []
         case .sent:
-            talks.sent(id, until: now + Self.answerLimit)
+            talks.sent(id, at: now)
             return []
         case .received(let message): return receive(message, id, &engine, &keys, at: now, &out)
-        case .ended(let error):
-            defer { talks.remove(id) }
-            return end(id, error, &engine, &keys, at: now, &out)
+        case .ended(let error): return end(id, error, &engine, &keys, at: now, &out)
         case .answered, .storeFailed: return []
         }
     }
@@ -102,7 +95,6 @@ struct MembershipExchanges: Sendable {
         for id in talks.takeDue(at: now) {
             out.append(.abandon(id))
             effects += end(id, .noAnswer, &engine, &keys, at: now, &out)
-            talks.remove(id)
         }
         return effects
     }
@@ -119,10 +111,10 @@ struct MembershipExchanges: Sendable {
         _ message: [UInt8], _ id: ExchangeID, _ engine: inout MembershipEngine, _ keys: inout KeyEngine,
         at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) -> [MembershipEngine.Effect] {
-        guard let peer = talks.peer(of: id), let talk = talks.take(id) else { return [] }
+        guard let (peer, talk) = talks[id] else { return [] }
         switch talk {
         case .leading(.pushPull, _):
-            close(id, at: now, &out)
+            out.append(talks.close(id, at: now))
             let answer = try? MemberlistCodec.decodeStream(message)
             if case .error = answer { return fail(.busy, peer, &engine, at: now, &out) }
             guard case .pushPull(let remote) = answer else {
@@ -131,12 +123,12 @@ struct MembershipExchanges: Sendable {
             out.append(.emit(.dialled(peer)))
             return engine.merge(remote, from: peer, weDialled: true, at: now)
         case .leading(.streamPing(let ping), _):
-            close(id, at: now, &out)
+            out.append(talks.close(id, at: now))
             guard case .ack(let ack)? = try? MemberlistCodec.decodeStream(message), ack.sequence == ping.sequence
             else { return [] }
             return engine.streamPingAnswered(sequence: ack.sequence, at: now)
         case .leading(.keys(let call, _), _):
-            close(id, at: now, &out)
+            out.append(talks.close(id, at: now))
             let outcome: KeyMember.Outcome =
                 if case .answer(let answer)? = KeyMessage(message) { .answered(answer) } else { .notUnderstood }
             keys.take(.success(outcome), for: call, at: now)
@@ -146,7 +138,7 @@ struct MembershipExchanges: Sendable {
             }
             talks.put(.answering, id)
             keys.serve(request, to: receiver, on: id, from: peer, sealing: sealing)
-        case .answering: talks.put(.answering, id)
+        case .answering: break
         }
         return []
     }
@@ -159,25 +151,26 @@ struct MembershipExchanges: Sendable {
         case .pushPull(let remote):
             guard !engine.isHeldBack, !engine.turnsAway(remote, from: peer, at: now) else {
                 // Without any answer, the caller would take this node for one of another transport.
-                close(
-                    id, sending: [MemberlistCodec.encodeStream(.error("the node takes no members yet"))], at: now, &out)
+                out.append(
+                    talks.close(
+                        id, sending: [MemberlistCodec.encodeStream(.error("the node takes no members yet"))], at: now))
                 return []
             }
             // This node's list is made before the peer's is merged, so that the peer sees what this node believed about
             // it.
             var state = engine.localState(isJoin: remote.isJoin)
             state.seenHost = peer.host
-            close(id, sending: [MemberlistCodec.encodeStream(.pushPull(state))], at: now, &out)
+            out.append(talks.close(id, sending: [MemberlistCodec.encodeStream(.pushPull(state))], at: now))
             return engine.merge(remote, from: peer, weDialled: false, at: now)
         case .ping(let ping):
             guard let ack = engine.answer(toStreamPing: ping) else {
-                close(id, at: now, &out)
+                out.append(talks.close(id, at: now))
                 return []
             }
-            close(id, sending: [MemberlistCodec.encodeStream(.ack(ack))], at: now, &out)
+            out.append(talks.close(id, sending: [MemberlistCodec.encodeStream(.ack(ack))], at: now))
             return engine.streamPingCame(at: now)
         case .user, .error, .ack, .nack, .indirectPing, .suspect, .alive, .dead, nil:
-            close(id, at: now, &out)
+            out.append(talks.close(id, at: now))
             malformedCount += 1
             out.append(.emit(.malformed(from: peer)))
         }
@@ -190,15 +183,8 @@ struct MembershipExchanges: Sendable {
     mutating func answer(
         _ id: ExchangeID, with answer: KeyAnswer?, at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) {
-        guard talks.take(id) != nil else { return }
-        close(id, sending: answer.map { [KeyMessage.answer($0).encoded] } ?? [], at: now, &out)
-    }
-
-    private mutating func close(
-        _ id: ExchangeID, sending messages: [[UInt8]] = [], at now: EngineInstant, _ out: inout [NodeCore.Effect]
-    ) {
-        let step = ExchangeStep(sending: messages, then: .close)
-        out.append(talks.follow(step, id, nil, until: now + Self.answerLimit))
+        guard talks[id] != nil else { return }
+        out.append(talks.close(id, sending: answer.map { [KeyMessage.answer($0).encoded] } ?? [], at: now))
     }
 
     /// `failure` is `nil` after a proper end.
@@ -206,7 +192,8 @@ struct MembershipExchanges: Sendable {
         _ id: ExchangeID, _ failure: ExchangeError?, _ engine: inout MembershipEngine, _ keys: inout KeyEngine,
         at now: EngineInstant, _ out: inout [NodeCore.Effect]
     ) -> [MembershipEngine.Effect] {
-        guard let peer = talks.peer(of: id), let talk = talks.take(id) else { return [] }
+        defer { talks.remove(id) }
+        guard let (peer, talk) = talks[id] else { return [] }
         let error = failure ?? .closed
         switch talk {
         case .leading(.pushPull, _): return fail(error, peer, &engine, at: now, &out)

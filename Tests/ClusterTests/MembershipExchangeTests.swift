@@ -21,7 +21,7 @@ struct MembershipExchangeTests {
 
         node.feed(.exchange(id, .received(try TestedCore.state(of: 2, at: peerAddress))))
         #expect(node.effects.peerLists.first == [Peer(address: peerAddress)])
-        #expect(node.effects.steps.first?.1 == ExchangeStep(then: .close))
+        #expect(node.effects.steps.first?.1 == ExchangeStep(next: .close))
         #expect(node.effects.events.contains(.dialled(peerAddress)))
         let firstPeers = node.effects.firstIndex { if case .setPeers = $0 { true } else { false } }
         let firstSend = node.effects.firstIndex {
@@ -65,7 +65,7 @@ struct MembershipExchangeTests {
         var node = try TestedCore()
         let id = ExchangeID.accepted(1, on: .membership)
         node.feed(.accepted(id, from: peerAddress.with(port: 50_000)))
-        #expect(node.effects.steps.first?.1 == ExchangeStep(then: .receive))
+        #expect(node.effects.steps.first?.1 == ExchangeStep(next: .receive))
         node.feed(.exchange(id, .received(try TestedCore.state(of: 2, at: peerAddress, isJoin: true))))
         let (_, step) = try #require(node.effects.steps.first)
         guard case .pushPull(let state)? = try? MemberlistCodec.decodeStream(step.messages.first ?? []) else {
@@ -82,7 +82,7 @@ struct MembershipExchangeTests {
         node.feed(.accepted(rubbish, from: peerAddress))
         node.feed(.exchange(rubbish, .received([0xff, 1])))
         #expect(node.core.malformedMembershipMessages == 1)
-        #expect(node.effects.steps.first?.1 == ExchangeStep(then: .close))
+        #expect(node.effects.steps.first?.1 == ExchangeStep(next: .close))
         node.feed(.accepted(silent, from: peerAddress))
         check(node.pass(.seconds(5)).abandoned.contains(silent))
     }

@@ -1,4 +1,4 @@
-import Membership
+@testable import Membership
 import Replication
 import Testing
 import Transport

@@ -64,7 +64,7 @@ struct ReplicationExchangeTests {
     func deadlines() throws {
         var (node, id) = try starting()
         node.feed(.exchange(id, .opened))
-        check(node.effects.steps.first?.1 == ExchangeStep(then: .ask(.topSums)))
+        check(node.effects.steps.first?.1 == ExchangeStep(next: .ask(.topSums)))
         check(!node.pass(.seconds(20)).abandoned.contains(id), "the store is slow")
         node.feed(.exchange(id, .answered(.topSums(TopSums(summary: .empty, sums: [], cluster: .tested)))))
         #expect(node.effects.steps.first?.1.next == .receive)
@@ -109,7 +109,7 @@ struct ReplicationExchangeTests {
         }
         check(ask(1, &node)?.next == .ask(.topSums) && ask(2, &node)?.next == .ask(.topSums))
         check(
-            ask(3, &node) == ExchangeStep(sending: [WalkMessage.refusal(.busy).encoded()], then: .close))
+            ask(3, &node) == ExchangeStep(messages: [WalkMessage.refusal(.busy).encoded()], next: .close))
         node.feed(.exchange(.accepted(1, on: .replication), .ended(.closed)))
         #expect(node.effects.events == [.serveFailed(peerAddress, .exchange(.closed))])
         check(ask(4, &node)?.next == .ask(.topSums), "there is room again")
@@ -124,7 +124,7 @@ struct ReplicationExchangeTests {
         node.feed(.accepted(id, from: peerAddress))
         node.feed(.exchange(id, .received(WalkMessage.open(question).encoded())))
         let step = node.feed(.exchange(id, .storeFailed)).steps.first?.1
-        #expect(step == ExchangeStep(sending: [WalkMessage.refusal(.busy).encoded()], then: .close))
+        #expect(step == ExchangeStep(messages: [WalkMessage.refusal(.busy).encoded()], next: .close))
         #expect(node.effects.events == [.serveFailed(peerAddress, .store)])
     }
 
@@ -140,7 +140,7 @@ struct ReplicationExchangeTests {
             #expect(node.core.wantedArrivals(on: .replication) > 0, "arrivals do not wait for it")
             if isDone {
                 let answer = node.feed(.merged(token, MergeOutcome(isNews: [true]))).steps.first?.1
-                #expect(answer == ExchangeStep(sending: [WalkMessage.done(isSynced: true).encoded()], then: .receive))
+                #expect(answer == ExchangeStep(messages: [WalkMessage.done(isSynced: true).encoded()], next: .receive))
                 check(node.feed(.exchange(id, .ended(nil))).events.isEmpty, "a peer may close after its last")
             } else {
                 check(node.feed(.mergeFailed(token)).abandoned == [id])
@@ -207,7 +207,7 @@ struct ReplicationExchangeTests {
         let refusal = version == 3 ? WalkMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
         #expect(
-            effects.steps.first?.1 == ExchangeStep(sending: [WalkMessage.refusal(refusal).encoded()], then: .close))
+            effects.steps.first?.1 == ExchangeStep(messages: [WalkMessage.refusal(refusal).encoded()], next: .close))
         #expect(effects.events == [.serveFailed(peerAddress, .refused(refusal))])
         #expect(node.core.replication.stats.servedWalks == 0)
     }
@@ -231,7 +231,7 @@ struct ReplicationExchangeTests {
             node.feed(.exchange(id, .received(WalkMessage.done(isSynced: true).encoded())))
         }
         #expect(keys == ["a", "b"])
-        #expect(node.effects.steps.first?.1 == ExchangeStep(then: .close), "nothing waits any more")
+        #expect(node.effects.steps.first?.1 == ExchangeStep(next: .close), "nothing waits any more")
         #expect(node.core.traffic.sentBytes - before.sentBytes > 10_000)
         #expect(node.core.traffic.receivedBytes - before.receivedBytes == 6)
         node.feed(.exchange(id, .ended(nil)))

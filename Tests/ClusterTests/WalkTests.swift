@@ -1,5 +1,5 @@
 import Cluster
-import Replication
+@testable import Replication
 import Simulation
 import Testing
 import TestSupport
@@ -106,7 +106,7 @@ struct WalkTests {
         let digests = WalkMessage.digests([BucketDigests(bucket: 5, entries: [])])
         _ = try responder.received(digests)
         _ = try responder.answered(.compare(Comparison(ours: RowBatch(bucketCount: 1), wanted: [])))
-        #expect(throws: WalkFailure.unexpectedMessage) { _ = try responder.received(digests) }
+        #expect(throws: WalkError.malformed) { _ = try responder.received(digests) }
 
         var initiator = WalkInitiator(node: NodeID(1))
         _ = initiator.begin()
@@ -123,7 +123,7 @@ struct WalkTests {
             [BucketWant(bucket: 1, keyHashes: []), BucketWant(bucket: 0, keyHashes: [])],
         ] {
             var copy = initiator
-            #expect(throws: WalkFailure.unexpectedMessage) { _ = try copy.received(.wants(wants)) }
+            #expect(throws: WalkError.malformed) { _ = try copy.received(.wants(wants)) }
         }
     }
 
@@ -142,7 +142,8 @@ struct WalkTests {
         let open = WalkMessage.Open(
             node: NodeID(2), cluster: .tested, summary: TreeSummary(root: 1, count: 1),
             topSums: .init(repeating: 0, count: 256))
-        var (responder, _) = try Walking.responder(node: NodeID(1), isSynced: true, first: .open(open))
+        var responder = Walking(WalkResponder(node: NodeID(1), isSynced: true))
+        _ = try responder.received(.open(open))
         let sums = TopSums(
             summary: TreeSummary(root: 2, count: 1), sums: .init(repeating: 0, count: 256), cluster: .tested)
         _ = try responder.answered(.topSums(sums), of: .tested)
@@ -178,7 +179,7 @@ struct WalkTests {
         #expect(try responder.answered(.compare(comparison)).messages == [WalkMessage.wants([]).encoded()])
         let end = try responder.received(.finish)
         #expect(end.messages == [WalkMessage.done(.init(isSynced: true, hasAll: false)).encoded()])
-        guard case .finished(let outcome) = end.next else { throw WalkFailure.unexpectedMessage }
+        guard case .finished(let outcome) = end.next else { throw WalkError.malformed }
         #expect(!outcome.isWhole && outcome.failedMergeCount == 3)
     }
 

@@ -17,7 +17,7 @@ struct WalkTests {
         let refused = try other.received(.foreignOpen(9...12))
         #expect(refused.messages == [WalkMessage.refusal(.otherVersion).encoded()])
         var initiator = WalkInitiator(node: NodeID(2))
-        #expect(throws: WalkFailure.refused(.busy)) { _ = try initiator.received(.refusal(.busy)) }
+        #expect(throws: WalkError.refused(.busy)) { _ = try initiator.received(.refusal(.busy)) }
     }
 
     @Test("a message that does not fit the state ends the walk with an error")
@@ -29,11 +29,11 @@ struct WalkTests {
         ]
         for message in messages {
             var responder = WalkResponder(node: NodeID(1), isSynced: true)
-            #expect(throws: WalkFailure.unexpectedMessage) { _ = try responder.received(message) }
+            #expect(throws: WalkError.malformed) { _ = try responder.received(message) }
         }
         for message in messages {
             var initiator = WalkInitiator(node: NodeID(1))
-            #expect(throws: WalkFailure.unexpectedMessage) { _ = try initiator.received(message) }
+            #expect(throws: WalkError.malformed) { _ = try initiator.received(message) }
         }
     }
 

@@ -27,12 +27,12 @@ package struct WalkPair {
         at wall: WallReading = reading(.max), errand: WalkErrand? = WalkErrand(), limit: WalkLimit = WalkLimit()
     ) throws -> WalkPair {
         var pair = WalkPair()
-        var (leading, turn) = Walking.initiator(node: left.nodeID, errand: errand, limit: limit)
+        var leading = Walking(WalkInitiator(node: left.nodeID, errand: errand, limit: limit))
+        var turn = leading.begin()
         var messages = try pair.carryOut(&turn, &leading, &left, \.initiator, wall)
         pair.toResponder += messages
-        var (following, answer) = try Walking.responder(
-            node: responderNode ?? right.nodeID, isSynced: true, limit: limit, first: WalkMessage.decode(messages[0]))
-        messages = try pair.carryOut(&answer, &following, &right, \.responder, wall)
+        var following = Walking(WalkResponder(node: responderNode ?? right.nodeID, isSynced: true, limit: limit))
+        messages = try pair.deliver(messages, to: &following, &right, \.responder, wall)
         while !messages.isEmpty {
             pair.toInitiator += messages
             messages = try pair.deliver(messages, to: &leading, &left, \.initiator, wall)
@@ -58,18 +58,18 @@ package struct WalkPair {
     /// Answers a side's questions from its replica until the side waits for the other or has finished. Returns its
     /// messages.
     private mutating func carryOut(
-        _ turn: inout Walking.Turn, _ side: inout Walking, _ replica: inout MemoryReplica,
+        _ turn: inout WalkTurn, _ side: inout Walking, _ replica: inout MemoryReplica,
         _ outcome: WritableKeyPath<WalkPair, WalkOutcome>, _ wall: WallReading
     ) throws -> [[UInt8]] {
         var messages: [[UInt8]] = []
         while true {
-            switch turn {
-            case .finished(let last, let result):
+            messages += turn.messages
+            switch turn.next {
+            case .finished(let result):
                 self[keyPath: outcome] = result
-                return messages + last
-            case .step(let step):
-                messages += step.messages
-                guard case .ask(let question) = step.next else { return messages }
+                return messages
+            case .receive: return messages
+            case .ask(let question):
                 let answer = replica.answer(question, at: wall)
                 note(answer)
                 turn = try side.answered(answer, of: replica.cluster)

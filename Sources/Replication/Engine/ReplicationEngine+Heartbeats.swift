@@ -85,7 +85,7 @@ extension ReplicationEngine {
         if let since = state.report.differsSince, now - since >= patience {
             wantWalk(.comparison, with: node, at: now)
         }
-        if heartbeat.isSynced { readiness.update { $0.donorRecovered(node) } }
+        if heartbeat.isSynced { readiness.sync?.donorRecovered(node) }
         effects += lookAgain(at: node, at: now)
         if isReady, heartbeat.isSynced, isEqualNow { effects += takeWord(since: now, summary) }
         effects += judgeProof()

@@ -16,7 +16,7 @@ extension ReplicationEngine {
     /// Members are known: syncs from one of them, then opens. Only the first call of this or `open` counts.
     package mutating func beginFirstSync(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard readiness.isUndecided else { return [] }
-        readiness.begin(FirstSync(own: summary, at: now))
+        readiness.sync = FirstSync(own: summary, at: now)
         return advanceSync(summary, at: now)
     }
 
@@ -28,7 +28,7 @@ extension ReplicationEngine {
 
     /// The walk has merged or skipped rows, so it makes progress.
     package mutating func walkProgressed(with node: NodeID, at now: EngineInstant) {
-        readiness.update { $0.noteProgress(with: node, at: now) }
+        readiness.sync?.noteProgress(with: node, at: now)
     }
 
     /// Whether this node must stay empty, since no donor has answered it yet. One row would make the first sync compare
@@ -41,9 +41,7 @@ extension ReplicationEngine {
         // A leaving node does not open any more.
         guard !isLeaving, readiness.sync != nil else { return [] }
         let end = endOfWait(summary, at: now)
-        let step = readiness.update {
-            $0.advance(table, configuration, own: summary, waitsUntil: end, at: now)
-        }
+        let step = readiness.sync?.advance(table, configuration, own: summary, waitsUntil: end, at: now)
         switch step ?? .wait {
         case .wait: return []
         case .open: return becomeReady(summary, at: now)
@@ -51,7 +49,7 @@ extension ReplicationEngine {
             let donors = table.ranked(donors, using: &generator)
             guard let donor = begin(request(.firstSync, with: donors, from: notBefore, until: deadline), at: now).first
             else { return [] }
-            readiness.update { $0.walkBegan(with: donor.nodeID) }
+            readiness.sync?.walkBegan(with: donor.nodeID)
             return [.emit(.syncStarted(donor: donor)), .walk(donor)]
         }
     }
@@ -62,7 +60,7 @@ extension ReplicationEngine {
         at now: EngineInstant
     ) -> [Effect] {
         let isDonorSynced = outcome.isPeerSynced && trustsWord(summary)
-        let end = readiness.update { $0.walkFinished(with: node, outcome, isDonorSynced: isDonorSynced, at: now) }
+        let end = readiness.sync?.walkFinished(with: node, outcome, isDonorSynced: isDonorSynced, at: now)
         let counts = isDonorSynced && outcome.isComplete && (end == nil || end == .open)
         let effects = counts ? takeWord(since: began, summary) : []
         switch end {

@@ -77,7 +77,7 @@ extension ReplicationEngine {
         stats.failedWalks += 1
         if error == .unknownRecord { stats.unknownRecords += 1 }
         if readiness.sync?.isAsking(node) == true { streams.expectNothing() }
-        readiness.update { $0.walkFailed(with: node) }
+        readiness.sync?.walkFailed(with: node)
         noteObstacle(error, with: node, at: now)
         noteGap(node, at: now)
         let effects = collectionWalkEnded(with: node, nil, began: walk.began, at: now)

@@ -6,17 +6,9 @@ package protocol Walk: Sendable {
     /// The first turn.
     mutating func begin() -> WalkTurn
     /// A message of the other side has come.
-    mutating func received(_ message: WalkMessage) throws(WalkFailure) -> WalkTurn
+    mutating func received(_ message: WalkMessage) throws(WalkError) -> WalkTurn
     /// The store has answered.
-    mutating func answered(_ answer: WalkAnswer) throws(WalkFailure) -> WalkTurn
+    mutating func answered(_ answer: WalkAnswer) throws(WalkError) -> WalkTurn
     /// The store could not answer; `nil`: this ends the walk.
     mutating func storeFailed() -> WalkTurn?
-}
-
-/// Why a walk broke off.
-package enum WalkFailure: Error, Hashable, Sendable {
-    /// The peer sent a message that does not fit the state of the walk.
-    case unexpectedMessage
-    /// The peer refuses the walk.
-    case refused(WalkMessage.Refusal)
 }

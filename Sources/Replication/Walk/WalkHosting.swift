@@ -35,8 +35,8 @@ struct WalkHosting: Sendable {
     }
 
     /// Whether the donor accepts. Otherwise it tells its state, and the initiator opens again.
-    mutating func accepts(_ terms: WalkTerms?, _ top: TopSums) throws(WalkFailure) -> Bool {
-        guard meeting != .told else { throw .unexpectedMessage }
+    mutating func accepts(_ terms: WalkTerms?, _ top: TopSums) throws(WalkError) -> Bool {
+        guard meeting != .told else { throw .malformed }
         (self.terms, own) = (terms, (top.collection.floor, top.ticket))
         if buried.map(top.collection.buried.includes) == true { buried = nil }
         guard let terms, meeting == .none else { return true }
@@ -48,16 +48,16 @@ struct WalkHosting: Sendable {
         return true
     }
 
-    mutating func meet(_ state: CollectionState) throws(WalkFailure) -> CollectionRequest {
-        guard meeting == .told else { throw .unexpectedMessage }
+    mutating func meet(_ state: CollectionState) throws(WalkError) -> CollectionRequest {
+        guard meeting == .told else { throw .malformed }
         (meeting, peerFloor, buried) = (.met, state.floor, state.buried)
         return .meet(state)
     }
 
     mutating func meetingFailed() { meeting = .failed }
 
-    mutating func keep(_ proposal: Proposal) throws(WalkFailure) {
-        guard terms?.step == .propose, self.proposal == nil else { throw .unexpectedMessage }
+    mutating func keep(_ proposal: Proposal) throws(WalkError) {
+        guard terms?.step == .propose, self.proposal == nil else { throw .malformed }
         self.proposal = proposal
     }
 

@@ -71,18 +71,17 @@ package struct WalkInitiator: Walk {
     }
 
     /// Goes on with an answer of the store.
-    package mutating func answered(_ answer: WalkAnswer) throws(WalkFailure) -> WalkTurn {
+    package mutating func answered(_ answer: WalkAnswer) throws(WalkError) -> WalkTurn {
         switch (state, answer) {
         case (.summing, .topSums(let top)):
             let summary = top.summary
             state = .calling(isEmpty: summary.count == 0)
             let (terms, messages) = visit.open(top)
-            var open = WalkMessage.Open(
+            let open = WalkMessage.Open(
                 lowestVersion: terms == nil ? 1 : 2, highestVersion: terms == nil ? 1 : WalkMessage.versions.upperBound,
                 node: node,
                 wallMilliseconds: wallMilliseconds, cluster: top.cluster, summary: summary,
-                topSums: summary.count == 0 ? [] : top.sums)
-            open.terms = terms
+                topSums: summary.count == 0 ? [] : top.sums, terms: terms)
             return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
         case (.forgetting(let next), .collect(let answer)):
             if case .done(let removed) = answer { outcome.rescuedCount += removed.count { !$0.isDeleted } }
@@ -96,7 +95,7 @@ package struct WalkInitiator: Walk {
             state = .summing
             return WalkTurn(then: .ask(.topSums))
         case (.comparingSums(let theirs), .bucketSums(let ours)):
-            guard ours.count == theirs.count else { throw .unexpectedMessage }
+            guard ours.count == theirs.count else { throw .malformed }
             for (their, our) in zip(theirs, ours) {
                 for index in 0..<min(their.sums.count, our.count) where their.sums[index] != our[index] {
                     differing.append(UInt16(their.top) << 8 | UInt16(index))
@@ -112,19 +111,19 @@ package struct WalkInitiator: Walk {
             }
             return WalkTurn(then: .receive)
         case (.loadingDigests, .digests(let digests)):
-            guard !digests.isEmpty, nextDiffering + digests.count <= differing.count else { throw .unexpectedMessage }
+            guard !digests.isEmpty, nextDiffering + digests.count <= differing.count else { throw .malformed }
             nextDiffering += digests.count
             unsent = digests.flatMap { $0.parts(of: Self.maxBatchEntries) }[...]
             return sendDigests()
         case (.loadingWanted(let wants), .rows(let batch)):
             return sendWanted(batch, wants.dropFirst(batch.bucketCount))
         case (.loadingWanted(let wants), .rest(let batch)): return sendWanted(batch, wants)
-        default: throw .unexpectedMessage
+        default: throw .malformed
         }
     }
 
     /// Goes on with a message of the donor.
-    package mutating func received(_ message: WalkMessage) throws(WalkFailure) -> WalkTurn {
+    package mutating func received(_ message: WalkMessage) throws(WalkError) -> WalkTurn {
         if case .refusal(let refusal) = message { throw .refused(refusal) }
         switch (state, message) {
         case (.calling(let isEmpty), .accepted):
@@ -141,7 +140,7 @@ package struct WalkInitiator: Walk {
             visit.noteReport(theirs)
             return WalkTurn(then: .receive)
         case (.batchSent, .refused(let rows)), (.finishing, .refused(let rows)):
-            guard visit.isGuest else { throw .unexpectedMessage }
+            guard visit.isGuest else { throw .malformed }
             state = .forgetting(then: state)
             return WalkTurn(then: .ask(.collect(.forget(rows))))
         case (.opened, .done(let done)), (.finishing, .done(let done)): return end(done)
@@ -151,7 +150,7 @@ package struct WalkInitiator: Walk {
         case (.opened(isEmpty: false), .sums(let tops)):
             // Each top may come once. With more, a peer could make the list of buckets grow without end.
             guard differing.count + tops.count * HashTree.fanOut <= 2 * HashTree.bucketCount else {
-                throw .unexpectedMessage
+                throw .malformed
             }
             if tops.isEmpty { return nextBatch() }
             state = .comparingSums(tops)
@@ -166,9 +165,9 @@ package struct WalkInitiator: Walk {
             guard wants.count <= Self.maxBatchBuckets,
                 wants.reduce(0, { $0 + $1.keyHashes.count }) <= sentEntries,
                 zip(wants, wants.dropFirst()).allSatisfy({ $0.bucket <= $1.bucket })
-            else { throw .unexpectedMessage }
+            else { throw .malformed }
             return wants.isEmpty ? endBatch([]) : loadWanted(wants[...])
-        default: throw .unexpectedMessage
+        default: throw .malformed
         }
     }
 

@@ -63,9 +63,10 @@ extension WalkMessage {
         case 6: message = .finish
         case 7:
             let flags = try reader.integer(UInt8.self)
-            var done = Done(isSynced: flags & 1 != 0, hasAll: flags & 2 == 0)
-            (done.isBehind, done.hasRoster) = (flags & 4 != 0, flags & 8 != 0)
-            message = .done(done)
+            message = .done(
+                Done(
+                    isSynced: flags & 1 != 0, hasAll: flags & 2 == 0, isBehind: flags & 4 != 0,
+                    hasRoster: flags & 8 != 0))
         case 10:
             let wallMilliseconds = try reader.integer(UInt64.self)
             var heads: [ReplicationMessage.StreamHead] = []

@@ -67,13 +67,13 @@ package enum WalkMessage: Hashable, Sendable {
     /// Opens a walk.
     package struct Open: Hashable, Sendable {
         /// The lowest version that the sender speaks.
-        package var lowestVersion: UInt8
+        package var lowestVersion = WalkMessage.versions.lowerBound
         /// The highest version that the sender speaks.
-        package var highestVersion: UInt8
+        package var highestVersion = WalkMessage.versions.upperBound
         /// The sender's id.
         package var node: NodeID
         /// The reading of the sender's wall clock, in milliseconds since 1970.
-        package var wallMilliseconds: UInt64
+        package var wallMilliseconds: UInt64 = 0
         /// The cluster whose key the sums were made with.
         package var cluster: ClusterIdentity
         /// Root and count of the sender's tree.
@@ -82,21 +82,6 @@ package enum WalkMessage: Hashable, Sendable {
         package var topSums: [UInt64]
         /// Present exactly if `lowestVersion` is 2.
         package var terms: WalkTerms?
-
-        /// By default for a sender that speaks the versions of this program.
-        package init(
-            lowestVersion: UInt8 = WalkMessage.versions.lowerBound,
-            highestVersion: UInt8 = WalkMessage.versions.upperBound, node: NodeID, wallMilliseconds: UInt64 = 0,
-            cluster: ClusterIdentity, summary: TreeSummary, topSums: [UInt64]
-        ) {
-            self.lowestVersion = lowestVersion
-            self.highestVersion = highestVersion
-            self.node = node
-            self.wallMilliseconds = wallMilliseconds
-            self.cluster = cluster
-            self.summary = summary
-            self.topSums = topSums
-        }
     }
 
     /// The donor's last message.
@@ -109,12 +94,6 @@ package enum WalkMessage: Hashable, Sendable {
         package var isBehind = false
         /// The donor has stored the initiator's roster.
         package var hasRoster = false
-
-        /// Creates the message.
-        package init(isSynced: Bool, hasAll: Bool) {
-            self.isSynced = isSynced
-            self.hasAll = hasAll
-        }
     }
 
     /// `done` of a donor that has stored all rows that it was sent.
@@ -126,12 +105,6 @@ package enum WalkMessage: Hashable, Sendable {
         package var top: UInt8
         /// The 256 bucket sums, shortened to eight bytes.
         package var sums: [UInt64]
-
-        /// Creates the sums of one top.
-        package init(top: UInt8, sums: [UInt64]) {
-            self.top = top
-            self.sums = sums
-        }
     }
 
     /// Changes that are too large for a broadcast.
@@ -142,13 +115,6 @@ package enum WalkMessage: Hashable, Sendable {
         package var sender: NodeID
         /// A changes message, encoded.
         package var changes: [UInt8]
-
-        /// Creates a push.
-        package init(reachedEveryone: Bool, sender: NodeID, changes: [UInt8]) {
-            self.reachedEveryone = reachedEveryone
-            self.sender = sender
-            self.changes = changes
-        }
     }
 
     /// Why a peer refuses a walk.
@@ -164,12 +130,7 @@ package enum WalkMessage: Hashable, Sendable {
     }
 
     /// Why a message cannot be decoded.
-    package enum Failure: Error, Hashable, Sendable {
-        case malformed
-        case unknownVersion(UInt8)
-        /// Rows of an unknown kind.
-        case unknownRecord
-    }
+    package typealias Failure = ReplicationMessage.Failure
 
     /// The versions that this program has: those of the replication channel.
     package static let versions = ReplicationMessage.versions

@@ -58,7 +58,7 @@ package struct WalkResponder: Walk {
     package mutating func begin() -> WalkTurn { WalkTurn(then: .receive) }
 
     /// Goes on with a message of the initiator.
-    package mutating func received(_ message: WalkMessage) throws(WalkFailure) -> WalkTurn {
+    package mutating func received(_ message: WalkMessage) throws(WalkError) -> WalkTurn {
         switch (state, message) {
         case (.waiting, .open(let open)):
             guard open.node != node else { return refuse(.sameNode) }
@@ -77,9 +77,9 @@ package struct WalkResponder: Walk {
             // or the same rows again and again.
             guard buckets.count <= WalkInitiator.maxBatchBuckets,
                 zip(buckets, buckets.dropFirst()).allSatisfy({ $0.span.upperBound < $1.span.lowerBound })
-            else { throw .unexpectedMessage }
+            else { throw .malformed }
             guard let first = buckets.first, let last = buckets.last else { return sendWants([]) }
-            guard comparedUpTo.map({ $0 < first.span.lowerBound }) ?? true else { throw .unexpectedMessage }
+            guard comparedUpTo.map({ $0 < first.span.lowerBound }) ?? true else { throw .malformed }
             comparedUpTo = last.span.upperBound
             return compare(buckets[...])
         case (.serving, .rows(let rows)):
@@ -87,12 +87,12 @@ package struct WalkResponder: Walk {
             state = .merging
             return WalkTurn(then: .ask(.merge(rows, from: hosting.peerFloor)))
         case (.serving, .finish): return done()
-        default: throw .unexpectedMessage
+        default: throw .malformed
         }
     }
 
     /// Goes on with an answer of the store.
-    package mutating func answered(_ answer: WalkAnswer) throws(WalkFailure) -> WalkTurn {
+    package mutating func answered(_ answer: WalkAnswer) throws(WalkError) -> WalkTurn {
         switch (state, answer) {
         case (.summing(let open), .topSums(let top)) where !open.cluster.isSameCluster(as: top.cluster):
             return try agree(open, top.cluster)
@@ -137,7 +137,7 @@ package struct WalkResponder: Walk {
             outcome.note(merge)
             hosting.note(merge)
             return WalkTurn(then: .receive)
-        default: throw .unexpectedMessage
+        default: throw .malformed
         }
     }
 
@@ -162,7 +162,7 @@ package struct WalkResponder: Walk {
     /// Brings both sides to one cluster, since sums of two keys do not compare.
     private mutating func agree(
         _ open: WalkMessage.Open, _ own: ClusterIdentity
-    ) throws(WalkFailure) -> WalkTurn {
+    ) throws(WalkError) -> WalkTurn {
         guard !own.isForeign(to: open.cluster) else { return refuse(.otherCluster) }
         // Another walk may have brought a third identity meanwhile.
         guard !hasAgreed else { return refuse(.busy) }
@@ -230,8 +230,9 @@ package struct WalkResponder: Walk {
 
     private mutating func finish(after messages: [[UInt8]]) -> WalkTurn {
         state = .over
-        var done = WalkMessage.Done(isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasOverflowed)
-        (done.isBehind, done.hasRoster) = (hosting.isBehind, hosting.hasRoster)
+        let done = WalkMessage.Done(
+            isSynced: isSynced, hasAll: outcome.isWhole && !hosting.hasOverflowed, isBehind: hosting.isBehind,
+            hasRoster: hosting.hasRoster)
         outcome.isBehind = hosting.isBehind
         if !hosting.hasTerms { outcome.refusedCount = 0 }
         return WalkTurn(sending: messages + [WalkMessage.done(done).encoded()], then: .finished(outcome))

@@ -28,8 +28,8 @@ struct WalkVisit: Sendable {
     mutating func noteReport(_ state: CollectionState) { buried = state.buried }
 
     /// The donor has told its state in place of accepting. Throws if it has done so before.
-    mutating func meet(_ state: CollectionState) throws(WalkFailure) -> CollectionRequest {
-        guard errand != nil, !hasMet else { throw .unexpectedMessage }
+    mutating func meet(_ state: CollectionState) throws(WalkError) -> CollectionRequest {
+        guard errand != nil, !hasMet else { throw .malformed }
         (hasMet, donorFloor, buried) = (true, state.floor, state.buried)
         return .meet(state)
     }

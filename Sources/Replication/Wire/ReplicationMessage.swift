@@ -78,12 +78,6 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var stream: StreamID
         /// Ascending, not empty, at most `maxNumbers` numbers in all.
         package var ranges: [ClosedRange<UInt64>]
-
-        /// Creates a pull.
-        package init(stream: StreamID, ranges: [ClosedRange<UInt64>]) {
-            self.stream = stream
-            self.ranges = ranges
-        }
     }
 
     /// The second byte of each message.
