@@ -156,6 +156,31 @@ struct ChangeLogTests {
         await store.close()
     }
 
+    @Test("An insert into a stopped node's file that is ignored leaves nothing behind after the start")
+    func ignoredInsert() async throws {
+        await (try await filled(20)).close()
+        try OtherProgram(path).run("INSERT OR IGNORE INTO todos (id, extern_id, todo) VALUES (3, 'ignored', 'x')")
+        let store = try open()
+        try expectTreeOfRows(store)
+        #expect(store.todoCount == 20)
+        await store.close()
+    }
+
+    @Test("No audit begins while the tree lacks a write of another program")
+    func auditAfterDelete() async throws {
+        let store = try await filled(20)
+        try OtherProgram(path).run("DELETE FROM todos WHERE id = 20")
+        let cluster = store.cluster
+        let hasBegun = try await store.chore { (core) throws(StoreError) in
+            var keeper = TreeKeeper(minUnsavedCount: 10)
+            try keeper.noteLoggedWrites(spoilt: [], cluster, core.database.connection)
+            try keeper.beginAuditIfDue(store.rows.shared, core.database)
+            return keeper.audit != nil
+        }
+        #expect(!hasBegun)
+        await store.close()
+    }
+
     @Test("An edit that a merge overtakes is stamped first, so the later write of each register stands")
     func raceWithMerge() async throws {
         let store = try await filled(1)

@@ -30,12 +30,14 @@ enum ChangeLog {
 
     private static let absence = "INSERT INTO acs_changes (id) SELECT NEW.id WHERE NEW.id NOT IN (\(ids));\n"
 
-    /// Notes the todo whose id another one takes. If it stays after all, its removal has no effect.
+    /// Notes the todo whose id another one takes. If it stays after all, its removal has no effect. No other trigger
+    /// runs then, so this one removes the header of the saved tree: the next start must clear the removal.
     private static func displaced(_ condition: String = "") -> String {
         let columns = "extern_id, presence_time, text_time, completed_time, presence_origin"
         return """
             INSERT INTO removals (\(columns)) SELECT \(columns) FROM todos t JOIN stamps USING (id)
               WHERE t.id = NEW.id AND extern_id IS NOT NEW.extern_id\(condition);
+            DELETE FROM tree WHERE part = 0;
 
             """
     }

@@ -53,10 +53,12 @@ struct TreeKeeper {
     }
 
     /// Call this between transactions.
-    mutating func beginAuditIfDue(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) {
+    mutating func beginAuditIfDue(_ shared: SharedIndex, _ database: WriterConnection) throws(StoreError) {
         guard isAuditDue, audit == nil else { return }
-        audit = TreeProof(
-            unread: shared.read { index, _ in index.totals }, lastID: try SavedTree.greatestID(connection))
+        let lastID = try SavedTree.greatestID(database.connection)
+        // Otherwise the tree may have a row beyond that id, which another program has just deleted.
+        guard try database.dataVersion.current() == database.dataVersion.known else { return }
+        audit = TreeProof(unread: shared.read { index, _ in index.totals }, lastID: lastID)
         isAuditDue = false
     }
 

@@ -138,7 +138,7 @@ final class WriterCore {
         try takeOutsideChanges()
         saveTreeIfDue()
         database.trimLog()
-        try keeper.beginAuditIfDue(news.shared, database.connection)
+        try keeper.beginAuditIfDue(news.shared, database)
         _ = try advance(\.audit, rowCount: Self.auditRowCount)
         guard !buckets.isEmpty else { return }
         let reader = try Reader(database.files)
