@@ -37,6 +37,17 @@ struct WalkSchedulerTests {
         #expect(begin(.hole, [7, 8], at: 10) == [7])
     }
 
+    @Test("A miss wakes the engine at once if another candidate has had to wait, and otherwise after the backoff")
+    mutating func wakeAfterMiss() {
+        #expect(begin(.firstSync, [2, 3], at: 0) == [2])
+        scheduler.awake()
+        fail(2, at: 10)
+        #expect(scheduler.wakeTime == at(10))
+        #expect(begin(.firstSync, [3], at: 10) == [3])
+        fail(3, at: 20)
+        #expect(scheduler.wakeTime == at(220))
+    }
+
     @Test("A second peer is asked when the first takes long, and at once when it fails")
     mutating func stagger() {
         #expect(begin(.handOver, [2, 3, 4], at: 0) == [2])

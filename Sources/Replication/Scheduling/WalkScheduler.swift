@@ -50,7 +50,7 @@ struct WalkScheduler: Sendable {
     }
 
     /// Call this before the requests that have had to wait are made anew.
-    mutating func awake() { (wakeTime, isBlocked) = (nil, false) }
+    mutating func awake() { wakeTime = nil }
 
     /// Begins the walks that the rule allows now, and returns their peers.
     mutating func begin(_ request: WalkRequest, _ streams: Streams, at now: EngineInstant) -> [ReplicationPeer] {
@@ -97,6 +97,7 @@ struct WalkScheduler: Sendable {
         (histories[node], staggeredAt[walk.reason]) = (history, nil)
         let misses = isBlocked ? 0 : history.misses[walk.reason]?.count ?? 0
         wake(at: now + walk.rule.wait(afterMisses: misses))
+        isBlocked = false
         return walk
     }
 
