@@ -12,7 +12,7 @@ package struct Moment: Hashable, Sendable {
     /// The cluster that the store belongs to.
     package var cluster: ClusterIdentity
     /// The store's roster and floor.
-    package var collection: CollectionState
+    package var gc: GCState
     /// Number of tombstones in the store.
     package var tombstoneCount: Int
     /// Number of todos that the store has set aside.
@@ -23,14 +23,14 @@ package struct Moment: Hashable, Sendable {
     /// Creates a moment from its parts.
     package init(
         time: EngineInstant, wallMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
-        collection: CollectionState = CollectionState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
+        gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
         damageCount: Int = 0
     ) {
         self.time = time
         self.wallMilliseconds = wallMilliseconds
         self.summary = summary
         self.cluster = cluster
-        self.collection = collection
+        self.gc = gc
         self.tombstoneCount = tombstoneCount
         self.rescuedCount = rescuedCount
         self.damageCount = damageCount

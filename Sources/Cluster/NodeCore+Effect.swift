@@ -19,7 +19,7 @@ extension NodeCore {
         /// The store could not merge the rows of `.merge`.
         case mergeFailed(ReplicationEngine.MergeToken)
         /// The store has carried out the request of `.collect`; `nil`: it has failed.
-        case collected(CollectionRequest, CollectionAnswer?)
+        case collected(GCRequest, GCAnswer?)
         /// The operator's `leave`: stop serving, leave the roster, and hand over. Ends with the event `retirementEnded`.
         case retire
         /// Takes `retire` back.
@@ -75,8 +75,8 @@ extension NodeCore {
         /// Merge the rows, and report `.merged` or `.mergeFailed`.
         case merge(ReplicationEngine.MergeToken, [EncodedRow])
         /// Let the store carry out the request, and report `.collected`.
-        case collect(CollectionRequest)
-        /// The answer to `.evict`: let the store note this roster by `CollectionRequest.amend`, or tell the operator why
+        case collect(GCRequest)
+        /// The answer to `.evict`: let the store note this roster by `GCRequest.amend`, or tell the operator why
         /// not. The core awaits no report.
         case eviction(Result<Roster, EvictionRefusal>)
         /// Ask the name service, then report `.resolved`.

@@ -73,7 +73,7 @@ package struct NodeCore: Sendable {
     package func awaitedSeeds(at moment: Moment) -> [MissingSeed] {
         guard replication.needsProof, !membership.configuration.joining.isBootstrap else { return [] }
         let missing = membership.missingSeeds
-        return founding.dependsOnSeeds(moment.collection.roster)
+        return founding.dependsOnSeeds(moment.gc.roster)
             ? missing : missing.filter { $0.outcome == .otherCluster }
     }
 
@@ -129,7 +129,7 @@ package struct NodeCore: Sendable {
         var out: [Effect] = []
         changes.noteInput(at: moment.time)
         noteCluster(moment, &out)
-        noteCollection(moment, &out)
+        noteGC(moment, &out)
         if moment.damageCount != damageCount {
             damageCount = moment.damageCount
             replication.voidProof(at: moment.time)
@@ -137,9 +137,9 @@ package struct NodeCore: Sendable {
         }
         switch input {
         case .begin(let seeds, let known):
-            let hasData = moment.summary.count > 0 || !moment.collection.floor.isEmpty
+            let hasData = moment.summary.count > 0 || !moment.gc.floor.isEmpty
             replication.begin(moment.summary, at: moment.time)
-            let others = moment.collection.roster.replicas.filter { $0.nodeID != membership.local.nodeID }
+            let others = moment.gc.roster.replicas.filter { $0.nodeID != membership.local.nodeID }
             founding.begin(hasData: hasData, knowsOthers: !others.isEmpty)
             let effects = membership.join(seeds: seeds, knownMembers: known, hasData: hasData, at: moment.time)
             keys.begin(at: moment.time)
@@ -166,7 +166,7 @@ package struct NodeCore: Sendable {
         case .evict(let name, let isForced):
             out.append(.eviction(replication.roster(evicting: name, isForced: isForced)))
         case .rollKeys(let change, let isForced):
-            keys.roll(change, isForced: isForced, membership, moment.collection.roster, at: moment.time)
+            keys.roll(change, isForced: isForced, membership, moment.gc.roster, at: moment.time)
         case .keysSaved(let isDone): keys.saved(isDone: isDone, at: moment.time)
         case .accepted(let id, let peer): accept(id, from: peer, at: moment.time, &out)
         case .exchange(let id, let input): take(input, of: id, moment, &out)
@@ -235,7 +235,7 @@ package struct NodeCore: Sendable {
     private mutating func tick(_ moment: Moment, _ out: inout [Effect]) {
         carryOut(membership.advance(to: moment.time), moment, &out)
         carryOut(membershipExchanges.expire(&membership, &keys, at: moment.time, &out), moment, &out)
-        keys.advance(to: moment.time, membership, moment.collection.roster)
+        keys.advance(to: moment.time, membership, moment.gc.roster)
         if peerChanges.takeDue(at: moment.time) {
             changePeers(moment, &out)
             tellSurroundings(moment, &out)
@@ -244,7 +244,7 @@ package struct NodeCore: Sendable {
         carryOut(replicationExchanges.expire(&replication, moment, &out), moment, &out)
         out += clock.judge(replication, moment)
         if saving.takeDue(at: moment.time) {
-            carryOut(membership.forgetAbsent(at: moment.time, where: moment.collection.roster.isOut), moment, &out)
+            carryOut(membership.forgetAbsent(at: moment.time, where: moment.gc.roster.isOut), moment, &out)
             out.append(.saveMembers(knownMembers))
         }
         foundCluster(moment, &out)
@@ -262,9 +262,9 @@ package struct NodeCore: Sendable {
         carryOut(membership.setCluster(tag, at: moment.time), moment, &out)
     }
 
-    private mutating func noteCollection(_ moment: Moment, _ out: inout [Effect]) {
+    private mutating func noteGC(_ moment: Moment, _ out: inout [Effect]) {
         let effects = replication.noteStore(
-            moment.collection, tombstoneCount: moment.tombstoneCount, rescuedCount: moment.rescuedCount,
+            moment.gc, tombstoneCount: moment.tombstoneCount, rescuedCount: moment.rescuedCount,
             wallMilliseconds: moment.wallMilliseconds,
             at: moment.time)
         guard !effects.isEmpty else { return }

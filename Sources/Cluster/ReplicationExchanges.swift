@@ -175,7 +175,7 @@ struct ReplicationExchanges: Sendable {
             case (.leading, .accepted(let wallMilliseconds, let heads)):
                 if isFresh { engine.noteClock(of: other, wallMilliseconds, at: moment.time) }
                 engine.walkAccepted(by: other, heads, summary: moment.summary, at: moment.time)
-            case (.leading, .collection(let state)): engine.noteState(state, of: other)
+            case (.leading, .gc(let state)): engine.noteState(state, of: other)
             default: break
             }
             let turn = try walking.received(message)

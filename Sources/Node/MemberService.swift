@@ -136,7 +136,7 @@ final class MemberService: Sendable {
         membership.joining.isBootstrap = cluster.isBootstrap
         var replication = ReplicationConfiguration()
         replication.syncTimeout = cluster.syncTimeout
-        replication.collectionInterval = settings.database.collectionInterval
+        replication.gcInterval = settings.database.gcInterval
         replication.memberRetention = cluster.memberRetention
         replication.maxMessageBytes = transport.maxMessageBytes
         let core = NodeCore(

@@ -63,7 +63,7 @@ package final class Node: Sendable {
         isOpening.set(true)
         guard let store = try await openStore(hooks) else { return }
         logger.note(store.outsideChanges)
-        let schedule = UpkeepSchedule(collectionInterval: standsAlone ? settings.database.collectionInterval : nil)
+        let schedule = UpkeepSchedule(gcInterval: standsAlone ? settings.database.gcInterval : nil)
         let upkeep = Upkeep(store: store, schedule: schedule, passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
         if let cluster = settings.cluster, let transport, let keys {

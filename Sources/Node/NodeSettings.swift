@@ -11,8 +11,8 @@ package struct NodeSettings: Sendable {
         package var path = "./todos.db"
         /// When a commit counts as done.
         package var synchronous = StoreConfiguration.Synchronous.full
-        /// Time between rounds of collection, and the least age of a collected tombstone.
-        package var collectionInterval: Duration = .seconds(10)
+        /// Time between rounds of garbage collection, and the least age of a collected tombstone.
+        package var gcInterval: Duration = .seconds(10)
 
         /// The defaults.
         package init() {}

@@ -41,8 +41,8 @@ package final class SteppedStore {
     package var summary: TreeSummary { opened.rows.shared.read { index, _ in index.tree.summary } }
     /// See `Store.cluster`.
     package var cluster: ClusterIdentity { opened.rows.shared.cluster }
-    /// See `Store.collection`.
-    package var collection: (state: CollectionState, tombstoneCount: Int) { opened.rows.shared.collection }
+    /// See `Store.gc`.
+    package var gc: (state: GCState, tombstoneCount: Int) { opened.rows.shared.gc }
     /// See `Store.committed`.
     package var committed: BatchQueue<EncodedRow> { opened.committed }
 
@@ -109,7 +109,7 @@ package final class SteppedStore {
 
     /// See `Store.collect`.
     package func collect(
-        _ request: CollectionRequest, then reply: @escaping (Result<CollectionAnswer, StoreError>) -> Void
+        _ request: GCRequest, then reply: @escaping (Result<GCAnswer, StoreError>) -> Void
     ) {
         opened.queue.submit(
             LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in try core.rows.collect(request) })
@@ -159,7 +159,7 @@ package final class SteppedStore {
     package var upkeepStatus: UpkeepSchedule.Status { opened.rows.shared.upkeepStatus }
 
     /// See `Store.perform`. A step of the proof reads 16 rows, so that commits come between its steps. A round of
-    /// collection commits the requests that wait before it.
+    /// garbage collection commits the requests that wait before it.
     package func perform(
         _ job: UpkeepSchedule.Job, _ scrub: inout Scrub
     ) throws(StoreError) -> UpkeepSchedule.Outcome {

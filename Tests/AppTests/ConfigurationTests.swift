@@ -28,7 +28,7 @@ struct ConfigurationTests {
         #expect(settings == Settings(nodeName: "machine"))
         #expect(settings.http == Settings.HTTP(host: "::", port: 8080))
         #expect(settings.database.path == "./todos.db" && settings.database.synchronous == .full)
-        #expect(settings.database.collectionInterval == .seconds(10))
+        #expect(settings.database.gcInterval == .seconds(10))
         #expect(settings.logLevel == .info && settings.cluster == nil)
     }
 

@@ -85,7 +85,7 @@ struct DocsTests {
         var head = HTTPRequest(method: .get, scheme: "http", authority: "test", path: "/docs")
         head.headerFields[.ifNoneMatch] = ifNoneMatch
         let response = try await responder.respond(to: head)
-        let collector = Collector()
+        let collector = GarbageCollector()
         try await response.body.write(collector)
         return Answer(status: response.status.code, headers: response.headers, bytes: collector.bytes)
     }

@@ -71,7 +71,7 @@ struct RESTFixture {
                 api.statuses(of: endpoint.operation, wantsToken: wantsToken).contains(response.status.code),
                 "\(endpoint.operation.id) says \(response.status)")
         }
-        let collector = Collector()
+        let collector = GarbageCollector()
         try await response.body.write(collector)
         return Answer(status: response.status.code, headers: response.headers, bytes: collector.bytes)
     }
@@ -106,7 +106,7 @@ struct Answer {
 }
 
 /// Keeps what is written to it.
-final class Collector: ResponseBodyWriter {
+final class GarbageCollector: ResponseBodyWriter {
     private(set) var bytes: [UInt8] = []
     private(set) var writeCount = 0
 

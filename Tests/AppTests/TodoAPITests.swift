@@ -88,7 +88,7 @@ struct TodoAPITests {
         let request = HTTPRequest(method: .get, scheme: nil, authority: nil, path: "/todos")
         let response = try await api.responder.respond(to: request)
         api.service.failure = CocoaError(.fileNoSuchFile)
-        await #expect(throws: CocoaError.self) { try await response.body.write(Collector()) }
+        await #expect(throws: CocoaError.self) { try await response.body.write(GarbageCollector()) }
         #expect(try await api.get("/todos").isProblem(500))
     }
 

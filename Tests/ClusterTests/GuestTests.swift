@@ -96,12 +96,12 @@ struct GuestTests {
 
     @Test("a full roster still fits into a message")
     func fullRoster() {
-        var state = CollectionState()
+        var state = GCState()
         state.roster = (1...10_000).reduce(into: Roster()) {
             $0.admit(Roster.Replica(nodeID: NodeID($1), name: String(repeating: "n", count: 128)))
         }
         #expect(state.roster.isFull)
-        #expect(WalkMessage.collection(state).encoded().count + 4 * 16 * VersionVector.maxCount < 1 << 20)
+        #expect(WalkMessage.gc(state).encoded().count + 4 * 16 * VersionVector.maxCount < 1 << 20)
     }
 
     @Test("a proposal lapses when its replica has given up rows since")

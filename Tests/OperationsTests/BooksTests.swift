@@ -22,7 +22,7 @@ struct BooksTests {
         var head = HTTPRequest(method: method, scheme: "http", authority: "test", path: path)
         head.headerFields[.contentLength] = body.map { String($0.utf8.count) }
         let response = try await responder.respond(to: head, body: RequestBody(buffer: ByteBuffer(string: body ?? "")))
-        let collector = Collector()
+        let collector = GarbageCollector()
         try await response.body.write(collector)
         return (response.status.code, response.headers, String(decoding: collector.bytes, as: UTF8.self))
     }
@@ -81,7 +81,7 @@ struct BooksTests {
     }
 }
 
-private final class Collector: ResponseBodyWriter {
+private final class GarbageCollector: ResponseBodyWriter {
     private(set) var bytes: [UInt8] = []
 
     func write(_ buffer: ByteBuffer) { bytes += buffer.readableBytesView }

@@ -115,11 +115,11 @@ struct VersionTests {
     }
 
     @Test("a peer of version 1 is reported if it comes after a collection")
-    func afterCollection() throws {
+    func afterGC() throws {
         var engine = TestedEngine(nodeID: NodeID(1))
         let peers = [peer(2, 1...1), peer(3, 1...1), peer(4, 1...2)]
         #expect(!engine.setPeers([peers[0]], at: .zero).contains(.emit(.cannotEnter(peers[0]))))
-        var state = CollectionState()
+        var state = GCState()
         state.floor = try #require(Floor().collecting([row("a")].encoded, buried: VersionVector(), by: NodeID(1)))
         _ = engine.engine.noteStore(state, tombstoneCount: 0, wallMilliseconds: 0, at: .zero)
         let effects = engine.setPeers(peers, at: .zero)

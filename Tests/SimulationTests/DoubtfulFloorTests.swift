@@ -6,12 +6,12 @@ import Transport
 
 @Suite("No member gives up todos for a floor that it has cause to doubt")
 struct DoubtfulFloorTests {
-    typealias Kind = CollectionScene.Kind
+    typealias Kind = GCScene.Kind
 
     /// Node 0 has created `later`, is put back to a snapshot without it, and evicts the others, which are down. It then
     /// collects a todo of its own.
-    private func reverted(_ kind: Kind) throws -> CollectionScene {
-        let scene = try CollectionScene(kind)
+    private func reverted(_ kind: Kind) throws -> GCScene {
+        let scene = try GCScene(kind)
         try scene.until { $0.areFounded }
         let snapshot = scene.backup(0)
         try scene.write(.create(text: "x"), "later", on: 0)
@@ -30,7 +30,7 @@ struct DoubtfulFloorTests {
 
     @Test(
         "members that a reverted node has evicted keep their todos, also after a restart",
-        arguments: CollectionScene.kinds)
+        arguments: GCScene.kinds)
     func evictedByReverted(kind: Kind) throws {
         let scene = try reverted(kind)
         for _ in 0..<2 {
@@ -47,7 +47,7 @@ struct DoubtfulFloorTests {
         scene.ends(with: ["deleted", "kept", "later", "new"])
     }
 
-    @Test("the operator's eviction by force makes a member accept the floor", arguments: CollectionScene.kinds)
+    @Test("the operator's eviction by force makes a member accept the floor", arguments: GCScene.kinds)
     func accepted(kind: Kind) throws {
         let scene = try reverted(kind)
         for index in 1...2 { scene.world.start(index) }
@@ -61,9 +61,9 @@ struct DoubtfulFloorTests {
 
     @Test(
         "members that were never out keep their todos against a node that took itself for the only replica",
-        arguments: CollectionScene.kinds, [false, true])
+        arguments: GCScene.kinds, [false, true])
     func neverOut(kind: Kind, restart: Bool) throws {
-        let scene = try CollectionScene(kind, nodeCount: 5)
+        let scene = try GCScene(kind, nodeCount: 5)
         try scene.until { $0.areFounded(0...2) }
         for index in 1...2 {
             scene.world.retire(index)
@@ -87,9 +87,9 @@ struct DoubtfulFloorTests {
         #expect(scene.world.stats.rescued == 0)
     }
 
-    @Test("a node from a snapshot of the time before its cluster gives up its floor", arguments: CollectionScene.kinds)
+    @Test("a node from a snapshot of the time before its cluster gives up its floor", arguments: GCScene.kinds)
     func fromBeforeTheCluster(kind: Kind) throws {
-        let scene = try CollectionScene(kind, nodeCount: 4)
+        let scene = try GCScene(kind, nodeCount: 4)
         try scene.until { $0.areFounded(0...2) }
         let snapshot = scene.backup(3)
         scene.world.start(3)
@@ -106,9 +106,9 @@ struct DoubtfulFloorTests {
         scene.ends(with: ["deleted", "kept", "later"])
     }
 
-    @Test("a node from a snapshot of the time before the founding gives up its floor", arguments: CollectionScene.kinds)
+    @Test("a node from a snapshot of the time before the founding gives up its floor", arguments: GCScene.kinds)
     func fromBeforeTheFounding(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         let snapshot = scene.backup(0)
         try #require(snapshot.rows.count == 2 && scene.world.nodes[0].replica.cluster.stage == .begun)
         try scene.until { $0.areFounded }
@@ -129,9 +129,9 @@ struct DoubtfulFloorTests {
     }
 
     @Test(
-        "a past create with a fast clock does not cost an evicted node its new todos", arguments: CollectionScene.kinds)
+        "a past create with a fast clock does not cost an evicted node its new todos", arguments: GCScene.kinds)
     func fastClock(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         try scene.write(.create(text: "x"), "its deleted", on: 2)
         scene.world.cut([2])
         scene.world.nodes[2].clock.offsetMilliseconds = World.day
@@ -155,7 +155,7 @@ struct DoubtfulFloorTests {
         "the retention evicts the old nodes of a rollout with new names", arguments: TransportKind.allCases,
         [false, true])
     func rollout(transport: TransportKind, areKilled: Bool) throws {
-        let scene = try CollectionScene(Kind(transport: transport, store: .memory), retention: .seconds(60))
+        let scene = try GCScene(Kind(transport: transport, store: .memory), retention: .seconds(60))
         for index in 0..<3 {
             if areKilled { scene.world.kill(index) } else { scene.world.leave(index) }
             scene.run(seconds: 8)

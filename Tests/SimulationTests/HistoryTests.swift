@@ -7,12 +7,12 @@ import Transport
 
 @Suite("Twelve histories that the collection of tombstones survives")
 struct HistoryTests {
-    typealias Kind = CollectionScene.Kind
+    typealias Kind = GCScene.Kind
 
     @Test(
-        "H1: a member is down for a month, and nothing is collected until it is back", arguments: CollectionScene.kinds)
+        "H1: a member is down for a month, and nothing is collected until it is back", arguments: GCScene.kinds)
     func h1DownForAMonth(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         scene.world.kill(2)
         try scene.write(.delete, "deleted", on: 0)
         scene.run(seconds: 10)
@@ -28,9 +28,9 @@ struct HistoryTests {
 
     @Test(
         "H2: an evicted member comes back with a deleted todo, and with writes of its own",
-        arguments: CollectionScene.kinds)
+        arguments: GCScene.kinds)
     func h2EvictedComesBack(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         for key in ["its deleted", "deleted by it"] { try scene.write(.create(text: "x"), key, on: 2) }
         scene.world.cut([2])
         try scene.write(.create(text: "x"), "its own", on: 2)
@@ -46,9 +46,9 @@ struct HistoryTests {
         #expect(scene.world.nodes[0].replica.visible("kept")?.text?.value == "new" && scene.roster(0).count == 3)
     }
 
-    @Test("H3: an old file of a member is put back, after all its todos were deleted", arguments: CollectionScene.kinds)
+    @Test("H3: an old file of a member is put back, after all its todos were deleted", arguments: GCScene.kinds)
     func h3OldFile(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         let backup = scene.backup(2)
         for key in ["deleted", "kept"] { try scene.deleteAndCollect(key, on: [0, 1, 2]) }
         scene.world.discardDatabase(of: 2, for: backup)
@@ -58,9 +58,9 @@ struct HistoryTests {
         scene.ends(with: [], rescued: 2)
     }
 
-    @Test("H4: a message with a deleted todo comes a day late", arguments: CollectionScene.kinds)
+    @Test("H4: a message with a deleted todo comes a day late", arguments: GCScene.kinds)
     func h4LateMessage(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         let writer = scene.world.nodes[0]
         let row = try #require(writer.replica.rows["deleted"])
         try scene.deleteAndCollect(on: [0, 1, 2])
@@ -72,18 +72,18 @@ struct HistoryTests {
         scene.ends(with: ["kept"])
     }
 
-    @Test("H5: the power fails when only some nodes have collected", arguments: CollectionScene.kinds, [1, 2])
+    @Test("H5: the power fails when only some nodes have collected", arguments: GCScene.kinds, [1, 2])
     func h5CrashHalfWay(kind: Kind, count: Int) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         try scene.write(.delete, "deleted", on: 0)
         try scene.until(every: .microseconds(50)) { _ in (0..<3).count { !scene.floor($0).isEmpty } == count }
         for index in 0..<3 { scene.world.crash(index, .powerCut, downTime: .seconds(1)) }
         scene.ends(with: ["kept"])
     }
 
-    @Test("H6: an update that has not seen the delete arrives after the collection", arguments: CollectionScene.kinds)
+    @Test("H6: an update that has not seen the delete arrives after the collection", arguments: GCScene.kinds)
     func h6UpdateInFlight(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         let writer = scene.world.nodes[2]
         scene.world.cut([2])
         try scene.write(.delete, "deleted", on: 0)
@@ -100,10 +100,10 @@ struct HistoryTests {
     }
 
     @Test(
-        "H7: each clock in turn is a day ahead, a day behind, or in 1970", arguments: CollectionScene.kinds,
+        "H7: each clock in turn is a day ahead, a day behind, or in 1970", arguments: GCScene.kinds,
         [World.day, -World.day, -NodeClock.epochMilliseconds])
     func h7WrongClock(kind: Kind, offset: Int64) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         for index in 0..<3 {
             scene.world.nodes[index].clock.offsetMilliseconds = offset
             scene.run(seconds: 5)
@@ -116,9 +116,9 @@ struct HistoryTests {
         scene.ends(with: ["deleted", "kept"])
     }
 
-    @Test("H8: a node joins while the floor moves, and its donor dies and is evicted", arguments: CollectionScene.kinds)
+    @Test("H8: a node joins while the floor moves, and its donor dies and is evicted", arguments: GCScene.kinds)
     func h8JoinerAndDonor(kind: Kind) throws {
-        let scene = try CollectionScene(kind, nodeCount: 4)
+        let scene = try GCScene(kind, nodeCount: 4)
         // Only the donor ever hears of the joiner.
         scene.world.cut([3])
         for (from, to) in [(3, 2), (2, 3)] { scene.world.network.mend(from, to, at: scene.world.now) }
@@ -143,9 +143,9 @@ struct HistoryTests {
         scene.ends(with: ["first", "second"], rescued: wasAwaited ? 0 : 1)
     }
 
-    @Test("H9: a power cut takes the last commits, and with them the floor", arguments: CollectionScene.kinds, 0..<3)
+    @Test("H9: a power cut takes the last commits, and with them the floor", arguments: GCScene.kinds, 0..<3)
     func h9LostFloor(kind: Kind, index: Int) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         try scene.write(.delete, "deleted", on: 0)
         let synced = scene.backup(index)
         scene.ends(with: ["kept"])
@@ -155,9 +155,9 @@ struct HistoryTests {
         #expect(scene.world.stats.entries == 1 && scene.world.stats.rounds == 1)
     }
 
-    @Test("H10: two clusters meet that have both collected", arguments: CollectionScene.kinds)
+    @Test("H10: two clusters meet that have both collected", arguments: GCScene.kinds)
     func h10TwoClusters(kind: Kind) throws {
-        let scene = try CollectionScene(kind, nodeCount: 5)
+        let scene = try GCScene(kind, nodeCount: 5)
         // The other two nodes find each other by a member list, since all their seeds are silent.
         scene.world.cut([3, 4])
         scene.world.start(3)
@@ -173,9 +173,9 @@ struct HistoryTests {
         scene.ends(with: ["deleted", "kept", "theirs"])
     }
 
-    @Test("H11: a store fails, so its walks prove nothing", arguments: CollectionScene.kinds)
+    @Test("H11: a store fails, so its walks prove nothing", arguments: GCScene.kinds)
     func h11FailingStore(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         scene.world.nodes[2].fillDisk(true)
         scene.world.nodes[2].setFaults { $0.failedWrites = 1 }
         try scene.write(.delete, "deleted", on: 0)
@@ -188,9 +188,9 @@ struct HistoryTests {
     }
 
     @Test(
-        "H12: a copy of a database opens alone, is not waited for, and stops serving", arguments: CollectionScene.kinds)
+        "H12: a copy of a database opens alone, is not waited for, and stops serving", arguments: GCScene.kinds)
     func h12Copy(kind: Kind) throws {
-        let scene = try CollectionScene(kind, nodeCount: 4)
+        let scene = try GCScene(kind, nodeCount: 4)
         scene.world.discardDatabase(of: 3, for: scene.backup(2))
         scene.world.nodes[3].isCopy = true
         scene.world.cut([3])

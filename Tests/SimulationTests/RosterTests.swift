@@ -6,7 +6,7 @@ import Transport
 
 @Suite("The roster, and rounds of collection")
 struct RosterTests {
-    typealias Kind = CollectionScene.Kind
+    typealias Kind = GCScene.Kind
 
     @Test(
         "fingerprints differ for less than a round of heartbeats, and no member is a guest",
@@ -19,9 +19,9 @@ struct RosterTests {
         #expect(world.stats.entries == 0 && world.nodes[0].replica.summary == .empty)
     }
 
-    @Test("the retention evicts on the side of the majority only", arguments: CollectionScene.kinds)
+    @Test("the retention evicts on the side of the majority only", arguments: GCScene.kinds)
     func retention(kind: Kind) throws {
-        let scene = try CollectionScene(kind, retention: .seconds(20))
+        let scene = try GCScene(kind, retention: .seconds(20))
         scene.world.graveyard.expectsGuests = true
         scene.world.cut([2])
         scene.run(seconds: 20)
@@ -34,9 +34,9 @@ struct RosterTests {
 
     @Test(
         "two parts that have evicted each other keep the deletes and the creates of both",
-        arguments: CollectionScene.kinds)
+        arguments: GCScene.kinds)
     func mutualEviction(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         scene.world.cut([2])
         for (index, other) in [(2, 0), (0, 2), (1, 2)] { scene.evict(index, on: other) }
         scene.run(seconds: 10)
@@ -49,9 +49,9 @@ struct RosterTests {
 
     @Test(
         "a node that leaves for good is not waited for; one that no peer confirms stays",
-        arguments: CollectionScene.kinds)
+        arguments: GCScene.kinds)
     func leave(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         scene.world.cut([2])
         try scene.write(.create(text: "x"), "last", on: 2)
         scene.world.retire(2)
@@ -68,9 +68,9 @@ struct RosterTests {
 
     @Test(
         "a new database under an old name replaces the old one, and a renamed node stays itself",
-        arguments: CollectionScene.kinds)
+        arguments: GCScene.kinds)
     func names(kind: Kind) throws {
-        let scene = try CollectionScene(kind)
+        let scene = try GCScene(kind)
         scene.world.discardDatabase(of: 2, for: nil)
         scene.world.kill(1)
         scene.world.nodes[1].rename(isBack: false)
@@ -82,7 +82,7 @@ struct RosterTests {
 
     @Test("a copy under another name does not rename its original", arguments: TransportKind.allCases, [false, true])
     func copy(transport: TransportKind, hasOpened: Bool) throws {
-        let scene = try CollectionScene(Kind(transport: transport, store: .memory), nodeCount: 4)
+        let scene = try GCScene(Kind(transport: transport, store: .memory), nodeCount: 4)
         let copy = scene.world.nodes[3]
         (copy.replica, copy.isCopy) = (scene.backup(2), true)
         if hasOpened { scene.world.cut([2]) }
@@ -97,7 +97,7 @@ struct RosterTests {
 
     @Test("two nodes that leave at once do not take each other for the heir", arguments: TransportKind.allCases)
     func leaveTogether(transport: TransportKind) throws {
-        let scene = try CollectionScene(Kind(transport: transport, store: .memory))
+        let scene = try GCScene(Kind(transport: transport, store: .memory))
         scene.world.kill(2)
         for index in 0...1 { scene.world.retire(index) }
         scene.run(seconds: 3.9)
@@ -106,7 +106,7 @@ struct RosterTests {
 
     @Test("a node whose leaving has failed collects again, even without any peer")
     func failedLeave() throws {
-        let scene = try CollectionScene(Kind(transport: .udp, store: .memory))
+        let scene = try GCScene(Kind(transport: .udp, store: .memory))
         for index in 1...2 { scene.world.kill(index) }
         scene.world.retire(0)
         for index in 1...2 { scene.evict(index, on: 0) }

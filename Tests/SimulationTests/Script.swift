@@ -22,7 +22,7 @@ struct Script: Sendable, CustomStringConvertible {
     func world(isOff: Bool, seed: UInt64) -> World {
         var options = WorldOptions()
         (options.nodeCount, options.without) = (nodeCount, isOff ? [mechanism] : [])
-        options.replication.collectionInterval = .seconds(1)
+        options.replication.gcInterval = .seconds(1)
         // Otherwise the checkers would expect every write everywhere within 2 s.
         options.faults.duplication = 0.01
         return World(options, seed: seed)
@@ -141,7 +141,7 @@ struct Script: Sendable, CustomStringConvertible {
                 world.run(seconds: 1)
                 world.write(kind, key: "short-lived", on: 3)
             }
-            world.require("a round") { !$0.nodes[3].replica.collection.state.floor.isEmpty }
+            world.require("a round") { !$0.nodes[3].replica.gc.state.floor.isEmpty }
             world.removedSeeds = []
             world.mend([3])
             world.crash(3, downTime: .zero)

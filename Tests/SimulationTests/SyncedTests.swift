@@ -149,7 +149,7 @@ struct SyncedTests {
         world.run(until: world.now + .seconds(6))
         #expect(!world.reach(within: .seconds(60)) { $0.isServing(3) || $0.isSynced(3) || !$0.isServing(4) })
         let former = world.nodes[3].nodeID
-        #expect(!world.reach(within: .seconds(10)) { !$0.nodes[0].replica.collection.state.roster.isOut(former) })
+        #expect(!world.reach(within: .seconds(10)) { !$0.nodes[0].replica.gc.state.roster.isOut(former) })
     }
 }
 

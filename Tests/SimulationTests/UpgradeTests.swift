@@ -8,11 +8,11 @@ import Transport
 struct UpgradeTests {
     private let present = ReplicationMessage.versions
 
-    /// Three synced nodes of version 1 with a round of collection each second, and the todos `kept` and `deleted`.
+    /// Three synced nodes of version 1 with a round of GC each second, and the todos `kept` and `deleted`.
     private func oldCluster(_ transport: TransportKind) throws -> World {
         var options = WorldOptions()
         options.transport = transport
-        options.replication.collectionInterval = .seconds(1)
+        options.replication.gcInterval = .seconds(1)
         // Otherwise the checkers would expect every write everywhere within 2 s.
         options.faults.duplication = 0.01
         let world = World(options, seed: 1)

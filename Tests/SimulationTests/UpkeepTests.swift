@@ -13,7 +13,7 @@ struct UpkeepTests {
         for seconds: Int = 6, interval: Duration? = nil, rescuesAt: Int64 = .max,
         _ run: (Job, Int64) -> (UpkeepSchedule.Outcome, Int) = { _, _ in (.done, 0) }
     ) -> (Job) -> [Int64] {
-        var (schedule, now) = (UpkeepSchedule(collectionInterval: interval), EngineInstant.zero)
+        var (schedule, now) = (UpkeepSchedule(gcInterval: interval), EngineInstant.zero)
         var starts: [(job: Job, time: Int64)] = []
         while now < .zero + .seconds(seconds), starts.count < 1_000 {
             let time = now.wholeMilliseconds
@@ -72,7 +72,7 @@ struct UpkeepTests {
             return try SteppedStore(configuration)
         }
         func keepUp(_ store: SteppedStore) throws {
-            var (schedule, scrub) = (UpkeepSchedule(collectionInterval: .seconds(1)), Scrub())
+            var (schedule, scrub) = (UpkeepSchedule(gcInterval: .seconds(1)), Scrub())
             for now in [EngineInstant.zero, .zero + .seconds(2)] {
                 while let job = schedule.nextJob(store.upkeepStatus, at: now) {
                     schedule.note(try store.perform(job, &scrub), of: job, duration: .zero, at: now)

@@ -126,7 +126,7 @@ struct ClusterRecordTests {
         _ = try await store.created("a")
         #expect(try await store.delete(.externID("a")))
         if isCollected { _ = try await store.collectAlone(age: .seconds(-1)) }
-        #expect(store.collection.tombstoneCount == (isCollected ? 0 : 1))
+        #expect(store.gc.tombstoneCount == (isCollected ? 0 : 1))
         let cluster = store.cluster
         store = try await reopened(store)
         #expect(store.cluster == cluster)
@@ -140,13 +140,13 @@ struct ClusterRecordTests {
         #expect(try await store.delete(.externID("collected")))
         _ = try await store.collectAlone(age: .seconds(-1))
         #expect(try await store.delete(.externID("deleted")))
-        #expect(!store.collection.state.floor.isEmpty && store.collection.tombstoneCount == 1)
+        #expect(!store.gc.state.floor.isEmpty && store.gc.tombstoneCount == 1)
         await store.close()
         try OtherProgram(directory.file()).run("DELETE FROM todos WHERE extern_id = 'removed'")
         try IdentityChange.detach.apply(to: directory.file())
         store = try open()
         #expect(try await allRows(of: store).map(\.key.string) == ["kept"])
-        #expect(store.collection.state == CollectionState())
+        #expect(store.gc.state == GCState())
         await store.close()
     }
 

@@ -57,7 +57,7 @@ struct SavedTreeTests {
         }
         try await eventually("the tombstones are gone") {
             _ = try await store.collectAlone(age: .zero)
-            return store.collection.tombstoneCount == 0
+            return store.gc.tombstoneCount == 0
         }
         #expect(try await store.shrink(isRepeated: false))
         #expect(try #require(FileManager.default.attributesOfItem(atPath: path)[.size] as? UInt64) < 100_000)

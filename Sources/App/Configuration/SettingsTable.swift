@@ -106,7 +106,7 @@ struct SettingsTable: Sendable {
             "node.database.collection_interval", .longSeconds, default: "10",
             "Seconds between collections of tombstones, the marks that deleted todos leave. A tombstone stays at least this long, and "
                 + "until every node of the cluster has it. Give all nodes the same value."
-        ) { $0.settings.database.collectionInterval = $1 },
+        ) { $0.settings.database.gcInterval = $1 },
     ]
 
     private static func cluster(_ transports: TransportRegistry) -> [Setting] {

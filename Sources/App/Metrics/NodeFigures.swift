@@ -50,7 +50,7 @@ extension NodeFigures {
         if let store {
             figures.store = OfStore(
                 todos: store.todoCount, summary: store.summary, waitingWrites: store.waitingWriteCount,
-                outsideChanges: store.outsideChanges, tombstones: store.collection.tombstoneCount,
+                outsideChanges: store.outsideChanges, tombstones: store.gc.tombstoneCount,
                 rescued: store.rescuedCount, isFounded: store.cluster.isFounded, diskFault: store.diskFault)
         }
         figures.replication.holdups = store?.holdupsAlone ?? []

@@ -36,7 +36,7 @@ struct StatusReporter: Sendable {
             isSynced: view?.isSynced ?? (waitsAlone == []),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
             members: view?.members ?? [alone(fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
-            collection: store.map { CollectionStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
+            gc: store.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
             heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             diskFault: store?.diskFault?.description)
     }

@@ -20,7 +20,7 @@ package actor NodeDriver {
         case serve(ExchangeID, any Exchange)
         case resolve(String)
         case adopt(ClusterIdentity)
-        case collect(CollectionRequest)
+        case collect(GCRequest)
         case saveKeys(KeyringFile)
     }
 
@@ -143,10 +143,10 @@ package actor NodeDriver {
     private var moment: Moment {
         // This comes before the root. An older root with a newer count would pass for the repair of the damage.
         let damageCount = store.damageCount
-        let (collection, tombstoneCount) = store.collection
+        let (gc, tombstoneCount) = store.gc
         return Moment(
             time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
-            collection: collection, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
+            gc: gc, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
             damageCount: damageCount)
     }
 
@@ -283,7 +283,7 @@ package actor NodeDriver {
             // The core asks again if this fails.
             do { try await store.adopt(cluster) } catch { log.noteStoreFailure(error, at: clock.now) }
         case .collect(let request):
-            var answer: CollectionAnswer?
+            var answer: GCAnswer?
             do { answer = try await store.collect(request) } catch { log.noteStoreFailure(error, at: clock.now) }
             await feed(.collected(request, answer))
         case .dial(let id, let peer):

@@ -10,7 +10,7 @@ struct PeerReport: Hashable, Sendable {
     /// When the last heartbeat came, or when the node became a peer.
     private var lastSign: EngineInstant?
     private(set) var summary: TreeSummary?
-    /// See `CollectionState.mark`.
+    /// See `GCState.mark`.
     private(set) var mark: UInt32 = 0
     private(set) var isReady = false
     private(set) var isSynced = false

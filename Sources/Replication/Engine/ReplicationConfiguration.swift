@@ -64,8 +64,8 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// Origins whose streams are followed at the same time.
     package var maxStreams = 4_096
 
-    /// Time between rounds of collection, and the least age of a tombstone that is collected.
-    package var collectionInterval: Duration = .seconds(10)
+    /// Time between rounds of garbage collection, and the least age of a tombstone that is collected.
+    package var gcInterval: Duration = .seconds(10)
     /// A replica that is down for this long is evicted; `nil`: only an operator evicts.
     package var memberRetention: Duration?
     /// How long a node that leaves for good waits for the confirmation of a peer.

@@ -12,17 +12,17 @@ extension ReplicationEngine {
     }
 
     private func currentClosure(_ summary: TreeSummary, at now: EngineInstant) -> Closure? {
-        if collection.retirement != nil { return .retiring }
+        if gc.retirement != nil { return .retiring }
         if copies.isLater(at: now), uses(.copyWatch) { return .copy }
         if surroundings.hasLostName { return .nameTaken }
         // An evicted node without peers cannot enter, and serves like any node that is cut off.
-        if collection.admission.isStale || (collection.admission.isShutOut && !table.isEmpty) { return .guest }
+        if gc.admission.isStale || (gc.admission.isShutOut && !table.isEmpty) { return .guest }
         return isReady ? mismatch(summary) : nil
     }
 
-    /// The donor of a walk that this node leads has told its collection state.
-    package mutating func noteState(_ state: CollectionState, of donor: NodeID) {
-        if !state.floor.includes(collection.state.floor) { walks.update(donor) { $0.hasForked = true } }
+    /// The donor of a walk that this node leads has told its GC state.
+    package mutating func noteState(_ state: GCState, of donor: NodeID) {
+        if !state.floor.includes(gc.state.floor) { walks.update(donor) { $0.hasForked = true } }
     }
 
     /// The question that the store gets in a walk with `peer`. It is another one if this node doubts the peer's floor.
@@ -31,14 +31,14 @@ extension ReplicationEngine {
         switch question {
         case .collect(.forget(let rows)) where doubtsFloor(of: peer, at: now): return .collect(.dispute(rows))
         // The rounds of a snapshot's node seem to include those that it has forgotten.
-        case .merge(let rows, _) where collection.admission.past == .evictedUnproven: return .merge(rows, from: Floor())
+        case .merge(let rows, _) where gc.admission.past == .evictedUnproven: return .merge(rows, from: Floor())
         default: return question
         }
     }
 
     /// Whether this node keeps the todos that `donor` refuses. See DESIGN.md, "Doubtful floors".
     private func doubtsFloor(of donor: NodeID, at now: EngineInstant) -> Bool {
-        let past = collection.admission.past
+        let past = gc.admission.past
         guard past != .evicted else { return false }
         if past == .evictedUnproven || proof.hasHeld || walks[donor]?.hasForked == true { return true }
         guard past == .member else { return false }
@@ -50,7 +50,7 @@ extension ReplicationEngine {
     }
 
     /// Whether all peers have this node's floor and roster.
-    func peersAgree(at now: EngineInstant) -> Bool { peerMarks(at: now).allSatisfy { $0 == collection.state.mark } }
+    func peersAgree(at now: EngineInstant) -> Bool { peerMarks(at: now).allSatisfy { $0 == gc.state.mark } }
 
     /// The marks of the peers that have data of their own. In a large cluster only recent heartbeats count.
     private func peerMarks(at now: EngineInstant) -> [UInt32] {
@@ -62,7 +62,7 @@ extension ReplicationEngine {
     /// The store has removed these rows in a walk that this node leads.
     package mutating func noteRemoved(_ rows: [RowHeader], after donor: NodeID) {
         if walks.isWalking(donor), rows.contains(where: { !$0.isDeleted }) {
-            collection.admission.noteRefusal(by: donor)
+            gc.admission.noteRefusal(by: donor)
         }
     }
 
@@ -75,59 +75,59 @@ extension ReplicationEngine {
         if open.node == own.id.origin {
             copies.heard(seniority: terms.seniority, at: now)
         } else if terms.step != .repair {
-            collection.collector.follow(open.node, at: now)
+            gc.collector.follow(open.node, at: now)
         }
     }
 
     /// What the walk that `.walk` asked for is to do; `nil`: one of the two nodes speaks only version 1.
     package func errand(with peer: ReplicationPeer) -> WalkErrand? {
-        guard versions.hasCollection, peer.versions.hasCollection else { return nil }
+        guard versions.hasGC, peer.versions.hasGC else { return nil }
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
         return WalkErrand(purpose: purpose, seniority: copies.seniority, donor: purpose == .repair ? nil : peer.nodeID)
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {
-        guard isReady, !isLeaving, versions.hasCollection, let address = copies.next else { return [] }
+        guard isReady, !isLeaving, versions.hasGC, let address = copies.next else { return [] }
         let copy = ReplicationPeer(nodeID: own.id.origin, address: address)
         return begin(request(.copy, with: [copy], until: now), at: now).map(Effect.walk)
     }
 
     /// A heartbeat shows that the floors or the rosters differ, or this node has to hand over or to enter.
     mutating func reconcile(with heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant) -> [Effect] {
-        let (node, mark) = (heartbeat.stream.origin, collection.state.mark)
+        let (node, mark) = (heartbeat.stream.origin, gc.state.mark)
         guard isReady, !isLeaving, heartbeat.isReady, !walks.isWalking(node), let peer = table[node] else { return [] }
-        let staysOut = collection.retirement?.isConfirmed == true || surroundings.hasLostName
+        let staysOut = gc.retirement?.isConfirmed == true || surroundings.hasLostName
         let differs = heartbeat.mark ?? mark != mark
-        guard differs || (collection.admission.outSince != nil && !staysOut) else {
+        guard differs || (gc.admission.outSince != nil && !staysOut) else {
             walks.resetBackoff(of: .mark, with: node)
             return []
         }
         // The peer's next heartbeat asks again.
         var request = request(.mark, with: [peer], until: now)
         // A node that is out serves no clients, so it does not wait for long.
-        if collection.admission.isShutOut || !differs {
+        if gc.admission.isShutOut || !differs {
             request.rule.backoff = request.rule.backoff.clamped(to: .zero...configuration.heartbeatInterval / 2)
         }
         return begin(request, at: now).map(Effect.walk)
     }
 
     /// A walk that this node led has ended; `outcome` is `nil` after a failure.
-    mutating func collectionWalkEnded(
+    mutating func gcWalkEnded(
         with node: NodeID, _ outcome: WalkOutcome?, began: EngineInstant, at now: EngineInstant
     ) -> [Effect] {
         var effects: [Effect] = []
-        collection.admission.walkEnded(with: node)
-        if let outcome, let outSince = collection.admission.outSince {
-            if outSince <= began { collection.retirement?.note(outcome) }
+        gc.admission.walkEnded(with: node)
+        if let outcome, let outSince = gc.admission.outSince {
+            if outSince <= began { gc.retirement?.note(outcome) }
             // The mark of an unproven eviction stays in the roster as long as a peer may have a doubtful floor.
-            let mayReturn = !outcome.isBehind && (collection.admission.isShutOut || peersAgree(at: now))
-            if mayReturn, collection.retirement == nil, !surroundings.hasLostName, let local = collection.keeper.local {
-                var roster = collection.state.roster
+            let mayReturn = !outcome.isBehind && (gc.admission.isShutOut || peersAgree(at: now))
+            if mayReturn, gc.retirement == nil, !surroundings.hasLostName, let local = gc.keeper.local {
+                var roster = gc.state.roster
                 roster.admit(local)
                 effects.append(.collect(.amend(roster)))
             }
         }
-        collection.collector.walkEnded(with: node, isProof: outcome?.isProof == true, at: now)
+        gc.collector.walkEnded(with: node, isProof: outcome?.isProof == true, at: now)
         return effects + advanceRound(at: now)
     }
 }

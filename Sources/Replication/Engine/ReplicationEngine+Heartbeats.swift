@@ -31,9 +31,9 @@ extension ReplicationEngine {
         return .init(
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
             isSynced: isSynced, isBlank: readiness.isBlank,
-            missesNodes: !proof.holds && versions.hasCollection && missesNodes,
+            missesNodes: !proof.holds && versions.hasGC && missesNodes,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others,
-            mark: collection.state.mark)
+            mark: gc.state.mark)
     }
 
     /// Asks for a walk with each live member whose heartbeats do not arrive. Messages may be lost on a way that

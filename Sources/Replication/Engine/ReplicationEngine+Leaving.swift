@@ -17,7 +17,7 @@ extension ReplicationEngine {
     /// Walks that began before the hand-over do not count, since they may lack the last writes.
     mutating func advanceHandOver(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard let handOver, handOver.end == nil else { return [] }
-        let mark = collection.state.mark
+        let mark = gc.state.mark
         if let end = handOver.verdict(table, own: summary, mark: mark, isAlone: otherReplicas.isEmpty, at: now) {
             return endHandOver(end)
         }

@@ -4,33 +4,33 @@ package import Transport
 extension ReplicationEngine {
     /// Stops serving, takes this node out of the roster, and hands its data over. Ends with `.retirementEnded`.
     package mutating func retire(at now: EngineInstant) -> [Effect] {
-        if let retirement = collection.retirement {
+        if let retirement = gc.retirement {
             return retirement.deadline == nil ? [.emit(.retirementEnded(.done))] : []
         }
         guard !table.isEmpty else { return [.emit(.retirementEnded(.noHeir))] }
-        guard collection.rescuedCount == 0 else { return [.emit(.retirementEnded(.hasRescued))] }
-        collection.retirement = Retirement(until: now + configuration.retirementLimit)
+        guard gc.rescuedCount == 0 else { return [.emit(.retirementEnded(.hasRescued))] }
+        gc.retirement = Retirement(until: now + configuration.retirementLimit)
         return amendOwnEntry(isIn: false)
     }
 
     /// Takes the order to leave back. The node returns to the roster.
-    package mutating func stay() -> [Effect] { collection.retirement.take() == nil ? [] : amendOwnEntry(isIn: true) }
+    package mutating func stay() -> [Effect] { gc.retirement.take() == nil ? [] : amendOwnEntry(isIn: true) }
 
     /// The roster after the order to evict the member `name`. The store has to note it.
     package func roster(evicting name: String, isForced: Bool) -> Result<Roster, EvictionRefusal> {
         Result { () throws(EvictionRefusal) in
-            try collection.keeper.complete(collection.state.roster).evicting(
-                name, isForced: isForced, on: own.id.origin, running: collection.keeper.running(table),
+            try gc.keeper.complete(gc.state.roster).evicting(
+                name, isForced: isForced, on: own.id.origin, running: gc.keeper.running(table),
                 isProven: proof.holds)
         }
     }
 
     /// Ends a retirement that is confirmed, or whose time is over.
     mutating func judgeRetirement(at now: EngineInstant) -> [Effect] {
-        guard let retirement = collection.retirement, let deadline = retirement.deadline else { return [] }
+        guard let retirement = gc.retirement, let deadline = retirement.deadline else { return [] }
         // A walk of the retirement may have rescued todos, and those are not handed over.
-        if retirement.isConfirmed, collection.rescuedCount == 0 {
-            collection.retirement?.deadline = nil
+        if retirement.isConfirmed, gc.rescuedCount == 0 {
+            gc.retirement?.deadline = nil
             return [.emit(.retirementEnded(.done))]
         }
         return now < deadline ? [] : stay() + [.emit(.retirementEnded(.unconfirmed))]
@@ -38,9 +38,9 @@ extension ReplicationEngine {
 
     private mutating func amendOwnEntry(isIn: Bool) -> [Effect] {
         for peer in peers { walks.resetBackoff(of: .mark, with: peer.nodeID) }
-        var roster = collection.state.roster
+        var roster = gc.state.roster
         roster.evict(own.id.origin)
-        if isIn, let local = collection.keeper.local { roster.admit(local) }
+        if isIn, let local = gc.keeper.local { roster.admit(local) }
         return [.collect(.amend(roster))]
     }
 }

@@ -5,7 +5,7 @@ extension ReplicationEngine {
     /// `own`: what the database held at this start, before any data came from other nodes.
     package mutating func begin(_ own: TreeSummary, at now: EngineInstant) {
         readiness.noteStart(isEmpty: isEmpty(own), at: now)
-        collection.admission.begin(isNewcomer: !isEmpty(own) && !collection.state.roster.knows(self.own.id.origin))
+        gc.admission.begin(isNewcomer: !isEmpty(own) && !gc.state.roster.knows(self.own.id.origin))
     }
 
     /// Opens without a first sync, since no other node is there. Only the first call of this or `beginFirstSync` counts.

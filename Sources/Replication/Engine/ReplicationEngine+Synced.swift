@@ -11,7 +11,7 @@ extension ReplicationEngine {
         let running = peers.compactMap { peer -> Awaited? in
             let state = table.state(peer.nodeID)
             guard !proof.covers(state.standing) || state.report.missesNodes else { return nil }
-            let name = collection.keeper.name(of: peer.nodeID) ?? "\(peer.address)"
+            let name = gc.keeper.name(of: peer.nodeID) ?? "\(peer.address)"
             return proof.covers(state.standing) ? .nodesKnown(to: name) : .comparison(with: name)
         }
         return missingReplicas.map { .replica($0.name) } + running
@@ -50,7 +50,7 @@ extension ReplicationEngine {
     /// A peer without any data says nothing about a seed behind which a node may run.
     func trustsWord(_ summary: TreeSummary) -> Bool { !isEmpty(summary) || surroundings.seeds <= .refusing }
 
-    func isEmpty(_ summary: TreeSummary) -> Bool { summary.count == 0 && collection.state.floor.isEmpty }
+    func isEmpty(_ summary: TreeSummary) -> Bool { summary.count == 0 && gc.state.floor.isEmpty }
 
     var hasComparedWithPeers: Bool { peers.allSatisfy { proof.covers(table.state($0.nodeID).standing) } }
 
@@ -77,7 +77,7 @@ extension ReplicationEngine {
         if let next { wantWalk(.comparison, with: next, at: now) }
     }
 
-    var missingReplicas: [Roster.Replica] { collection.keeper.missing(in: collection.state.roster, table) }
+    var missingReplicas: [Roster.Replica] { gc.keeper.missing(in: gc.state.roster, table) }
 
     private mutating func giveProof() -> [Effect] {
         proof.give()

@@ -59,7 +59,7 @@ extension ReplicationEngine {
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
         if walk.reason == .handOver, outcome.isHandedOver { effects += endHandOver(.safe) }
         noteGap(node, at: now)
-        return effects + collectionWalkEnded(with: node, outcome, began: walk.began, at: now)
+        return effects + gcWalkEnded(with: node, outcome, began: walk.began, at: now)
     }
 
     /// A walk that a peer led with this node has ended well. `began`: when it began.
@@ -80,7 +80,7 @@ extension ReplicationEngine {
         readiness.sync?.walkFailed(with: node)
         noteObstacle(error, with: node, at: now)
         noteGap(node, at: now)
-        let effects = collectionWalkEnded(with: node, nil, began: walk.began, at: now)
+        let effects = gcWalkEnded(with: node, nil, began: walk.began, at: now)
         return (table[node].map { [.emit(.walkFailed($0, error))] } ?? []) + effects
     }
 

@@ -23,7 +23,7 @@ package struct ReplicationEngine: Sendable {
         /// Have the store take over this identity, then call `enter`.
         case adopt(ClusterIdentity)
         /// Have the store carry out this request, then call `collected`.
-        case collect(CollectionRequest)
+        case collect(GCRequest)
         case emit(ReplicationEvent)
     }
 
@@ -50,7 +50,7 @@ package struct ReplicationEngine: Sendable {
     var handOver: HandOver?
     var walks = WalkScheduler()
     var toldHeads: [NodeID: ToldHeads] = [:]
-    var collection: Collecting
+    var gc: GarbageCollection
     var copies: CopyWatch
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
@@ -59,9 +59,9 @@ package struct ReplicationEngine: Sendable {
         generator = SeededGenerator(seed: seed)
         own = OwnStream(StreamID(origin: nodeID, start: start), configuration)
         streams = Streams(limit: configuration.maxStreams)
-        collection = Collecting(
+        gc = GarbageCollection(
             keeper: RosterKeeper(retention: configuration.memberRetention),
-            collector: Collector(node: nodeID, interval: configuration.collectionInterval))
+            collector: GarbageCollector(node: nodeID, interval: configuration.gcInterval))
         copies = CopyWatch(start: start, seed: seed)
         table.versions = PeerVersions(own: configuration.versions)
     }
@@ -110,7 +110,7 @@ package struct ReplicationEngine: Sendable {
         if now >= own.nextHeartbeat {
             effects += lookForObstacles(at: now)
             effects.append(heartbeat(summary, at: now))
-            effects += tellFirstPeer(summary, at: now) + advanceCollection(at: now) + askCopy(at: now)
+            effects += tellFirstPeer(summary, at: now) + advanceGC(at: now) + askCopy(at: now)
         }
         effects += advanceSync(summary, at: now) + judgeProof()
         effects += advanceGaps(summary, at: now) + advanceQueue(summary, at: now)
@@ -142,7 +142,7 @@ package struct ReplicationEngine: Sendable {
                 $0.standing.began(at: now)
             }
             noteGap(node, at: now)
-            if !collection.state.floor.isEmpty, let peer = table[node], errand(with: peer) == nil {
+            if !gc.state.floor.isEmpty, let peer = table[node], errand(with: peer) == nil {
                 effects.append(.emit(.cannotEnter(peer)))
             }
         }

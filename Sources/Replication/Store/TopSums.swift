@@ -7,13 +7,13 @@ package struct TopSums: Hashable, Sendable {
     /// The cluster whose key the sums were made with.
     package let cluster: ClusterIdentity
     /// Roster and floor.
-    package let collection: CollectionState
+    package let gc: GCState
     /// The ticket of the fence.
     package let ticket: Fence.Ticket
 
     /// Creates the top of a tree. All parts must be of one moment.
     package init(summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity, fence: Fence = Fence()) {
-        (collection, ticket) = (fence.state, fence.ticket)
+        (gc, ticket) = (fence.state, fence.ticket)
         self.summary = summary
         self.sums = sums
         self.cluster = cluster

@@ -1,4 +1,4 @@
-/// The donor's part in collection during one walk: it learns the initiator's floor, and tells a guest which rows it refuses.
+/// The donor's part in GC during one walk: it learns the initiator's floor, and tells a guest which rows it refuses.
 struct WalkHosting: Sendable {
     /// Refusals that wait for the donor's next answer. One batch of ordinary keys takes a fifth of this.
     private static let maxRefusedBytes = 2 << 20
@@ -37,10 +37,10 @@ struct WalkHosting: Sendable {
     /// Whether the donor accepts. Otherwise it tells its state, and the initiator opens again.
     mutating func accepts(_ terms: WalkTerms?, _ top: TopSums) throws(WalkError) -> Bool {
         guard meeting != .told else { throw .malformed }
-        (self.terms, own) = (terms, (top.collection.floor, top.ticket))
-        if buried.map(top.collection.buried.includes) == true { buried = nil }
+        (self.terms, own) = (terms, (top.gc.floor, top.ticket))
+        if buried.map(top.gc.buried.includes) == true { buried = nil }
         guard let terms, meeting == .none else { return true }
-        guard terms.digest == top.collection.digest, terms.step != .propose else {
+        guard terms.digest == top.gc.digest, terms.step != .propose else {
             meeting = .told
             return false
         }
@@ -48,7 +48,7 @@ struct WalkHosting: Sendable {
         return true
     }
 
-    mutating func meet(_ state: CollectionState) throws(WalkError) -> CollectionRequest {
+    mutating func meet(_ state: GCState) throws(WalkError) -> GCRequest {
         guard meeting == .told else { throw .malformed }
         (meeting, peerFloor, buried) = (.met, state.floor, state.buried)
         return .meet(state)

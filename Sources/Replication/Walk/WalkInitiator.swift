@@ -24,7 +24,7 @@ package struct WalkInitiator: Walk {
         /// answer, then those of these buckets.
         case loadingWanted(ArraySlice<BucketWant>)
         case finishing
-        /// The store notes the donor's collection state. Then it is asked for the sums again.
+        /// The store notes the donor's GC state. Then it is asked for the sums again.
         case meeting
         /// The store forgets refused rows.
         case forgetting(then: State)
@@ -133,10 +133,10 @@ package struct WalkInitiator: Walk {
             hasAdopted = true
             state = .adopting
             return WalkTurn(then: .ask(.adopt(cluster)))
-        case (.calling, .collection(let theirs)):
+        case (.calling, .gc(let theirs)):
             state = .meeting
             return WalkTurn(then: .ask(.collect(try visit.meet(theirs))))
-        case (.opened, .collection(let theirs)), (.finishing, .collection(let theirs)):
+        case (.opened, .gc(let theirs)), (.finishing, .gc(let theirs)):
             visit.noteReport(theirs)
             return WalkTurn(then: .receive)
         case (.batchSent, .refused(let rows)), (.finishing, .refused(let rows)):

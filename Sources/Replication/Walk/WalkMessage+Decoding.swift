@@ -80,9 +80,9 @@ extension WalkMessage {
             message = .refusal(refusal)
         case 11: message = .cluster(try ClusterIdentity(from: &reader))
         case 12:
-            var state = CollectionState()
-            for part in CollectionState.Part.allCases { try state.decode(part, from: &reader) }
-            message = .collection(state)
+            var state = GCState()
+            for part in GCState.Part.allCases { try state.decode(part, from: &reader) }
+            message = .gc(state)
         case 13:
             message = .proposal(
                 Proposal(floor: try Floor(from: &reader), tombstones: try RowCodec.decodeAll(from: &reader)))

@@ -21,7 +21,7 @@ package import Transport
 /// Version 2 adds `WalkTerms` at the end of `open`, two flags to `done` (bit 2: the donor lacks the initiator's floor,
 /// bit 3: it has stored the initiator's roster), and these messages:
 ///
-///     collection 12, the parts of a `CollectionState`
+///     collection 12, the parts of a `GCState`
 ///     proposal   13, a `Floor`, then tombstones to the end
 ///     refused    14, tombstones to the end, each with the key and the stamp of presence of a refused row
 ///
@@ -59,7 +59,7 @@ package enum WalkMessage: Hashable, Sendable {
     case push(Push)
     /// The donor's cluster. The initiator takes it over before it opens again.
     case cluster(ClusterIdentity)
-    case collection(CollectionState)
+    case gc(GCState)
     case proposal(Proposal)
     /// Rows of a guest that the donor's fence keeps out.
     case refused([EncodedRow])
@@ -170,7 +170,7 @@ package enum WalkMessage: Hashable, Sendable {
             return bytes
         case .rows(let rows): return Self.header(4) + rows.flatMap(\.bytes)
         case .refused(let rows): return Self.header(14) + rows.flatMap(\.bytes)
-        case .collection(let state): return Self.header(12) + CollectionState.Part.allCases.flatMap(state.encoded)
+        case .gc(let state): return Self.header(12) + GCState.Part.allCases.flatMap(state.encoded)
         case .proposal(let proposal):
             var bytes = Self.header(13)
             proposal.floor.append(to: &bytes)

@@ -5,7 +5,7 @@
 package enum WalkQuestion: Hashable, Sendable {
     /// Rows, and the floor of their sender: see `Fence.trust(in:)`. After a failure some rows may be merged.
     case merge([EncodedRow], from: Floor)
-    case collect(CollectionRequest)
+    case collect(GCRequest)
     /// Take over this identity if the store's own gives way to it. With another key all rows are hashed anew.
     case adopt(ClusterIdentity)
     case topSums
@@ -26,7 +26,7 @@ package enum WalkQuestion: Hashable, Sendable {
 /// The answer to the question of the same name.
 package enum WalkAnswer: Hashable, Sendable {
     case merge(MergeOutcome)
-    case collect(CollectionAnswer)
+    case collect(GCAnswer)
     case adopted
     case topSums(TopSums)
     case bucketSums([[UInt64]])

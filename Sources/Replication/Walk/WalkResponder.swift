@@ -19,9 +19,9 @@ package struct WalkResponder: Walk {
         /// The store compares these buckets, after the rows that did not fit into its last answer.
         case comparing(ArraySlice<BucketDigests>)
         case merging
-        /// The store notes the initiator's collection state.
+        /// The store notes the initiator's GC state.
         case meeting
-        /// The store tells its collection state, or keeps what the initiator has told.
+        /// The store tells its GC state, or keeps what the initiator has told.
         case ending
         case over
     }
@@ -66,7 +66,7 @@ package struct WalkResponder: Walk {
             state = .summing(open)
             return WalkTurn(then: .ask(.topSums))
         case (.waiting, .foreignOpen): return refuse(.otherVersion)
-        case (.waiting, .collection(let theirs)):
+        case (.waiting, .gc(let theirs)):
             state = .meeting
             return WalkTurn(then: .ask(.collect(try hosting.meet(theirs))))
         case (.waiting, .proposal(let proposal)):
@@ -102,12 +102,12 @@ package struct WalkResponder: Walk {
         case (.meeting, .collect):
             state = .waiting
             return WalkTurn(then: .receive)
-        case (.ending, .topSums(let top)): return finish(after: [WalkMessage.collection(top.collection).encoded()])
+        case (.ending, .topSums(let top)): return finish(after: [WalkMessage.gc(top.gc).encoded()])
         case (.ending, .collect): return done()
         case (.summing(let open), .topSums(let top)):
             guard try hosting.accepts(open.terms, top) else {
                 state = .waiting
-                return WalkTurn(sending: [WalkMessage.collection(top.collection).encoded()], then: .receive)
+                return WalkTurn(sending: [WalkMessage.gc(top.gc).encoded()], then: .receive)
             }
             var turn = begin(open, top)
             turn.messages.insert(

@@ -3,7 +3,7 @@ package import Transport
 /// Why a node leads a walk.
 package enum WalkPurpose: Hashable, Sendable {
     case repair
-    /// The first walk of a `Round`. The donor tells its collection state at the end.
+    /// The first walk of a `Round`. The donor tells its GC state at the end.
     case gather
     /// The second walk of a `Round`. The donor keeps the proposal at the end.
     case propose(Proposal)
@@ -27,7 +27,7 @@ package struct WalkErrand: Hashable, Sendable {
 
 /// The part of `open` that version 2 has added.
 ///
-///     seniority u64, digest of the collection state u64, step u8, flags u8 (1: guest, 2: donor u64 follows)
+///     seniority u64, digest of the GC state u64, step u8, flags u8 (1: guest, 2: donor u64 follows)
 package struct WalkTerms: Hashable, Sendable {
     /// The purpose, without its proposal.
     enum Step: UInt8, Sendable { case repair, gather, propose }

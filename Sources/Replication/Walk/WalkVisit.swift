@@ -1,4 +1,4 @@
-/// The initiator's part in collection during one walk: it learns the donor's floor, and enters if it lacks that floor.
+/// The initiator's part in GC during one walk: it learns the donor's floor, and enters if it lacks that floor.
 struct WalkVisit: Sendable {
     /// `nil` in a walk of version 1.
     private let errand: WalkErrand?
@@ -19,16 +19,16 @@ struct WalkVisit: Sendable {
     var hasTerms: Bool { errand != nil }
 
     /// The next request that ends a whole walk. `mayEnter`: the donor has judged all rows that it was sent.
-    mutating func nextEnding(mayEnter: Bool) -> CollectionRequest? {
+    mutating func nextEnding(mayEnter: Bool) -> GCRequest? {
         if let buried = buried.take() { return .bury(buried) }
         return mayEnter ? ticket.take().map { .enter(donorFloor, $0) } : nil
     }
 
     /// The donor has told its state at the end of a round's first walk.
-    mutating func noteReport(_ state: CollectionState) { buried = state.buried }
+    mutating func noteReport(_ state: GCState) { buried = state.buried }
 
     /// The donor has told its state in place of accepting. Throws if it has done so before.
-    mutating func meet(_ state: CollectionState) throws(WalkError) -> CollectionRequest {
+    mutating func meet(_ state: GCState) throws(WalkError) -> GCRequest {
         guard errand != nil, !hasMet else { throw .malformed }
         (hasMet, donorFloor, buried) = (true, state.floor, state.buried)
         return .meet(state)
@@ -38,15 +38,15 @@ struct WalkVisit: Sendable {
     mutating func open(_ top: TopSums) -> (terms: WalkTerms?, messages: [WalkMessage]) {
         guard let errand else { return (nil, []) }
         // A donor that accepts without telling its state has the same digest.
-        if !hasMet { donorFloor = top.collection.floor }
-        ticket = top.collection.floor.includes(donorFloor) ? nil : top.ticket
-        if buried.map(top.collection.buried.includes) == true { buried = nil }
+        if !hasMet { donorFloor = top.gc.floor }
+        ticket = top.gc.floor.includes(donorFloor) ? nil : top.ticket
+        if buried.map(top.gc.buried.includes) == true { buried = nil }
         var messages: [WalkMessage] = []
         if hasMet, !hasTold {
             hasTold = true
-            messages.append(.collection(top.collection))
+            messages.append(.gc(top.gc))
             if case .propose(let proposal) = errand.purpose { messages.append(.proposal(proposal)) }
         }
-        return (WalkTerms(errand, digest: top.collection.digest, isGuest: isGuest), messages)
+        return (WalkTerms(errand, digest: top.gc.digest, isGuest: isGuest), messages)
     }
 }

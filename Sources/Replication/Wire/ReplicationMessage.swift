@@ -57,7 +57,7 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var cluster: ClusterIdentity?
         /// How far other nodes' streams that moved lately have come.
         package var others: [StreamHead] = []
-        /// See `CollectionState.mark`; `nil` in version 1.
+        /// See `GCState.mark`; `nil` in version 1.
         package var mark: UInt32? = 0
     }
 

@@ -45,5 +45,5 @@ extension VersionChoice {
 
 extension ClosedRange<UInt8> {
     /// Whether a node with these versions has what version 2 added: roster, floor, rounds, and the watch for copies.
-    package var hasCollection: Bool { upperBound >= 2 }
+    package var hasGC: Bool { upperBound >= 2 }
 }

@@ -10,7 +10,7 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case guest = "needless guest"
         /// Tombstones stay although all replicas are well.
         case tombstones
-        /// A node of version 1 took part in collection, or tombstones were collected beside it.
+        /// A node of version 1 took part in garbage collection, or tombstones were collected beside it.
         case version
         /// A replica holds something that no client wrote.
         case inventedWrite = "invented write"

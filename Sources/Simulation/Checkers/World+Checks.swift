@@ -107,7 +107,7 @@ extension World {
     package var areEqual: Bool {
         let first = present[0].replica
         return present.allSatisfy {
-            $0.replica.summary == first.summary && $0.replica.collection.state.floor == first.collection.state.floor
+            $0.replica.summary == first.summary && $0.replica.gc.state.floor == first.gc.state.floor
         }
     }
 

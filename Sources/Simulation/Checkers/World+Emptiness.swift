@@ -22,7 +22,7 @@ extension World {
         guard let process = node.process, !node.isCopy,
             !openNodes(besides: node.index).contains(where: { process.joinTimes[$0.name] != nil })
         else { return }
-        let (rows, roster) = (node.replica.rows, node.replica.collection.state.roster)
+        let (rows, roster) = (node.replica.rows, node.replica.gc.state.roster)
         let holder = process.fullSeeds.map { nodes[$0] }.first { seed in
             isFull(seed) && !roster.knows(seed.nodeID) && process.joinTimes[seed.name] == nil
                 && seed.discardedAt ?? .zero < process.startedAt

@@ -11,7 +11,7 @@ extension World {
     func exempt(from change: KeyChange, ledBy leader: NodeCore, isForced: Bool) {
         let living = leader.membership.members.filter { $0.status.isLiving && !$0.isReplaced }
         let own = leader.membership.local
-        let replicas = nodes.first { $0.name == own.name }?.replica.collection.state.roster.replicas ?? []
+        let replicas = nodes.first { $0.name == own.name }?.replica.gc.state.roster.replicas ?? []
         for node in nodes {
             let isLiving = node.name == own.name || living.contains { $0.name == node.name }
             // The leader takes a copy of a database for the original.
@@ -34,7 +34,7 @@ extension World {
         perform(in: .seconds(10)) { world in
             guard reader.hasBeenWell(since: start), sender.hasBeenWell(since: start),
                 rings == [reader.keys.ring, sender.keys.ring], world.network.hasBeenUncut(since: start),
-                sender.replica.collection.state.roster.replicas.contains(where: { $0.nodeID == reader.nodeID }),
+                sender.replica.gc.state.roster.replicas.contains(where: { $0.nodeID == reader.nodeID }),
                 let members = sender.process?.core.membership.members,
                 members.contains(where: { $0.nodeID == reader.nodeID }),
                 members.filter({ $0.nodeID == reader.nodeID || $0.address == reader.address || $0.name == reader.name })

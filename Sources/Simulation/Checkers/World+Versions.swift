@@ -6,15 +6,15 @@ internal import Transport
 extension World {
     /// A node of version 1 keeps neither roster nor floor.
     func checkVersions() {
-        for node in nodes where node.process != nil && !node.versions.hasCollection && node.hasCollectionState {
+        for node in nodes where node.process != nil && !node.versions.hasGC && node.hasGCState {
             violate(.version, "\(node.name) speaks version 1, and takes part in collection")
         }
     }
 
-    /// A node of version 1 holds collection up, if the leader has had it as a peer since before the round.
+    /// A node of version 1 holds garbage collection up, if the leader has had it as a peer since before the round.
     func checkVersions(inRoundOf leader: SimulatedNode) {
         guard let process = leader.process else { return }
-        for node in nodes where !node.versions.hasCollection && node.hasRun(since: leader.roundBeganAt) {
+        for node in nodes where !node.versions.hasGC && node.hasRun(since: leader.roundBeganAt) {
             guard isPeer(node, of: process),
                 process.joinTimes[node.name].map({ $0 + .seconds(1) < leader.roundBeganAt }) == true
             else { continue }
@@ -25,8 +25,8 @@ extension World {
 
 extension SimulatedNode {
     /// Whether a node of version 2 or later has run on the database.
-    var hasCollectionState: Bool {
-        let state = replica.collection.state
+    var hasGCState: Bool {
+        let state = replica.gc.state
         return state.roster != Roster() || !state.floor.isEmpty
     }
 }

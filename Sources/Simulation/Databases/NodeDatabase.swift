@@ -50,7 +50,7 @@ protocol NodeDatabase: Replica, AnyObject {
     /// The identity that the current process works with.
     var cluster: ClusterIdentity { get }
     /// Roster and floor, and the number of tombstones, as the last process had them.
-    var collection: (state: CollectionState, tombstoneCount: Int) { get }
+    var gc: (state: GCState, tombstoneCount: Int) { get }
     /// See `Moment.damageCount`.
     var damageCount: Int { get }
     /// The faults of the disk under the database.
@@ -97,7 +97,7 @@ enum DatabaseWork {
     /// Rows from a walk of the process.
     case walkMerge(ExchangeID, [EncodedRow], from: Floor)
     /// A request of a walk, or of the process itself.
-    case collect(CollectionRequest, for: ExchangeID?)
+    case collect(GCRequest, for: ExchangeID?)
     case save([KnownMember])
     /// Another identity, which a walk or the process itself has asked for.
     case adopt(ClusterIdentity, for: ExchangeID?)
@@ -111,7 +111,7 @@ struct DatabaseResult {
         /// There was nothing to write, or the condition of the write did not hold.
         case refused
         case merged(MergeOutcome)
-        case collected(CollectionAnswer)
+        case collected(GCAnswer)
         case saved
         case adopted
         case failed(StoreError)

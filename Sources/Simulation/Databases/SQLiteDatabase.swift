@@ -27,7 +27,7 @@ final class SQLiteDatabase: NodeDatabase {
     private var store: SteppedStore?
     /// Results of work, in the order in which the store gave them.
     private var results: [DatabaseResult] = []
-    private var lastCollection = (state: CollectionState(), tombstoneCount: 0)
+    private var lastGC = (state: GCState(), tombstoneCount: 0)
     private var contents = DatabaseContents()
     /// Work was given up since the last commit.
     private var hasHung = false
@@ -134,7 +134,7 @@ final class SQLiteDatabase: NodeDatabase {
         }
         // The connections must not close first: SQLite would tidy up the files.
         if end == .powerCut { disk.cutPower() } else { disk.endProcess() }
-        (lastCollection, store) = (collection, nil)
+        (lastGC, store) = (gc, nil)
         return takeResults()
     }
 
@@ -149,7 +149,7 @@ final class SQLiteDatabase: NodeDatabase {
 
     var cluster: ClusterIdentity { store?.cluster ?? firstCluster }
 
-    var collection: (state: CollectionState, tombstoneCount: Int) { store?.collection ?? lastCollection }
+    var gc: (state: GCState, tombstoneCount: Int) { store?.gc ?? lastGC }
 
     var damageCount: Int { store?.damageCount ?? 0 }
 
@@ -251,8 +251,8 @@ final class SQLiteDatabase: NodeDatabase {
         let request = Request(work)
         switch work {
         case .write(let write): submit(write, as: request, to: store)
-        case .collect(let collection, _):
-            store.collect(collection) { [unowned self] result in
+        case .collect(let gc, _):
+            store.collect(gc) { [unowned self] result in
                 if case .success(.done(let removed)) = result {
                     for row in removed { contents.noteChange(of: row.key) }
                 }

@@ -24,7 +24,7 @@ extension Chaos {
             }
             world.start(index)
             world.perform(in: alone) { world in
-                for replica in node.replica.collection.state.roster.replicas { world.evict(replica.nodeID, on: index) }
+                for replica in node.replica.gc.state.roster.replicas { world.evict(replica.nodeID, on: index) }
                 world.write(.create(text: "x"), key: "of the snapshot", on: index)
                 world.perform(in: .milliseconds(100)) { $0.write(.delete, key: "of the snapshot", on: index) }
             }

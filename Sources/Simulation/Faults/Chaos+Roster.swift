@@ -23,7 +23,7 @@ extension Chaos {
     func retire(_ world: World) {
         let index = world.pick(0..<world.nodes.count)
         guard world.isServing(index), world.isQuiet(world.nodes[index]), world.hasSeed(besides: [index]) else { return }
-        guard world.nodes[index].versions.hasCollection else { return }
+        guard world.nodes[index].versions.hasGC else { return }
         if world.chance(0.8) { world.nodes[index].rescuedCount = 0 }
         world.retire(index)
         world.perform(in: world.generator.duration(in: faults.downTime) + .seconds(8)) { $0.start(index) }
@@ -33,11 +33,11 @@ extension Chaos {
 extension World {
     /// The operator's `evict` on a running node, by force unless the evicted database is gone.
     func evict(_ node: NodeID, on index: Int) {
-        guard nodes[index].process != nil, nodes[index].versions.hasCollection, nodes[index].nodeID != node else {
+        guard nodes[index].process != nil, nodes[index].versions.hasGC, nodes[index].nodeID != node else {
             return
         }
         let owner = present.first { $0.nodeID == node }
-        let listed = nodes[index].replica.collection.state.roster.replicas.first { $0.nodeID == node }
+        let listed = nodes[index].replica.gc.state.roster.replicas.first { $0.nodeID == node }
         guard let name = listed?.name ?? owner?.name else { return }
         say("\(nodes[index].name) evicts \(name)")
         graveyard.expectsGuests = true
@@ -63,7 +63,7 @@ extension World {
         guard ReplicationMessage.number(of: message[...]) != nil, chance(options.faults.lateChanges) else { return }
         let (index, sender) = (pick(0..<nodes.count), node.address)
         let delay = generator.duration(in: .zero...(.seconds(20)))
-        guard node.replica.collection.state.roster.knows(nodes[index].nodeID) else { return }
+        guard node.replica.gc.state.roster.knows(nodes[index].nodeID) else { return }
         perform(in: delay) {
             $0.deliver(changes: message, from: sender, to: index)
         }

@@ -94,8 +94,8 @@ extension World {
     /// After the faults: a mixed cluster has to become equal as it is, unless a node cannot learn of collected deletes.
     /// The other nodes then tell the operator to upgrade it.
     func upgradeIfCollected() {
-        guard present.contains(where: { !$0.versions.hasCollection }),
-            present.contains(where: { !$0.replica.collection.state.floor.isEmpty })
+        guard present.contains(where: { !$0.versions.hasGC }),
+            present.contains(where: { !$0.replica.gc.state.floor.isEmpty })
         else { return }
         upgradeAll()
     }
@@ -103,7 +103,7 @@ extension World {
     /// Other faults move databases between machines. An executable refuses the file of a newer release, and the
     /// operator installs that release.
     func upgradeIfFileIsNewer(_ node: SimulatedNode) {
-        guard !node.versions.hasCollection, node.hasCollectionState else { return }
+        guard !node.versions.hasGC, node.hasGCState else { return }
         say("\(node.name) needs the present release for its database")
         node.versions = ReplicationMessage.versions
     }

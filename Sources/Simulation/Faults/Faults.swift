@@ -105,8 +105,8 @@ package struct Faults: Hashable, Sendable {
     /// A node starts while it can reach no other, until it stops waiting for others.
     package var lonelyStarts = 0.0
 
-    /// Probability for each run that rounds of collection are 1 s apart. Clients then also delete todos for good.
-    package var quickCollection = 0.0
+    /// Probability for each run that rounds of GC are 1 s apart. Clients then also delete todos for good.
+    package var quickGC = 0.0
     /// Probability for each run that nodes evict a replica that is down for 2 s.
     package var shortRetention = 0.0
     /// A node is down or cut off, is evicted, and comes back with its database.
@@ -163,10 +163,10 @@ package struct Faults: Hashable, Sendable {
         return others == Faults()
     }
 
-    /// Whether rounds of collection are frequent, and nothing goes wrong.
-    var onlyCollect: Bool { self == Faults { $0.quickCollection = 1 } }
+    /// Whether rounds of garbage collection are frequent, and nothing goes wrong.
+    var onlyCollect: Bool { self == Faults { $0.quickGC = 1 } }
 
-    /// Whether snapshots are the only fault, with frequent rounds of collection.
+    /// Whether snapshots are the only fault, with frequent rounds of garbage collection.
     var onlyRevert: Bool {
         var others = self
         others.snapshots = 0
@@ -197,7 +197,7 @@ package struct Faults: Hashable, Sendable {
         "address-changes": \.addressChanges, "lost-disks": \.lostDisks, "gone-nodes": \.goneNodes,
         "gone-seeds": \.goneSeeds,
         "lonely-starts": \.lonelyStarts, "short-memory": \.shortMemory, "early-splits": \.earlySplits,
-        "host-names": \.hostNames, "quick-collection": \.quickCollection, "short-retention": \.shortRetention,
+        "host-names": \.hostNames, "quick-collection": \.quickGC, "short-retention": \.shortRetention,
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
@@ -272,13 +272,13 @@ package struct Faults: Hashable, Sendable {
 
     private static let hangs = Faults {
         $0.hangingDisks = 8
-        $0.quickCollection = 0.5
+        $0.quickGC = 0.5
         $0.crashes = 1
     }
 
     private static let outside = Faults {
         $0.outsideWrites = 120
-        $0.quickCollection = 0.5
+        $0.quickGC = 0.5
         $0.crashes = 4
         $0.leaves = 1
         $0.splits = 1
@@ -323,7 +323,7 @@ package struct Faults: Hashable, Sendable {
 
     /// Tombstones are collected while nodes are away, and old rows come back on every way.
     private static let guests = Faults {
-        $0.quickCollection = 1
+        $0.quickGC = 1
         $0.shortRetention = 0.3
         $0.evictions = 3
         $0.retirements = 1
@@ -342,7 +342,7 @@ package struct Faults: Hashable, Sendable {
         $0.oldVersions = 0.9
         $0.upgrades = 8
         $0.oldNodes = 2
-        $0.quickCollection = 0.7
+        $0.quickGC = 0.7
         $0.crashes = 1
         $0.splits = 0.5
         $0.bridgeCuts = 0.5
@@ -351,7 +351,7 @@ package struct Faults: Hashable, Sendable {
 
     /// Operators replace all nodes, put machines back to snapshots, and start empty nodes behind a firewall.
     private static let procedures = Faults {
-        $0.quickCollection = 1
+        $0.quickGC = 1
         $0.snapshots = 2
         $0.silentSeeds = 2
         $0.replacements = 2
@@ -367,7 +367,7 @@ package struct Faults: Hashable, Sendable {
         $0.silentSeeds = 0.3
         $0.replacements = 0.3
         $0.keyRotations = 1
-        $0.quickCollection = 0.7
+        $0.quickGC = 0.7
         $0.shortRetention = 0.2
         $0.evictions = 0.5
         $0.retirements = 0.2

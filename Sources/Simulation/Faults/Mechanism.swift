@@ -87,8 +87,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     /// A node that joins a cluster which was founded without it drops its floor, with `StoreKind.memory`.
     case floorDrop
     /// Tombstones are collected.
-    case collection
-    /// Collection waits for replicas that are down.
+    case gc = "collection"
+    /// Garbage collection waits for replicas that are down.
     case roster
     /// Replicas keep the proposal of a round, so that they need not enter as guests after it.
     case proposals

@@ -13,7 +13,7 @@ extension World {
         let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
         for node in present {
             guard let core = node.process?.core, core.isReady, core.replication.needsProof else { continue }
-            for replica in node.replica.collection.state.roster.replicas where !ids.contains(replica.nodeID) {
+            for replica in node.replica.gc.state.roster.replicas where !ids.contains(replica.nodeID) {
                 evict(replica.nodeID, on: node.index)
             }
             guard !core.awaitedSeeds(at: moment(node)).isEmpty, gone.contains(where: isSeed) else { continue }
@@ -29,7 +29,7 @@ extension World {
         perform(in: .seconds(4)) { world in
             guard node.nodeID == id, node.process != nil,
                 let other = world.present.first(where: { $0.nodeID == donor && $0.process != nil }),
-                !node.replica.collection.state.floor.includes(other.replica.collection.state.floor)
+                !node.replica.gc.state.floor.includes(other.replica.gc.state.floor)
             else { return }
             world.stats.disputes += 1
             guard other.isReverted, !node.isReverted, world.hasSeed(besides: [other.index]) else {

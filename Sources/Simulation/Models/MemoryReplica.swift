@@ -259,8 +259,8 @@ package struct MemoryReplica: Replica, Sendable {
 }
 
 extension MemoryReplica: FencedRows {
-    /// Carries out a request of collection.
-    package mutating func collect(_ request: CollectionRequest, at wall: WallReading) -> CollectionAnswer {
+    /// Carries out a request of garbage collection.
+    package mutating func collect(_ request: GCRequest, at wall: WallReading) -> GCAnswer {
         var fence = fence
         defer { self.fence = fence }
         return fence.carryOut(request, on: &self, at: wall)

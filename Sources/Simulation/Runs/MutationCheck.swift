@@ -100,7 +100,7 @@ package struct MutationCheck: Sendable {
         Scene(.scrub, "none", .udp, nodes: 3, writes: 60, store: .sqlite, rates: ["text-flips": 120]),
         Scene(
             .changeLog, "none", .udp, nodes: 2, seconds: 10, writes: 5, store: .sqlite, rates: ["outside-writes": 120]),
-        Scene(.collection, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
+        Scene(.gc, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
         Scene(.proposals, "none", .udp, nodes: 3, rates: ["quick-collection": 1]),
         Scene(.roster, "none", .udp, nodes: 3, seconds: 60, rates: ["quick-collection": 1, "crashes": 4]),
         Scene(.fence, "guests", .udp, nodes: 3),

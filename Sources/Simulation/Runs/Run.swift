@@ -144,7 +144,7 @@ struct Workload {
         world.writeCount += 1
         let number = world.writeCount
         let shared = "shared-\(world.pick(0..<plan.sharedKeys))"
-        if world.hasQuickCollection, world.chance(0.5) {
+        if world.hasQuickGC, world.chance(0.5) {
             // No client creates these todos again, so a todo that comes back stays visible.
             let key = "own-\(world.pick(max(0, number - 200)..<number))"
             world.write(

@@ -46,7 +46,7 @@ package final class ChurnStudy {
                 writeCount += keys.count { world.write(kind, key: $0, on: node) }
                 world.run(until: world.now + .seconds(2))
             }
-            mostTombstones = max(mostTombstones, most { $0.collection.tombstoneCount })
+            mostTombstones = max(mostTombstones, most { $0.gc.tombstoneCount })
         }
         world.run(until: world.now + .seconds(30))
         for node in world.nodes {
@@ -55,7 +55,7 @@ package final class ChurnStudy {
         world.run(until: world.now + .seconds(5))
         return Finding(
             writeCount: writeCount, mostTombstones: mostTombstones, rowCount: most { Int($0.summary.count) },
-            stateBytes: most { CollectionState.Part.allCases.flatMap($0.collection.state.encoded).count },
+            stateBytes: most { GCState.Part.allCases.flatMap($0.gc.state.encoded).count },
             areEqual: world.areEqual)
     }
 

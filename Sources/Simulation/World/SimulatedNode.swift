@@ -52,7 +52,7 @@ final class SimulatedNode {
     var isGone = false
     /// When the database, or a part of it, was last lost.
     var discardedAt: EngineInstant?
-    /// When the node last began a round of collection.
+    /// When the node last began a round of garbage collection.
     var roundBeganAt = EngineInstant.zero
     /// `nil` while no process runs.
     var process: SimulatedProcess?

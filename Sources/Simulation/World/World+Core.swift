@@ -8,10 +8,10 @@ internal import Transport
 extension World {
     /// The time and the state of the database that a core gets with each input.
     func moment(_ node: SimulatedNode) -> Moment {
-        let (collection, tombstoneCount) = node.replica.collection
+        let (gc, tombstoneCount) = node.replica.gc
         return Moment(
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
-            cluster: node.replica.cluster, collection: collection, tombstoneCount: tombstoneCount,
+            cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
             rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount)
     }
 

@@ -68,10 +68,10 @@ extension World {
         let results = node.replica.commitTransaction(at: reading(node))
         noteOutsideWrites(on: node)
         for result in results where options.hasCheckers {
-            noteCollection(result, on: node)
+            noteGC(result, on: node)
             noteCommit(result, on: node)
         }
-        node.floorBeforeCommit = node.replica.collection.state.floor
+        node.floorBeforeCommit = node.replica.gc.state.floor
         node.process?.unanswered.append(results)
         schedule(.answer, on: index, in: step())
         schedule(.tell, on: index, in: step())

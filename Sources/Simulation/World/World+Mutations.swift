@@ -26,14 +26,14 @@ extension World {
 
     /// With `fence` off, every sender counts as having the receiver's floor.
     func trusted(_ floor: Floor, by node: SimulatedNode) -> Floor {
-        options.without.contains(.fence) ? node.replica.collection.state.floor : floor
+        options.without.contains(.fence) ? node.replica.gc.state.floor : floor
     }
 
     /// The request as the store gets it.
-    func mutated(_ request: CollectionRequest) -> CollectionRequest {
+    func mutated(_ request: GCRequest) -> GCRequest {
         switch request {
         case .forget where options.without.contains(.guests): .forget([])
-        case .select where options.without.contains(.collection): .select(age: .seconds(86_400))
+        case .select where options.without.contains(.gc): .select(age: .seconds(86_400))
         case .prepare where options.without.contains(.proposals): .amend(Roster())
         default: request
         }

@@ -99,7 +99,7 @@ extension World {
         replication.maxMessageBytes = model.maxMessageBytes
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
-        if hasQuickCollection { replication.collectionInterval = .seconds(1) }
+        if hasQuickGC { replication.gcInterval = .seconds(1) }
         if hasShortRetention { replication.memberRetention = .seconds(2) }
         if options.without.contains(.roster) { replication.memberRetention = .zero }
         if options.without.contains(.heads) { replication.maxHeads = 0 }
@@ -154,7 +154,7 @@ extension World {
         for result in process.unanswered.joined() { note(result, isAcknowledged: false, on: node) }
         for result in last {
             note(result, isAcknowledged: false, on: node)
-            noteCollection(result, on: node)
+            noteGC(result, on: node)
         }
         failedViews = failedViews.filter { $0.key.observer != index && $0.key.member != index }
         breakExchanges(of: index)

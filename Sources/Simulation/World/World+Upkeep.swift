@@ -9,7 +9,7 @@ extension World {
         guard !process.isPaused, isMended || now >= node.disk.hangsUntil else {
             return perform(in: .milliseconds(20), whileRunning: node.index) { $0.keepUp(node) }
         }
-        var (schedule, scrub) = process.upkeep ?? (UpkeepSchedule(collectionInterval: nil), Scrub())
+        var (schedule, scrub) = process.upkeep ?? (UpkeepSchedule(gcInterval: nil), Scrub())
         while true {
             var (job, outcome) = (UpkeepSchedule.Job?.none, UpkeepSchedule.Outcome.failed)
             do throws(StoreError) {

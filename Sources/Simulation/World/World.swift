@@ -115,8 +115,8 @@ package final class World {
     private(set) var hasHostName = false
     /// See `Faults.shortMemory`.
     private(set) var hasShortMemory = false
-    /// See `Faults.quickCollection`.
-    private(set) var hasQuickCollection = false
+    /// See `Faults.quickGC`.
+    private(set) var hasQuickGC = false
     /// See `Faults.shortRetention`.
     private(set) var hasShortRetention = false
 
@@ -141,7 +141,7 @@ package final class World {
         hasHostName = chance(options.faults.hostNames)
         chooseAstray()
         hasShortMemory = chance(options.faults.shortMemory)
-        hasQuickCollection = chance(options.faults.quickCollection)
+        hasQuickGC = chance(options.faults.quickGC)
         hasShortRetention = chance(options.faults.shortRetention)
     }
 

@@ -36,7 +36,7 @@ package struct WorldStats: Hashable, Sendable {
     package var failedWalks = 0
     /// Commits of all databases.
     package var commits = 0
-    /// Rounds of collection that ended well.
+    /// Rounds of garbage collection that ended well.
     package var rounds = 0
     /// How often a node took over a floor as a guest.
     package var entries = 0

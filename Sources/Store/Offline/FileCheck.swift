@@ -52,7 +52,7 @@ package struct FileCheck: Sendable {
             let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
             owner = (nodeID, cluster?.0.name ?? "")
             rows = try Rows(connection, path: path, hasher: cluster?.1.hasher)
-            if schema.version >= 5 { _ = try CollectionRecord.read(connection) }
+            if schema.version >= 5 { _ = try GCRecord.read(connection) }
         } catch .corrupt(_, let reason), .failed(_, _, let reason) {
             integrityFaults.append(reason)
         }

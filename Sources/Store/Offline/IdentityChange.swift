@@ -33,11 +33,11 @@ package enum IdentityChange: Sendable {
             switch self {
             case .adopt: break
             case .detach:
-                try CollectionRecord.forgetMembers(connection)
-                try CollectionRecord.forgetDeletes(connection)
+                try GCRecord.forgetMembers(connection)
+                try GCRecord.forgetDeletes(connection)
                 try connection.execute("DELETE FROM cluster")
             case .newCluster:
-                try CollectionRecord.forgetMembers(connection)
+                try GCRecord.forgetMembers(connection)
                 guard let (_, old) = try ClusterRecord.read(connection) else { break }
                 try ClusterRecord.write(old.branched(nodeID.rawValue).founded, connection)
             }

@@ -50,7 +50,7 @@ extension Restamping {
             }
             let count = try restampRows(connection)
             try SavedTree.clear(connection)
-            try CollectionRecord.change(connection) { $0.moveTimes(time) }
+            try GCRecord.change(connection) { $0.moveTimes(time) }
             let bound = HybridTime(
                 rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
             try ClockBound(bound, on: connection).store(time(bound))

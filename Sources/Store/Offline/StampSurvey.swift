@@ -99,7 +99,7 @@ package struct StampSurvey: Sendable {
                 if time > limit { laterCount += 1 }
             }
         }
-        if schemaVersion >= 5 { latest = max(latest, try CollectionRecord.read(connection).floor.time) }
+        if schemaVersion >= 5 { latest = max(latest, try GCRecord.read(connection).floor.time) }
         (self.rowCount, self.laterCount, self.latest) = (rowCount, laterCount, latest)
         self.groups = Kind.allCases.flatMap { kind in
             (groups[kind] ?? [:]).values.sorted { $0.origin < $1.origin }

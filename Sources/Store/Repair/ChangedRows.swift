@@ -81,7 +81,7 @@ final class ChangedRows {
         self.nodeID = nodeID
         self.wall = wall
         self.isTakeOver = isTakeOver
-        let state = try CollectionRecord.read(connection)
+        let state = try GCRecord.read(connection)
         floorTime =
             state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
         foreign = try Statement(RowTable.valuesByID, on: connection)

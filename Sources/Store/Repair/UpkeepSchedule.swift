@@ -37,7 +37,7 @@ package struct UpkeepSchedule: Sendable {
     private static let longestPause = Duration.seconds(120)
     private static let maxRoundsPerSecond = 4
 
-    private let collectionInterval: Duration?
+    private let gcInterval: Duration?
     private var due = Deadlines()
     private var isAfterScrub = false
     private var isShrinkRepeated = false
@@ -45,8 +45,8 @@ package struct UpkeepSchedule: Sendable {
     /// A change of either may have freed pages.
     private var last = (floor: Floor(), rescuedCount: 0)
 
-    /// `collectionInterval`: `nil` for a member of a cluster, whose core leads the rounds.
-    package init(collectionInterval: Duration?) { self.collectionInterval = collectionInterval }
+    /// `gcInterval`: `nil` for a member of a cluster, whose core leads the rounds.
+    package init(gcInterval: Duration?) { self.gcInterval = gcInterval }
 
     /// Whether the tree is not known to be right yet.
     package var isProving: Bool { due.prove != nil }
@@ -57,12 +57,12 @@ package struct UpkeepSchedule: Sendable {
     /// The job to run now.
     package mutating func nextJob(_ store: Status, at now: EngineInstant) -> Job? {
         if last != (store.floor, store.rescuedCount) {
-            // A busy collection frees more pages first.
+            // A busy garbage collection frees more pages first.
             (last, due.shrink) = ((store.floor, store.rescuedCount), Self.tick(now, after: .seconds(1)))
         }
         func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
         if isDue(due.repair) { return isDue(due.scrub) ? .scrub : .repair(isAfterScrub: isAfterScrub) }
-        if let age = collectionInterval, store.tombstoneCount > 0, isDue(due.collect) { return .collect(age: age) }
+        if let age = gcInterval, store.tombstoneCount > 0, isDue(due.collect) { return .collect(age: age) }
         if isDue(due.shrink) { return .shrink(isRepeated: isShrinkRepeated) }
         return isDue(due.prove) ? .prove : nil
     }
@@ -98,7 +98,7 @@ package struct UpkeepSchedule: Sendable {
 
 extension SharedIndex {
     var upkeepStatus: UpkeepSchedule.Status {
-        let (state, tombstoneCount) = collection
+        let (state, tombstoneCount) = gc
         return UpkeepSchedule.Status(floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount)
     }
 }

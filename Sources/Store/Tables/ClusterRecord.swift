@@ -24,7 +24,7 @@ enum ClusterRecord {
         // A node that has always stood alone has no cluster yet.
         if place.name != stored.name, !stored.name.isEmpty {
             try Statement("UPDATE node SET node_id = ?1", on: connection).run(configuration.newNodeID().rawValue)
-            try CollectionRecord.forgetMembers(connection)
+            try GCRecord.forgetMembers(connection)
         }
         try connection.execute("DELETE FROM members")
         try write(place, identity, connection)
@@ -61,7 +61,7 @@ enum ClusterRecord {
     private static func begin(
         _ connection: borrowing Connection, _ configuration: StoreConfiguration, _ place: ClusterPlace
     ) throws(StoreError) -> ClusterIdentity {
-        try CollectionRecord.forgetMembers(connection)
+        try GCRecord.forgetMembers(connection)
         let identity = configuration.newCluster(configuration.wallClock().milliseconds).named(place.name)
         try write(place, identity, connection)
         return identity

@@ -28,7 +28,7 @@ enum Schema {
             try connection.execute(listIndexes)
         }
         if found < 5 {
-            try connection.execute(collection)
+            try connection.execute(gc)
             try makeFirstCollectionState(connection)
         }
         if found < 6 { try connection.execute(tree) }
@@ -74,7 +74,7 @@ enum Schema {
                 nodes.append((node, "+\(node)"))
             }
         }
-        try CollectionRecord.change(connection) { state in
+        try GCRecord.change(connection) { state in
             for (node, name) in nodes { state.roster.admit(Roster.Replica(nodeID: node, name: name)) }
             for node in nodes.map(\.0) + [own] where latest > 0 {
                 state.buried.raise(to: Stamp(time: HybridTime(rawValue: UInt64(latest)), origin: node))
@@ -159,7 +159,7 @@ enum Schema {
 
     /// Version 5. `rescued` has the columns of `todos`. The triggers of version 2 delete the stamps after each removal, so
     /// the new trigger can add the origin to it.
-    private static let collection = """
+    private static let gc = """
         CREATE TABLE collection (
           part TEXT PRIMARY KEY NOT NULL,
           value BLOB NOT NULL,

@@ -95,7 +95,7 @@ struct Loader: ~Copyable {
             loaded.index.apply(change)
         }
         if let fault = reading.found.fault, !skipsSpoiltRows { throw fault }
-        try CollectionRecord.change(connection) { $0.buried.join(changed.buried) }
+        try GCRecord.change(connection) { $0.buried.join(changed.buried) }
         (loaded.changes, loaded.spoilt, loaded.buried) = (changed.counts, reading.found.spoilt, changed.buried)
         return loaded
     }

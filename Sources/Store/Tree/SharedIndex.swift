@@ -32,7 +32,7 @@ final class SharedIndex: @unchecked Sendable {
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
-    var collection: (state: CollectionState, tombstoneCount: Int) {
+    var gc: (state: GCState, tombstoneCount: Int) {
         lock.withLock { (fence.state, index.tree.count - index.todoCount) }
     }
 

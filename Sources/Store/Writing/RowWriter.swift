@@ -40,7 +40,7 @@ final class RowWriter {
         wallClock: @escaping @Sendable () -> WallReading, clock: HybridClock
     ) throws(StoreError) {
         table = try RowTable(on: connection)
-        fence = Fence(try CollectionRecord.read(connection))
+        fence = Fence(try GCRecord.read(connection))
         self.nodeID = nodeID
         hasher = cluster.hasher
         self.wallClock = wallClock
@@ -188,9 +188,9 @@ final class RowWriter {
         return .news(over: old.row.latestStamp)
     }
 
-    // MARK: Collection
+    // MARK: Garbage collection
 
-    func collect(_ request: CollectionRequest) throws(StoreError) -> CollectionAnswer {
+    func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var rows = self
         return try fence.carryOut(request, on: &rows, at: wallClock())
     }

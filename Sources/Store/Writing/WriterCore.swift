@@ -307,7 +307,7 @@ final class WriterCore {
                 try keeper.forget(database.connection)
             }
             try keeper.note(rows.changes.tree, database.connection)
-            try CollectionRecord.write(rows.fence.state, over: fence.state, database.connection)
+            try GCRecord.write(rows.fence.state, over: fence.state, database.connection)
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
             let bound = rows.reserveTime()

@@ -114,12 +114,12 @@ extension RandomValues {
         case 7: return .refusal(pick([.busy, .otherVersion, .sameNode, .otherCluster]))
         case 10: return .cluster(cluster())
         case 11:
-            var state = CollectionState()
+            var state = GCState()
             state.floor = proposal().floor
             state.roster.admit(Roster.Replica(nodeID: NodeID(number()), name: "node"))
             state.roster.evict(NodeID(number()))
             state.buried.raise(to: row().presence.stamp)
-            return .collection(state)
+            return .gc(state)
         case 12: return .proposal(proposal())
         case 13: return .refused(rows(upTo: 5).encoded)
         default: return .push(.init(reachedEveryone: bool(), sender: NodeID(number()), changes: bytes(upTo: 60)))

@@ -67,16 +67,16 @@ struct StatusText {
             let cause = member.string("obstacle").map { ": \($0)" } ?? ""
             lines.append("changes of \(Self.name(member)), for \(Self.time(lag))\(cause)")
         }
-        let collection = info.object("collection")
+        let gc = info.object("collection")
         let counts = [
             (info.integer("held_back"), "held-back row", "for a repair: another program has spoilt the data"),
-            (collection.integer("rescued"), "rescued todo", "for a decision: see 'auto-cluster-sync rescued'"),
-            (collection.integer("tombstones"), "tombstone", "for the next collection"),
+            (gc.integer("rescued"), "rescued todo", "for a decision: see 'auto-cluster-sync rescued'"),
+            (gc.integer("tombstones"), "tombstone", "for the next collection"),
         ]
         for case (let count?, let noun, let purpose) in counts where count > 0 {
             lines.append("\(count.counted(noun)), \(purpose)")
         }
-        for holdup in collection.objects("held_up_by") {
+        for holdup in gc.objects("held_up_by") {
             let (cause, since) = (holdup.string("cause") ?? "", Self.date(holdup.string("since") ?? ""))
             lines.append("the collection of tombstones, for \(Self.name(holdup)): \(cause) since \(since)")
         }

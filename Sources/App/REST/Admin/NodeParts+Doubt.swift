@@ -14,7 +14,7 @@ extension NodeParts {
                 guard core.isSynced(at: moment) else { return notSynced }
                 let holdups = core.replication.holdups(at: moment.time)
                 let down = Set(holdups.filter { $0.cause == .down }.map(\.replica.nodeID))
-                let others = moment.collection.roster.replicas.map(\.nodeID).filter { $0 != own }
+                let others = moment.gc.roster.replicas.map(\.nodeID).filter { $0 != own }
                 let isCutOff = !others.isEmpty && others.allSatisfy(down.contains)
                 return isCutOff ? "the node reached none of the other replicas of its roster" : nil
             }

@@ -37,7 +37,7 @@ struct RosterEndpoints: Sendable {
             if let driver = parts.node.driver {
                 roster = try await driver.evict(name, isForced: isForced)
             } else {
-                roster = try store.collection.state.roster.evicting(name, isForced: isForced, on: store.nodeID)
+                roster = try store.gc.state.roster.evicting(name, isForced: isForced, on: store.nodeID)
             }
         } catch {
             switch error {
@@ -51,7 +51,7 @@ struct RosterEndpoints: Sendable {
     }
 
     private func remainingRoster() throws -> Response {
-        let names = try parts.opened.collection.state.roster.replicas.map(\.name).sorted()
+        let names = try parts.opened.gc.state.roster.replicas.map(\.name).sorted()
         return .json(.ok, ["roster": .array(names.map { .string($0) })])
     }
 

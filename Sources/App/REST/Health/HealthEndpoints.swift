@@ -90,7 +90,7 @@ extension Schema {
                 .optional(
                     "disk_fault",
                     string().noted("Why the disk takes no writes. Missing while it does.").example("the disk is full")),
-                .optional("collection", CollectionStatus.schema),
+                .optional("collection", GCStatus.schema),
             ])
     }
 }

@@ -46,7 +46,7 @@ struct NodeStatus: Sendable, Equatable {
     /// Lower-case hexadecimal; equal fingerprints prove equal data. `nil` until the database is read.
     var fingerprint: String?
     /// `nil` until the database is read.
-    var collection: CollectionStatus?
+    var gc: GCStatus?
     /// See `Store.spoiltCount`; `nil` until the database is read.
     var heldBackCount: Int?
     /// What the node needs to become synced, one sentence for each.
@@ -72,7 +72,7 @@ extension NodeStatus {
             "fingerprint": fingerprint.map(JSONValue.string),
             "held_back": heldBackCount.map(JSONValue.integer),
             "disk_fault": diskFault.map(JSONValue.string),
-            "collection": collection?.json,
+            "collection": gc?.json,
         ])
     }
 

@@ -1,13 +1,13 @@
 internal import Transport
 
 /// All that a replica keeps on its disk for the collection of tombstones.
-package struct CollectionState: Hashable, Sendable {
+package struct GCState: Hashable, Sendable {
     /// The parts, in the order of their encoding. A store writes each one only when it has changed.
     package enum Part: String, CaseIterable, Sendable {
         case roster, floor, buried, absences, proposed
     }
 
-    /// The replicas that a collection waits for.
+    /// The replicas that a garbage collection waits for.
     package var roster = Roster() { didSet { if roster != oldValue { rehash() } } }
     /// What was collected.
     package internal(set) var floor = Floor() { didSet { rehash() } }
@@ -27,7 +27,7 @@ package struct CollectionState: Hashable, Sendable {
     /// The state of a new database.
     package init() {}
 
-    /// Whether so many nodes are named that no round can add more. Collection has stopped then.
+    /// Whether so many nodes are named that no round can add more. Garbage collection has stopped then.
     package var isFull: Bool { roster.isFull || buried.isFull }
 
     /// For a file whose stamps were all moved in the same way.

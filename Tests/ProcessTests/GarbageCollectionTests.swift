@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 @Suite("Collection of tombstones, and members that go and come back", .timeLimit(.minutes(2)))
-struct CollectionTests {
+struct GarbageCollectionTests {
     @Test(
         "a member that is down holds collection up until it is evicted, and comes back as a guest",
         arguments: Transports.all)
@@ -119,7 +119,7 @@ struct CollectionTests {
 }
 
 extension TestCluster {
-    /// Three running nodes with these todos and frequent rounds of collection.
+    /// Three running nodes with these todos and frequent rounds of garbage collection.
     fileprivate static func collecting(_ transport: String, todos: [String], retention: String = "null") async throws
         -> TestCluster
     {

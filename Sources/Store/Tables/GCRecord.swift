@@ -1,15 +1,15 @@
 internal import Replication
 
-/// The table `collection`: one row with a checksum for each part of the `CollectionState`. A missing part is empty.
+/// The table `collection`: one row with a checksum for each part of the `GCState`. A missing part is empty.
 /// All functions run within the caller's transaction.
-enum CollectionRecord {
+enum GCRecord {
     /// Throws `corrupt` for a damaged part. A wrong floor would make other nodes give up living todos.
-    static func read(_ connection: borrowing Connection) throws(StoreError) -> CollectionState {
-        var state = CollectionState()
+    static func read(_ connection: borrowing Connection) throws(StoreError) -> GCState {
+        var state = GCState()
         let select = try Statement("SELECT part, value, checksum FROM collection", on: connection)
         while try select.step() {
             let bytes = select.withRawBytes(1) { Array($0) }
-            guard let part = CollectionState.Part(rawValue: select.text(0)), RowChecksum.of(bytes) == select.integer(2),
+            guard let part = GCState.Part(rawValue: select.text(0)), RowChecksum.of(bytes) == select.integer(2),
                 (try? state.decode(part, from: bytes)) != nil
             else { throw .corrupt(path: select.databasePath, reason: "a row of the table collection has changed") }
         }
@@ -18,9 +18,9 @@ enum CollectionRecord {
 
     /// Writes the parts in which `state` differs from `stored`.
     static func write(
-        _ state: CollectionState, over stored: CollectionState, _ connection: borrowing Connection
+        _ state: GCState, over stored: GCState, _ connection: borrowing Connection
     ) throws(StoreError) {
-        for part in CollectionState.Part.allCases where state.differs(from: stored, in: part) {
+        for part in GCState.Part.allCases where state.differs(from: stored, in: part) {
             let bytes = state.encoded(part)
             let replace = try Statement("REPLACE INTO collection VALUES (?1, ?2, ?3)", on: connection)
             try replace.bind(blob: bytes, at: 2)
@@ -29,7 +29,7 @@ enum CollectionRecord {
         }
     }
 
-    static func change(_ connection: borrowing Connection, _ body: (inout CollectionState) -> Void) throws(StoreError) {
+    static func change(_ connection: borrowing Connection, _ body: (inout GCState) -> Void) throws(StoreError) {
         let stored = try read(connection)
         var state = stored
         body(&state)

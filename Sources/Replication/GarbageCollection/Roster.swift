@@ -1,6 +1,6 @@
 package import Transport
 
-/// The replicas of a cluster, running or not. Collection waits for each of them.
+/// The replicas of a cluster, running or not. Garbage collection waits for each of them.
 ///
 /// A causal-length set (Yu and Rostad 2020): a node is in while its version is even, and the greater version wins.
 ///
@@ -33,7 +33,7 @@ package struct Roster: Hashable, Sendable {
     /// Release 0.2.0 passes this on, and takes the entry for any other that is out.
     private static let unprovenMark = "?"
     private static let maxNameBytes = 128
-    /// With this many bytes of names, a whole `CollectionState` still fits into one message of an exchange.
+    /// With this many bytes of names, a whole `GCState` still fits into one message of an exchange.
     private static let maxAllNameBytes = 256 << 10
 
     private var entries: [NodeID: Entry] = [:]

@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 @Suite("Collection in the store", .timeLimit(.minutes(1)))
-struct CollectionTests {
+struct GarbageCollectionTests {
     let directory: TemporaryDirectory
     var path: String { directory.file() }
 
@@ -28,7 +28,7 @@ struct CollectionTests {
         await store.close()
         try OtherProgram(path).run(downgrade)
         store = try Store.open(.test(path))
-        var roster = store.collection.state.roster
+        var roster = store.gc.state.roster
         #expect(roster.replicas.map(\.name) == (downgrade.isEmpty ? [] : ["+0000000000000007"]))
         roster.evict(NodeID(7))
         _ = try await store.collect(.amend(roster))
@@ -49,11 +49,11 @@ struct CollectionTests {
         roster.admit(Roster.Replica(nodeID: NodeID(7), name: "other"))
         _ = try await store.collect(.amend(roster))
         _ = try await store.collectAlone(age: .zero)
-        #expect(store.collection.tombstoneCount == 1)
+        #expect(store.gc.tombstoneCount == 1)
         roster.evict(NodeID(7))
         _ = try await store.collect(.amend(roster))
         _ = try await store.collectAlone(age: .zero)
-        #expect(store.collection.tombstoneCount == 0)
+        #expect(store.gc.tombstoneCount == 0)
         await store.close()
     }
 
@@ -79,7 +79,7 @@ struct CollectionTests {
         try OtherProgram(path).run(
             "INSERT INTO todos (extern_id, todo, created_at) VALUES ('a', 'x', '2001-01-01 00:00:00')")
         try await store.repair(after: nil)
-        #expect(try await allRows(of: store)[0].presence.stamp.time > store.collection.state.floor.time)
+        #expect(try await allRows(of: store)[0].presence.stamp.time > store.gc.state.floor.time)
         await store.close()
     }
 

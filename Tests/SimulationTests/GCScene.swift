@@ -4,8 +4,8 @@ import Replication
 import Testing
 import Transport
 
-/// A cluster with a round of collection each second. At first every running node has the todos `kept` and `deleted`.
-struct CollectionScene {
+/// A cluster with a round of GC each second. At first every running node has the todos `kept` and `deleted`.
+struct GCScene {
     struct Kind: Sendable, CustomTestStringConvertible {
         let transport: TransportKind
         let store: StoreKind
@@ -22,7 +22,7 @@ struct CollectionScene {
     init(_ kind: Kind, nodeCount: Int = 3, retention: Duration? = nil) throws {
         var options = WorldOptions()
         (options.nodeCount, options.transport, options.store) = (nodeCount, kind.transport, kind.store)
-        options.replication.collectionInterval = .seconds(1)
+        options.replication.gcInterval = .seconds(1)
         options.replication.memberRetention = retention
         // Otherwise the checkers would expect every write everywhere within 2 s.
         options.faults.duplication = 0.01
@@ -33,9 +33,9 @@ struct CollectionScene {
     }
 
     func keys(_ index: Int) -> [String] { world.nodes[index].replica.sortedRows.map(\.key.string) }
-    func floor(_ index: Int) -> Floor { world.nodes[index].replica.collection.state.floor }
+    func floor(_ index: Int) -> Floor { world.nodes[index].replica.gc.state.floor }
     func roster(_ index: Int) -> [String] {
-        world.nodes[index].replica.collection.state.roster.replicas.map(\.name).sorted()
+        world.nodes[index].replica.gc.state.roster.replicas.map(\.name).sorted()
     }
     func holdups(_ index: Int) -> [Holdup] { world.nodes[index].process?.core.replication.holdups(at: world.now) ?? [] }
     func run(seconds: Double) { world.run(until: world.now + .seconds(seconds)) }

@@ -1,11 +1,11 @@
 package import Transport
 
-/// What collection asks of a store. `Fence.carryOut` has the rules. Each request is part of one transaction.
-package enum CollectionRequest: Hashable, Sendable {
+/// What garbage collection asks of a store. `Fence.carryOut` has the rules. Each request is part of one transaction.
+package enum GCRequest: Hashable, Sendable {
     /// Join this roster with the stored one. Replace the absences, if they are given.
     case amend(Roster, absences: VersionVector? = nil)
     /// A walk has brought the state of a peer. Collect, if its floor is the prepared one.
-    case meet(CollectionState)
+    case meet(GCState)
     /// A whole walk has brought all rows of a peer. Join its buried creates with the stored ones.
     case bury(VersionVector)
     /// Choose tombstones of at least this age for a round.
@@ -23,8 +23,8 @@ package enum CollectionRequest: Hashable, Sendable {
     case enter(Floor, Fence.Ticket)
 }
 
-/// The answer to a `CollectionRequest`.
-package enum CollectionAnswer: Hashable, Sendable {
+/// The answer to a `GCRequest`.
+package enum GCAnswer: Hashable, Sendable {
     /// The request is carried out, and has removed these rows.
     case done(removed: [RowHeader])
     /// The replica has changed since the ticket. Nothing was done.
@@ -53,7 +53,7 @@ package struct Selection: Hashable, Sendable {
 
     /// The proposal to collect these tombstones; `nil`: there are none, or the floor would name too many nodes. `state`
     /// must have the buried creates of all replicas.
-    package func proposal(after state: CollectionState, by leader: NodeID) -> Proposal? {
+    package func proposal(after state: GCState, by leader: NodeID) -> Proposal? {
         guard !tombstones.isEmpty else { return nil }
         // A create of a clock that was ahead would stand for all creates of its node until then. That does no harm if
         // the node takes part. A node that is out may have made todos since, which no replica has.

@@ -47,9 +47,9 @@ struct RosterKeeper: Sendable {
     /// What the store should note, at most once a second; `nil`: nothing. Only a synced node renames, or evicts a replaced
     /// replica. `hasCompared`: the data of all peers is here.
     mutating func amendment(
-        of state: CollectionState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, wallMilliseconds: Int64,
+        of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, wallMilliseconds: Int64,
         at now: EngineInstant
-    ) -> CollectionRequest? {
+    ) -> GCRequest? {
         guard let local, now >= notBefore else { return nil }
         notBefore = now + Self.interval / 2
         var roster = complete(state.roster)

@@ -1,6 +1,6 @@
 internal import Transport
 
-/// One round of collection, as its leader sees it. The leader walks twice with every replica, and then collects.
+/// One round of GC, as its leader sees it. The leader walks twice with every replica, and then collects.
 ///
 /// After the first walks every replica has the chosen tombstones, and the leader has all rows and all buried creates. After
 /// the second walks every replica has these rows and the proposal.
@@ -30,8 +30,7 @@ struct Round: Sendable {
     }
 
     /// `replicas`: all but the leader.
-    mutating func advance(_ replicas: [NodeID], _ state: CollectionState, leader: NodeID, at now: EngineInstant) -> Step
-    {
+    mutating func advance(_ replicas: [NodeID], _ state: GCState, leader: NodeID, at now: EngineInstant) -> Step {
         if case .propose(let proposal) = purpose {
             guard gathered.isSuperset(of: replicas) else { return .giveUp }
             if finished.isSuperset(of: replicas) { return .collect(proposal, selection.ticket) }

@@ -2,7 +2,7 @@ internal import Transport
 
 /// This node's own place in the roster, and how it enters as a guest.
 struct Admission: Sendable {
-    /// Whether rounds of collection may have taken place without this node.
+    /// Whether rounds of garbage collection may have taken place without this node.
     enum Past: Sendable {
         /// They have all waited for it.
         case member

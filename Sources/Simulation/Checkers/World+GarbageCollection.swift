@@ -1,10 +1,10 @@
 internal import Replication
 internal import Transport
 
-/// Collection brings no deleted todo back, takes no living one away, and leaves no tombstone for ever.
+/// Garbage collection brings no deleted todo back, takes no living one away, and leaves no tombstone for ever.
 extension World {
     /// Checks a result that is durable now. A commit that failed may be durable too.
-    func noteCollection(_ result: DatabaseResult, on node: SimulatedNode) {
+    func noteGC(_ result: DatabaseResult, on node: SimulatedNode) {
         switch (result.work, result.outcome) {
         case (.write, .written(let encoded, let before)):
             guard before?.presence != encoded.row.presence else { return }
@@ -37,7 +37,7 @@ extension World {
 
     /// A node that joins a founded cluster gives up its own floor, and with it the deletes that no other floor has.
     private func noteAdoption(on node: SimulatedNode) {
-        guard !node.replica.collection.state.floor.includes(node.floorBeforeCommit) else { return }
+        guard !node.replica.gc.state.floor.includes(node.floorBeforeCommit) else { return }
         node.floorBeforeCommit = Floor()
         noteLoss(of: node)
     }
@@ -46,7 +46,7 @@ extension World {
         stats.rounds += 1
         checkVersions(inRoundOf: leader)
         say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
-        let roster = Set(leader.replica.collection.state.roster.replicas.map(\.nodeID))
+        let roster = Set(leader.replica.gc.state.roster.replicas.map(\.nodeID))
         let replicas = nodes.filter { node in
             node === leader
                 || (roster.contains(node.nodeID) && !nodes.contains { $0.isCopy && $0.nodeID == node.nodeID })
@@ -69,7 +69,7 @@ extension World {
     }
 
     private func isAheadAndOut(_ origin: NodeID, on leader: SimulatedNode) -> Bool {
-        let state = leader.replica.collection.state
+        let state = leader.replica.gc.state
         return state.roster.isOut(origin) && state.buried[origin].map(reading(leader).isAhead) == true
     }
 
@@ -126,7 +126,7 @@ extension World {
         graveyard.expectsGuests = true
         lost.heldCreates = []
         for index in graveyard.rounds.indices { graveyard.rounds[index].databases.remove(lost.nodeID) }
-        let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.collection.state.floor)
+        let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.gc.state.floor)
         for (key, grave) in graveyard.graves where !floors.contains(where: { $0.includes(grave.floor) }) {
             graveyard.contest(key, upTo: .least)
         }
@@ -135,13 +135,13 @@ extension World {
     /// Whether creates may have to follow a floor that a wrong clock has led ahead.
     func isFloorAhead(of wall: WallReading, on node: SimulatedNode) -> Bool {
         graveyard.graves.values.contains { wall.isAhead($0.floor.time) }
-            || (!wall.isConfirmed && wall.isAhead(node.replica.collection.state.proposed))
+            || (!wall.isConfirmed && wall.isAhead(node.replica.gc.state.proposed))
     }
 
     /// After the healing: the operator evicts the nodes that are gone, and all tombstones go. Those of a clock that was
     /// ahead wait for their time.
     func checkTombstones() {
-        guard hasQuickCollection else { return }
+        guard hasQuickGC else { return }
         upgradeAll()
         let limit = present.map { min(reading($0).milliseconds, $0.clock.milliseconds(at: now)) }.min() ?? 0
         func isCollected() -> Bool {
@@ -152,11 +152,11 @@ extension World {
         }
         for _ in 0..<240 {
             if isCollected() { return }
-            let gone = Set(present.flatMap { $0.replica.collection.state.roster.replicas.map(\.nodeID) })
+            let gone = Set(present.flatMap { $0.replica.gc.state.roster.replicas.map(\.nodeID) })
                 .subtracting(present.map(\.nodeID))
             for node in gone.sorted() { evict(node, on: present[0].index) }
             run(until: now + .milliseconds(250))
         }
-        violate(.tombstones, "\(present[0].replica.collection.tombstoneCount) are left after a minute")
+        violate(.tombstones, "\(present[0].replica.gc.tombstoneCount) are left after a minute")
     }
 }

@@ -12,7 +12,7 @@ package protocol FencedRows {
 }
 
 /// Keeps deleted todos out of a replica after their tombstones are gone. The writer of a store owns the fence, tells it
-/// of each write, and rolls it back with a failed transaction. See DESIGN.md, "Collection".
+/// of each write, and rolls it back with a failed transaction. See DESIGN.md, "Garbage collection".
 package struct Fence: Sendable {
     /// Counts the changes that spoil a proof. A proof holds only if its count is the same as at its beginning.
     package struct Ticket: Hashable, Sendable {
@@ -32,7 +32,7 @@ package struct Fence: Sendable {
     }
 
     /// The durable part.
-    package private(set) var state: CollectionState
+    package private(set) var state: GCState
     /// The counts of this moment.
     package private(set) var ticket = Ticket()
     /// The join of this replica's floor and the floors that it has met since its start.
@@ -45,7 +45,7 @@ package struct Fence: Sendable {
     private var refused: [ByteString: EncodedRow] = [:]
 
     /// The fence at the start of a process.
-    package init(_ state: CollectionState = CollectionState()) {
+    package init(_ state: GCState = GCState()) {
         self.state = state
         awaited = state.floor
     }
@@ -109,8 +109,8 @@ package struct Fence: Sendable {
 
     /// Carries out one request. After an error the caller rolls back both rows and fence.
     package mutating func carryOut<Rows: FencedRows>(
-        _ request: CollectionRequest, on rows: inout Rows, at wall: WallReading
-    ) throws(Rows.Failure) -> CollectionAnswer {
+        _ request: GCRequest, on rows: inout Rows, at wall: WallReading
+    ) throws(Rows.Failure) -> GCAnswer {
         switch request {
         case .amend(let roster, let absences):
             state.roster.join(roster)
@@ -163,7 +163,7 @@ package struct Fence: Sendable {
 
     private mutating func collect<Rows: FencedRows>(
         _ proposal: Proposal, since earlier: Ticket, _ rows: inout Rows
-    ) throws(Rows.Failure) -> CollectionAnswer {
+    ) throws(Rows.Failure) -> GCAnswer {
         guard earlier.removals == ticket.removals else { return .outdated }
         raise(to: proposal.floor)
         return try remove(proposal.tombstones, &rows) { $0.header.isDeleted && $0.bytes == $1.bytes }
@@ -171,7 +171,7 @@ package struct Fence: Sendable {
 
     /// A member lacks one round at most. A node with more tombstones than two rounds have gives up the others at once.
     private mutating func forget<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows) throws(Rows.Failure)
-        -> CollectionAnswer
+        -> GCAnswer
     {
         var kept = refused
         defer { refused = kept }
@@ -188,7 +188,7 @@ package struct Fence: Sendable {
 
     /// A damaged row has lost its stamps, and is no reason for a dispute.
     private mutating func dispute<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows) throws(Rows.Failure)
-        -> CollectionAnswer
+        -> GCAnswer
     {
         var count = 0
         for each in named where each.header.presenceStamp != .least {
@@ -202,7 +202,7 @@ package struct Fence: Sendable {
 
     private mutating func remove<Rows: FencedRows>(
         _ named: [EncodedRow], _ rows: inout Rows, where isMeant: (_ stored: EncodedRow, _ named: EncodedRow) -> Bool
-    ) throws(Rows.Failure) -> CollectionAnswer {
+    ) throws(Rows.Failure) -> GCAnswer {
         ticket.removals += 1
         var removed: [RowHeader] = []
         for each in named {

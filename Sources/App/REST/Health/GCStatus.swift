@@ -3,7 +3,7 @@ internal import Replication
 internal import Store
 
 /// The part of `/health/info` about deleted todos.
-struct CollectionStatus: Sendable, Equatable {
+struct GCStatus: Sendable, Equatable {
     static let schema = Schema.object(
         named: "Collection",
         [
@@ -33,7 +33,7 @@ struct CollectionStatus: Sendable, Equatable {
     let json: JSONValue
 
     init(_ store: Store, holdups: [Holdup]) {
-        let (state, tombstoneCount) = store.collection
+        let (state, tombstoneCount) = store.gc
         let holdups = holdups.map { holdup -> JSONValue in
             [
                 "name": .string(holdup.replica.name), "cause": .string(holdup.cause.rawValue),
@@ -52,7 +52,7 @@ struct CollectionStatus: Sendable, Equatable {
 extension Store {
     /// For a node without a cluster: all other replicas of its roster, since this start at the latest.
     var holdupsAlone: [Holdup] {
-        let state = collection.state
+        let state = gc.state
         return state.roster.replicas.filter { $0.nodeID != nodeID }.map {
             state.holdup(by: $0, missedSince: Int64(clamping: streamStart))
         }

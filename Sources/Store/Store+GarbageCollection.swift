@@ -2,14 +2,14 @@ package import Replication
 
 extension Store {
     /// Roster and floor, and the number of tombstones. Read from memory.
-    package var collection: (state: CollectionState, tombstoneCount: Int) { rows.shared.collection }
+    package var gc: (state: GCState, tombstoneCount: Int) { rows.shared.gc }
 
     /// Carries out the request in one transaction.
-    package func collect(_ request: CollectionRequest) async throws(StoreError) -> CollectionAnswer {
+    package func collect(_ request: GCRequest) async throws(StoreError) -> GCAnswer {
         try await write { (core) throws(StoreError) in try core.rows.collect(request) }
     }
 
-    /// Makes one round of collection for a node that stands alone. Does nothing if the database knows other replicas.
+    /// Makes one round of GC for a node that stands alone. Does nothing if the database knows other replicas.
     /// Returns whether more tombstones of this age may wait.
     package func collectAlone(age: Duration) async throws(StoreError) -> Bool {
         try await write { [nodeID] (core) throws(StoreError) in try core.rows.collectAlone(age: age, as: nodeID) }

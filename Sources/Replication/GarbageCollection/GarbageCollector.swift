@@ -1,10 +1,10 @@
 internal import Transport
 
-/// Decides when this node leads a round of collection.
+/// Decides when this node leads a round of garbage collection.
 ///
 /// Every replica may lead. Each waits by its rank among the ids, and starts its wait anew when it takes part in the round
 /// of another. So the replica with the least id leads as long as it can. Two rounds at once are safe, and cost more walks.
-struct Collector: Sendable {
+struct GarbageCollector: Sendable {
     private enum Phase: Sendable {
         case waiting(since: EngineInstant)
         case selecting
@@ -15,7 +15,7 @@ struct Collector: Sendable {
 
     enum Step {
         case wait
-        case ask(CollectionRequest)
+        case ask(GCRequest)
         case walk(with: [NodeID], WalkPurpose)
     }
 
@@ -33,7 +33,7 @@ struct Collector: Sendable {
     }
 
     /// `replicas`: all but this node. All of them must be peers.
-    mutating func advance(_ replicas: [NodeID], _ state: CollectionState, at now: EngineInstant) -> Step {
+    mutating func advance(_ replicas: [NodeID], _ state: GCState, at now: EngineInstant) -> Step {
         switch phase {
         case .selecting, .collecting: return .wait
         case .waiting(let since):
@@ -62,7 +62,7 @@ struct Collector: Sendable {
     }
 
     /// The store has answered the request of `.ask`; `nil`: it has failed. Returns the next request.
-    mutating func answered(_ answer: CollectionAnswer?, at now: EngineInstant) -> CollectionRequest? {
+    mutating func answered(_ answer: GCAnswer?, at now: EngineInstant) -> GCRequest? {
         switch (phase, answer) {
         case (.selecting, .selected(let selection)) where !selection.tombstones.isEmpty:
             phase = .walking(Round(selection, at: now))

@@ -16,7 +16,7 @@ package struct Holdup: Hashable, Sendable {
     package let sinceMilliseconds: Int64
 }
 
-extension CollectionState {
+extension GCState {
     /// The holdup by a replica that is no peer. `missedSince` counts if no absence is noted.
     package func holdup(by replica: Roster.Replica, missedSince milliseconds: Int64) -> Holdup {
         Holdup(

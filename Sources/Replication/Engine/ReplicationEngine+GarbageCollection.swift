@@ -1,0 +1,131 @@
+package import Transport
+
+/// The collection of tombstones, and the roster that it waits for. See DESIGN.md, "Garbage collection".
+extension ReplicationEngine {
+    /// The engine's values for garbage collection.
+    struct GarbageCollection: Sendable {
+        /// The store's state, its numbers of tombstones and of rescued todos, and the wall clock, as of the present input.
+        var state = GCState()
+        var tombstoneCount = 0
+        var rescuedCount = 0
+        var wallMilliseconds: Int64 = 0
+        var keeper: RosterKeeper
+        var collector: GarbageCollector
+        var admission = Admission()
+        var retirement: Retirement?
+        var reportedHoldups: Set<NodeID> = []
+    }
+
+    /// Call this before each input. `wallMilliseconds`: the reading of this node's wall clock.
+    package mutating func noteStore(
+        _ state: GCState, tombstoneCount: Int, rescuedCount: Int = 0, wallMilliseconds: Int64,
+        at now: EngineInstant
+    ) -> [Effect] {
+        (gc.tombstoneCount, gc.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
+        gc.rescuedCount = rescuedCount
+        defer { gc.state = state }
+        if state.isFull, !gc.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
+        return noteChange(to: state, at: now)
+    }
+
+    private mutating func noteChange(to state: GCState, at now: EngineInstant) -> [Effect] {
+        guard state.digest != gc.state.digest else { return [] }
+        if state.mark != gc.state.mark { own.hastenHeartbeat(to: now + configuration.connectHeartbeatDelay) }
+        if state.floor != gc.state.floor {
+            gc.collector.floorRose(at: now)
+            own.forget(under: state.floor)
+        }
+        gc.admission.noteRoster(state.roster, own: own.id.origin, at: now)
+        return gc.state.roster.replicas.filter { state.roster.isOut($0.nodeID) }.map { .emit(.leftRoster($0)) }
+    }
+
+    /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.
+    package mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica) {
+        gc.keeper.setMembers(members, local: local)
+    }
+
+    /// The replicas that a garbage collection would have to wait for now, sorted by id.
+    package func holdups(at now: EngineInstant) -> [Holdup] {
+        let wall = gc.wallMilliseconds
+        return otherReplicas.compactMap { replica in
+            guard table.has(replica.nodeID) else { return gc.state.holdup(by: replica, missedSince: wall) }
+            return gc.collector.failing[replica.nodeID].map {
+                Holdup(
+                    replica: replica, cause: .behind, sinceMilliseconds: wall - (now - $0).wholeNanoseconds / 1_000_000)
+            }
+        }
+    }
+
+    /// The store has carried out the request of `.collect`; `nil`: it has failed.
+    package mutating func collected(
+        _ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant
+    ) -> [Effect] {
+        if case .amend = request { return [] }
+        return gc.collector.answered(answer, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
+    }
+
+    /// Runs with each regular heartbeat.
+    mutating func advanceGC(at now: EngineInstant) -> [Effect] {
+        guard !isLeaving, versions.hasGC else { return [] }
+        if gc.admission.past != .member, isSynced, peersAgree(at: now), !missesNodes {
+            gc.admission.noteAgreement()
+        }
+        let amendment = gc.keeper.amendment(
+            of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent,
+            wallMilliseconds: gc.wallMilliseconds, at: now)
+        return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
+    }
+
+    mutating func advanceRound(at now: EngineInstant) -> [Effect] {
+        guard gc.tombstoneCount > 0, versions.hasGC, mayLead, !gc.state.isFull,
+            case let replicas = otherReplicas.map(\.nodeID), replicas.allSatisfy(table.has)
+        else {
+            gc.collector.rest(at: now)
+            return []
+        }
+        switch gc.collector.advance(replicas, gc.state, at: now) {
+        case .wait: return []
+        case .ask(let request): return [.collect(request)]
+        case .walk(let nodes, let purpose):
+            // The next heartbeat, or the end of a walk, asks again.
+            var request = request(.round, with: nodes.compactMap { table[$0] }, until: now)
+            request.purpose = purpose
+            let begun = begin(request, at: now)
+            gc.collector.walksBegan(with: begun.map(\.nodeID))
+            return begun.map(Effect.walk)
+        }
+    }
+
+    /// A node that may lack rows of a replica must not raise the floor over them. A missing seed is no replica, and the
+    /// tombstones of a node that waits for one must not pile up.
+    private var mayLead: Bool {
+        gc.admission.outSince == nil && (isSynced || (lacksOnlyAbsent && missingReplicas.isEmpty))
+    }
+
+    /// Whether the proof waits for absent nodes alone.
+    private var lacksOnlyAbsent: Bool {
+        !proof.holds && isReady && closure == nil && !isLeaving && !surroundings.isAsking && hasComparedWithPeers
+    }
+
+    /// A peer of version 1 counts even if it was evicted. It cannot return to the roster, and takes writes all the same.
+    var otherReplicas: [Roster.Replica] {
+        var roster = gc.keeper.complete(gc.state.roster)
+        for member in gc.keeper.members where table[member.nodeID]?.versions.hasGC == false {
+            roster.admit(member)
+        }
+        return roster.replicas.filter { $0.nodeID != own.id.origin }
+    }
+
+    /// Reports a replica once, when tombstones wait for it and it has missed three rounds.
+    private mutating func reportHoldups(at now: EngineInstant) -> [Effect] {
+        guard gc.tombstoneCount > 0, isReady else {
+            gc.reportedHoldups = []
+            return []
+        }
+        let lasting = holdups(at: now).filter {
+            .milliseconds(gc.wallMilliseconds - $0.sinceMilliseconds) >= configuration.gcInterval * 3
+        }
+        defer { gc.reportedHoldups = Set(lasting.map(\.replica.nodeID)) }
+        return lasting.filter { !gc.reportedHoldups.contains($0.replica.nodeID) }.map { .emit(.heldUp($0)) }
+    }
+}
