@@ -44,8 +44,8 @@ extension ReplicationEngine {
         guard past == .member else { return false }
         // Either this node's file is old, or the donor's was. The other peers tell which. A node that serves
         // clients does not give way to a single one.
-        let (marks, theirs) = (peerMarks(at: now), table.state(donor).report.mark)
-        let agreeing = marks.count { $0 == theirs }
+        let (marks, theirs) = (peerMarks(at: now), table.state(donor).report)
+        let agreeing = theirs.isHeard ? marks.count { $0 == theirs.mark } : 0
         return surroundings.isAsking || agreeing * 2 <= marks.count || (isReady && agreeing < 2)
     }
 
