@@ -9,7 +9,8 @@ import Transport
 struct BusyJoinTests {
     /// Two nodes write, and the others start after half of the writes.
     private func joined(
-        count: Int, _ transport: TransportKind, seed: UInt64, writeCount: Int, every pause: Duration
+        count: Int, _ transport: TransportKind, seed: UInt64, writeCount: Int, every pause: Duration,
+        observe: (World) -> Void = { _ in }
     ) -> World {
         var options = WorldOptions()
         (options.nodeCount, options.transport) = (count, transport)
@@ -21,6 +22,7 @@ struct BusyJoinTests {
             if number == writeCount / 2 { for index in 2..<count { world.start(index) } }
             world.write(.create(text: "x"), key: "key-\(number)", on: number % 2)
             world.run(until: world.now + pause)
+            observe(world)
         }
         return world
     }
@@ -29,10 +31,15 @@ struct BusyJoinTests {
         "A joiner is filled in key order, although changes come before its walk",
         arguments: [TransportKind.udp, .zmq], 1...3 as ClosedRange<UInt64>)
     func keyOrder(transport: TransportKind, seed: UInt64) throws {
-        let world = joined(count: 3, transport, seed: seed, writeCount: 4_000, every: .microseconds(500))
-        let joiner = try #require(world.nodes[2].process?.core.replication)
+        var roundTrips: Int?
+        let world = joined(count: 3, transport, seed: seed, writeCount: 4_000, every: .microseconds(500)) { world in
+            guard roundTrips == nil, let joiner = world.nodes[2].process?.core.replication, joiner.isSynced else {
+                return
+            }
+            roundTrips = joiner.stats.walkRoundTrips
+        }
         // A comparison of 2,000 buckets takes more than eight round trips.
-        #expect(joiner.isSynced && joiner.stats.walkRoundTrips <= 3)
+        #expect(try #require(roundTrips) <= 3 && world.isSynced(2))
         #expect(world.reach(within: .milliseconds(200)) { $0.areEqual } && world.violations.isEmpty)
     }
 

@@ -23,7 +23,7 @@ struct SavedTreeTests {
     @Test("A bit that flips while the node is down is found by the proof, and only by it", arguments: [true, false])
     func flippedBit(isProved: Bool) {
         let world = filled(seed: 1, without: isProved ? [] : [.scrub])
-        world.end(1, .closed)
+        world.end(1, .closed, lastCommit: .whole)
         #expect(world.nodes[1].files?.flipBit(ofText: "key 7") == true)
         (world.nodes[1].disk.isDamaged, world.ledger.allowsDamage) = (true, true)
         world.start(1)
@@ -42,7 +42,7 @@ struct SavedTreeTests {
         world.ledger.allowsDamage = true
         for index in damaged {
             // A clean end moves all rows from the log into the file.
-            world.end(index, .closed)
+            world.end(index, .closed, lastCommit: .whole)
             world.start(index)
             #expect(world.reach(within: .seconds(15)) { $0.isWhole && $0.areSynced })
         }

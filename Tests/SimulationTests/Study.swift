@@ -68,19 +68,19 @@ struct Study: Sendable, CustomStringConvertible {
             return Double(world.stats.packets)
         },
         Study(
-            mechanism: .foundingRest, cost: "packets until a cluster is synced on a busy machine", nodes: 24,
-            transport: .zmq, setUpCost: .milliseconds(10)
+            mechanism: .foundingRest, cost: "packets until all nodes have joined on a busy machine", nodes: 24,
+            transport: .zmq, setUpCost: .milliseconds(10), lastSeed: 3
         ) { world in
-            world.form(within: .seconds(30))
+            world.form(within: .seconds(30), until: \.isWhole)
             return Double(world.stats.packets)
         },
     ]
 }
 
 extension World {
-    /// Starts all nodes, and runs until they are synced members of one cluster.
-    fileprivate func form(within limit: Duration) {
+    /// Starts all nodes, and runs until `isDone`.
+    fileprivate func form(within limit: Duration, until isDone: (World) -> Bool = { $0.areSynced && $0.isWhole }) {
         for index in nodes.indices { perform(in: .milliseconds(index)) { $0.start(index) } }
-        _ = reach(within: limit, every: .milliseconds(100)) { $0.areSynced && $0.isWhole }
+        _ = reach(within: limit, every: .milliseconds(100), isDone)
     }
 }

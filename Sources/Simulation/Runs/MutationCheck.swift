@@ -65,7 +65,7 @@ package struct MutationCheck: Sendable {
         Scene(.relays, "loss", .udp, nodes: 40, seconds: 20),
         Scene(.heartbeats, "loss", .udp, nodes: 12),
         // With few writes, no later change of the same writer reveals a missed one.
-        Scene(.heads, "none", .udp, nodes: 90, seconds: 40, writes: 4),
+        Scene(.heads, "none", .udp, nodes: 90, seconds: 24, writes: 8),
         // A node that a writer does not reach learns of its changes from the heartbeats of others.
         Scene(.heads, "bridges", .udp),
         Scene(.toldHeads, "bridges", .udp),

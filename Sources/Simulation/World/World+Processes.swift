@@ -136,7 +136,7 @@ extension World {
     package func kill(_ index: Int) { end(index, .killed) }
 
     /// Ends the process in the given way.
-    func end(_ index: Int, _ end: ProcessEnd) {
+    func end(_ index: Int, _ end: ProcessEnd, lastCommit: LastCommit? = nil) {
         let node = nodes[index]
         guard let process = node.process else { return }
         stats.crashes += 1
@@ -149,7 +149,7 @@ extension World {
         if node.disk.isDamaged { node.disk.lastContents = ReplicaContents(node.replica) }
         // The commit under way is complete, not begun, or torn. Its callers were not told, nor were those of finished
         // commits in `unanswered`.
-        let rest: LastCommit = diskChance(0.5) ? .whole : diskChance(0.5) ? .notBegun : .after(diskPick(0..<12))
+        let rest = lastCommit ?? (diskChance(0.5) ? .whole : diskChance(0.5) ? .notBegun : .after(diskPick(0..<12)))
         let last = node.replica.end(end, rest, at: reading(node))
         for result in process.unanswered.joined() { note(result, isAcknowledged: false, on: node) }
         for result in last {
