@@ -42,7 +42,11 @@ struct SerfMemberTests {
 
             for name in ["node-2", "node-3"] { try cluster.kill(name) }
             for name in ["node-2", "node-3"] { try await cluster.allSee(name, as: "failed") }
-            try await serf.run("force-leave node-3")
+            // An agent gossips an order to four random members, failed ones included, so it may miss the only node.
+            try await cluster.eventually("node-1 hears of the order") {
+                try await serf.run("force-leave node-3")
+                return try await nodes[0].info().status(of: "node-3") == "left"
+            }
             try await cluster.allSee("node-3", as: "left")
             try nodes.directory.command("evict node-2 \(nodes[0].client.urlOption)")
             try await cluster.eventually("node-2 has left") { try await serf.members()["node-2"]?.status == "left" }
