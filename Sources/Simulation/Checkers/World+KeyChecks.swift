@@ -45,10 +45,14 @@ extension World {
         }
     }
 
-    /// In a whole cluster, the commands of the manual on one node leave every node with the new key alone. Force is
-    /// needed only against members that are gone.
+    var areKeysSplit: Bool {
+        present.contains { one in present.contains { !network.isReadable(one.index, $0.index) } }
+    }
+
+    /// In a whole cluster whose nodes can read each other, the commands of the manual on one node leave every node with
+    /// the new key alone. Force is needed only against members that are gone.
     func checkRotation() {
-        guard rotationCount > 0, isWhole, let key = SimulatedKeys.all.last else { return }
+        guard rotationCount > 0, isWhole, !areKeysSplit, let key = SimulatedKeys.all.last else { return }
         let (start, leader) = (now, present[0])
         func command(_ change: KeyChange) {
             let isForced = (leader.process?.keyMemberCount ?? 0) > present.count

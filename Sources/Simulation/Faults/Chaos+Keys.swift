@@ -51,8 +51,7 @@ extension World {
     /// Where a node has missed a change, the operator repeats `add` and `use` on each node that needs it.
     func repairKeys() {
         awaitKeyCommands()
-        let isSplit = present.contains { one in present.contains { !network.isReadable(one.index, $0.index) } }
-        guard isSplit, let key = present[0].keys.ring.first.key else { return }
+        guard areKeysSplit, let key = present[0].keys.ring.first.key else { return }
         for node in present where !node.keys.ring.keys.contains(key) {
             rollKeys(.add(key), on: node)
             awaitKeyCommands()
