@@ -97,6 +97,8 @@ extension ReplicationEngine {
     ) -> WalkUnderWay? {
         guard let walk = walks.end(with: node, try? result.get(), at: now) else { return nil }
         guard walk.reason != .copy else {
+            // Another node may have the address by now, and may have refused todos.
+            gc.admission.walkEnded(with: node)
             copies.tried(isCopy: result == .failure(.refused(.sameNode)))
             return nil
         }
