@@ -261,9 +261,11 @@ extension World {
             let reachesPeers = (node.process?.core.replication.peers ?? []).allSatisfy { peer in
                 SimulatedNode.index(peer.address).map { network.hasConnected(node.index, $0, since: since) } ?? true
             }
+            let hasLostPeer =
+                node.process?.core.membership.failedMembers.contains { $0.statusChangedAt > since } == true
             let donor = nodes.first { donor in
                 donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
-                    && (reachesPeers || donor.process?.core.replication.isSynced == true)
+                    && (reachesPeers && !hasLostPeer || donor.process?.core.replication.isSynced == true)
                     && donor.process?.openSince.map { $0 <= since } == true
                     && network.hasConnected(node.index, donor.index, since: since)
                     && (isSeed(donor.index) || node.process?.core.membership.member(named: donor.name) != nil)
