@@ -59,7 +59,9 @@ package struct KeyEngine: Sendable {
     mutating func roll(
         _ change: KeyChange?, isForced: Bool, _ membership: MembershipEngine, _ roster: Roster, at now: EngineInstant
     ) {
-        let members = stopped.all(with: membership, roster).filter { $0.isLiving || configuration.includesAbsentMembers }
+        let members = stopped.all(with: membership, roster).filter {
+            $0.isLiving || configuration.includesAbsentMembers
+        }
         beginRound(of: KeyRollout(change, on: members, isForced: isForced), at: now)
         lead(at: now)
     }
