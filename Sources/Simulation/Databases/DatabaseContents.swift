@@ -14,16 +14,15 @@ struct DatabaseContents {
     mutating func noteChange(of key: ByteString) { changed.insert(key) }
 
     /// Any row may have changed.
-    mutating func forget() {
-        isRead = false
-        changed = []
-    }
+    mutating func forget() { isRead = false }
 
     /// Reads what has changed. Rows that cannot be read stay as they were.
     mutating func refresh(_ store: SteppedStore?) {
-        guard isRead, isKept else { return read(store) }
+        // A damaged file may not be readable as a whole, and still take writes.
+        if !isRead || !isKept { read(store) }
+        guard let store else { return }
         for key in changed.sorted() {
-            guard let store, case .success(let found) = Result(catching: { try store.row(key: key) }) else { continue }
+            guard case .success(let found) = Result(catching: { try store.row(key: key) }) else { continue }
             rows[key] = found.map { EncodedRow($0) }
         }
         changed = []
