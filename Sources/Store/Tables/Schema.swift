@@ -29,7 +29,7 @@ enum Schema {
         }
         if found < 5 {
             try connection.execute(gc)
-            try makeFirstCollectionState(connection)
+            try makeFirstGCState(connection)
         }
         if found < 6 { try connection.execute(tree) }
         try connection.execute("PRAGMA application_id = \(applicationID); PRAGMA user_version = \(version)")
@@ -62,7 +62,7 @@ enum Schema {
     /// Makes the first state of a file of an earlier version, which did not note the creates that its tombstones ended. Any
     /// node that the file knows may have made them, and may still have them. So a file with tombstones also waits for each
     /// origin of its rows. Such a node has a name like `+00c0ffee00c0ffee` until it appears.
-    private static func makeFirstCollectionState(_ connection: borrowing Connection) throws(StoreError) {
+    private static func makeFirstGCState(_ connection: borrowing Connection) throws(StoreError) {
         let latest = try connection.integer("SELECT coalesce(max(presence_time), 0) FROM tombstones")
         var nodes = try connection.knownMembers().compactMap { member in member.nodeID.map { ($0, member.name) } }
         let own = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
