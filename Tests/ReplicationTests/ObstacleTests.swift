@@ -93,10 +93,30 @@ struct ObstacleTests {
         gone.noteFailure(.noAnswer, at: milliseconds(2_000))
         other.noteFailure(.store, at: milliseconds(11_000))
         #expect(look(&gone) == .noAnswer && look(&other) == nil)
-        other.inherit(gone)
+        other.inherit(gone, at: milliseconds(12_000))
         #expect(look(&other) == .store)
         other.noteCovered(until: milliseconds(11_500))
         #expect(look(&other) == nil)
+    }
+
+    @Test(
+        "An obstacle of the store outlasts its peer, although another peer was compared lately",
+        arguments: [false, true])
+    func obstacleOutlastsPeer(crashes: Bool) {
+        func look(_ standing: inout PeerStanding, at instant: Int) -> Obstacle? {
+            _ = standing.look(gapSince: nil, isSilent: false, patience: .seconds(10), at: milliseconds(instant))
+            return standing.obstacle
+        }
+        var (gone, other) = (PeerStanding(), PeerStanding())
+        gone.began(at: .zero)
+        other.noteCovered(until: milliseconds(5_000))
+        for instant in [6_000, 8_000] { gone.noteFailure(.store, at: milliseconds(instant)) }
+        if crashes { gone.noteFailure(.noAnswer, at: milliseconds(9_000)) }
+        #expect(look(&gone, at: 11_000) != nil && look(&other, at: 11_000) == nil)
+        other.inherit(gone, at: milliseconds(11_000))
+        #expect(look(&other, at: 11_000) == .store && look(&other, at: 12_000) == .store)
+        other.noteCovered(until: milliseconds(12_500))
+        #expect(look(&other, at: 13_000) == nil)
     }
 
     /// Node 1 with the peers 2 and 3. Peer 3 always has the same data as node 1.

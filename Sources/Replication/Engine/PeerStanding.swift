@@ -24,6 +24,8 @@ struct PeerStanding: Hashable, Sendable {
     private var lastFailure = Obstacle.noAnswer
     /// At least one of these failures was a failure of this node's store.
     private var hasStoreFailed = false
+    /// When a peer went whose data this node's store kept out.
+    private var inheritedAt: EngineInstant?
     /// The obstacle at the last call of `look`.
     private(set) var obstacle: Obstacle?
 
@@ -60,8 +62,9 @@ struct PeerStanding: Hashable, Sendable {
     }
 
     /// Takes over the failures of a peer that has left, if this node's store caused them: the store keeps out the data
-    /// of the remaining peers too.
-    mutating func inherit(_ gone: PeerStanding) {
+    /// of the remaining peers too. So its obstacle lasts until a later proof.
+    mutating func inherit(_ gone: PeerStanding, at now: EngineInstant) {
+        if gone.obstacle == .store || (gone.obstacle != nil && gone.blamesStore) { inheritedAt = now }
         guard gone.blamesStore else { return }
         failingSince = failures == 0 ? gone.failingSince : min(failingSince, gone.failingSince)
         failures = max(failures, gone.failures)
@@ -87,7 +90,9 @@ struct PeerStanding: Hashable, Sendable {
         _ gapSince: EngineInstant?, _ isSilent: Bool, _ isStoreFailing: Bool, _ patience: Duration,
         at now: EngineInstant
     ) -> Obstacle? {
-        guard let knownUntil, now - knownUntil > patience else { return nil }
+        guard let knownUntil else { return nil }
+        if let inheritedAt, knownUntil <= inheritedAt { return isFailing ? lastFailure : .store }
+        guard now - knownUntil > patience else { return nil }
         if failures >= Self.failuresThatCount, now - failingSince > patience { return lastFailure }
         // A store that hangs has kept data out for seconds before its first failure.
         if blamesStore || (isStoreFailing && isFailing) { return .store }

@@ -76,7 +76,9 @@ struct PeerTable: Sendable {
         change.gone = known.subtracting(current)
         for node in change.gone {
             let standing = state(node).standing
-            for peer in peers where standing.isFailing { update(peer.nodeID) { $0.standing.inherit(standing) } }
+            for peer in peers where standing.isFailing {
+                update(peer.nodeID) { $0.standing.inherit(standing, at: now) }
+            }
             (states[node], timers[node]) = (nil, nil)
         }
         if !change.gone.isEmpty { countObstructed() }

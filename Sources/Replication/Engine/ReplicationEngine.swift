@@ -135,12 +135,14 @@ package struct ReplicationEngine: Sendable {
         // Such a peer may have handed its rows to one that this node had compared itself with before.
         if uncompared.contains(where: { change.gone.contains($0.nodeID) }) { proof.void(at: now) }
         for node in change.gone { walks.forget(node) }
-        if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers {
             table.update(node) {
                 $0.report.began(at: now)
                 $0.standing.began(at: now)
             }
+        }
+        if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
+        for node in change.newcomers {
             noteGap(node, at: now)
             if !gc.state.floor.isEmpty, let peer = table[node], errand(with: peer) == nil {
                 effects.append(.emit(.cannotEnter(peer)))
