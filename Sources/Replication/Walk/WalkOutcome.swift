@@ -46,7 +46,7 @@ package struct WalkOutcome: Hashable, Sendable {
     var isComplete: Bool { isWhole && !isBehind && refusedCount == 0 }
 
     /// Whether the donor has all rows of this side, and all deletes that this side has collected.
-    var isHandedOver: Bool { hasPeerAll && !isPeerBehind }
+    var isHandedOver: Bool { hasPeerAll && !isPeerBehind && keptCount == 0 }
 
     /// Whether each side has all that the other one had.
     var isProof: Bool { isWhole && !isBehind && isHandedOver && hasPeerRoster }
