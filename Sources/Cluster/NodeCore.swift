@@ -73,7 +73,7 @@ package struct NodeCore: Sendable {
     package func awaitedSeeds(at moment: Moment) -> [MissingSeed] {
         guard replication.needsProof, !membership.configuration.joining.isBootstrap else { return [] }
         let missing = membership.missingSeeds
-        return founding.dependsOnSeeds(moment.gc.roster)
+        return founding.dependsOnSeeds(moment.gc.roster, exchangesRosters: replication.exchangesRosters)
             ? missing : missing.filter { $0.outcome == .otherCluster }
     }
 
@@ -254,10 +254,12 @@ package struct NodeCore: Sendable {
 
     /// Notes when the store has taken over the identity of another cluster.
     private mutating func noteCluster(_ moment: Moment, _ out: inout [Effect]) {
+        let isJoining = founding.isJoining(moment.cluster)
         // The proof was about the data of another cluster.
-        if founding.isJoining(moment.cluster), !replication.needsProof { replication.voidProof(at: moment.time) }
+        if isJoining, !replication.needsProof { replication.voidProof(at: moment.time) }
         guard founding.noteChange(to: moment.cluster) else { return }
         replication.enter(moment.cluster, at: moment.time)
+        if isJoining { carryOut(replication.joined(), moment, &out) }
         guard let tag = founding.tag else { return }
         carryOut(membership.setCluster(tag, at: moment.time), moment, &out)
     }

@@ -44,6 +44,16 @@ extension ReplicationEngine {
         gc.keeper.setMembers(members, local: local)
     }
 
+    /// Whether a walk can bring a roster. Version 1 has none.
+    package var exchangesRosters: Bool { versions.hasGC && peers.contains(where: \.versions.hasGC) }
+
+    /// The node has taken over a founded identity, and may pass it on before its first sync ends. So the roster gets the
+    /// members at once: whoever takes the identity from this node then waits for them too.
+    package func joined() -> [Effect] {
+        let roster = gc.keeper.complete(gc.state.roster)
+        return versions.hasGC && roster != gc.state.roster ? [.collect(.amend(roster))] : []
+    }
+
     /// The replicas that a garbage collection would have to wait for now, sorted by id.
     package func holdups(at now: EngineInstant) -> [Holdup] {
         let wall = gc.wallMilliseconds
