@@ -52,7 +52,12 @@ extension World {
     /// In a whole cluster whose nodes can read each other, the commands of the manual on one node leave every node with
     /// the new key alone. Force is needed only against members that are gone.
     func checkRotation() {
-        guard rotationCount > 0, isWhole, !areKeysSplit, let key = SimulatedKeys.all.last else { return }
+        guard rotationCount > 0 else { return }
+        // A change of keys breaks connections, so a member that is not confirmed yet would count as down.
+        for _ in 0..<200 where present.contains(where: { ($0.process?.core.membership.unconfirmedCount ?? 0) > 0 }) {
+            run(until: now + .milliseconds(50))
+        }
+        guard isWhole, !areKeysSplit, let key = SimulatedKeys.all.last else { return }
         let (start, leader) = (now, present[0])
         func command(_ change: KeyChange) {
             let isForced = (leader.process?.keyMemberCount ?? 0) > present.count
