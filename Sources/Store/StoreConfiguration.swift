@@ -42,6 +42,8 @@ package struct StoreConfiguration: Sendable {
     package var checkpointPages = 4_000
     /// The hash tree is saved only after this many rows have changed. A start reads as many in about 75 ms.
     package var minUnsavedRows = 50_000
+    /// Whether an audit follows a commit of another program. Only the simulator turns this off.
+    package var hasAudit = true
     /// The file system that holds the file.
     package var files: any FileSystem = SystemFiles()
     /// Makes the id of a new database.

@@ -8,6 +8,7 @@ import Transport
 struct Script: Sendable, CustomStringConvertible {
     let mechanism: Mechanism
     let nodeCount: Int
+    let store: StoreKind
     /// The promise that `play` tries.
     let promise: String
     /// Returns whether the promise was kept.
@@ -15,20 +16,38 @@ struct Script: Sendable, CustomStringConvertible {
 
     var description: String { "\(mechanism): \(promise)" }
 
-    init(_ mechanism: Mechanism, nodes: Int, _ promise: String, play: @escaping @Sendable (World) -> Bool) {
-        (self.mechanism, nodeCount, self.promise, self.play) = (mechanism, nodes, promise, play)
+    init(
+        _ mechanism: Mechanism, nodes: Int, store: StoreKind = .memory, _ promise: String,
+        play: @escaping @Sendable (World) -> Bool
+    ) {
+        (self.mechanism, nodeCount, self.store, self.promise, self.play) = (mechanism, nodes, store, promise, play)
     }
 
     func world(isOff: Bool, seed: UInt64) -> World {
         var options = WorldOptions()
         (options.nodeCount, options.without) = (nodeCount, isOff ? [mechanism] : [])
+        options.store = store
         options.replication.gcInterval = .seconds(1)
         // Otherwise the checkers would expect every write everywhere within 2 s.
         options.faults.duplication = 0.01
         return World(options, seed: seed)
     }
 
-    static let all: [Script] = bridges + duplicates + foundings + oldFiles
+    static let all: [Script] = bridges + duplicates + foundings + oldFiles + outsideWrites
+
+    private static let outsideWrites: [Script] = [
+        Script(.audit, nodes: 2, store: .sqlite, "a todo that no trigger has logged reaches the other node") { world in
+            world.found(0..<2)
+            let write = OutsideWrite(key: ByteString("unlogged"), kind: .create(text: "x"), before: nil, at: world.now)
+            let sql = """
+                INSERT INTO todos (extern_id, todo, created_at) VALUES ('unlogged', 'x', '2026-01-01T00:00:00.000Z');
+                DELETE FROM acs_changes
+                """
+            world.require("the insert") { $0.nodes[0].files?.runOutside(sql, making: []) == true }
+            world.ledger.allow(write, by: world.nodes[0].nodeID)
+            return world.reach(within: .seconds(10)) { $0.nodes[1].replica.visible("unlogged") != nil }
+        }
+    ]
 
     private static let bridges: [Script] = [
         Script(.witnesses, nodes: 3, "both ends of a bridge stay synced") { world in

@@ -22,8 +22,8 @@ final class SQLiteDatabase: NodeDatabase {
     private let clusterName: String
     private let wall = LockedBox(WallReading(milliseconds: 0))
     private let checkpointPages: Int
-    /// With the mechanism `checksums` off: each process finds the rows without their checksums.
-    private let forgetsChecksums: Bool
+    /// The mechanisms that are off. Without `checksums`, each process finds the rows without them.
+    private let without: Set<Mechanism>
     private var store: SteppedStore?
     /// Results of work, in the order in which the store gave them.
     private var results: [DatabaseResult] = []
@@ -40,10 +40,10 @@ final class SQLiteDatabase: NodeDatabase {
     /// `disk`.
     init(
         nodeID: NodeID, cluster: ClusterIdentity, of clusterName: String, on disk: VirtualDisk, checkpointPages: Int,
-        forgetsChecksums: Bool = false
+        without: Set<Mechanism> = []
     ) {
         (firstCluster, self.clusterName) = (cluster, clusterName)
-        self.forgetsChecksums = forgetsChecksums
+        self.without = without
         self.nodeID = nodeID
         self.disk = disk
         self.checkpointPages = checkpointPages
@@ -61,7 +61,7 @@ final class SQLiteDatabase: NodeDatabase {
         contents.forget()
         contents.isKept = true
         outside.counts = nil
-        if forgetsChecksums { forgetChecksums() }
+        if without.contains(.checksums) { forgetChecksums() }
         do throws(StoreError) {
             let store = try SteppedStore(configuration(disk))
             self.store = store
@@ -118,6 +118,7 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.newCluster = { [firstCluster] _ in firstCluster }
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.checkpointPages = checkpointPages
+        configuration.hasAudit = !without.contains(.audit)
         // The tree is saved often, so that crashes, full disks and flipped bits meet it.
         configuration.minUnsavedRows = checkpointPages / 2
         return configuration
@@ -141,8 +142,7 @@ final class SQLiteDatabase: NodeDatabase {
     func copy(seed: UInt64) -> any NodeDatabase {
         SQLiteDatabase(
             nodeID: nodeID, cluster: firstCluster, of: clusterName, on: disk.copy(seed: seed),
-            checkpointPages: checkpointPages,
-            forgetsChecksums: forgetsChecksums)
+            checkpointPages: checkpointPages, without: without)
     }
 
     // MARK: Reading

@@ -32,6 +32,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case scrub
     /// Triggers log the rows that other programs write, so that the store reads only these, with `StoreKind.sqlite`.
     case changeLog
+    /// After a commit of another program, the store looks for rows that its log lacks, with `StoreKind.sqlite`.
+    case audit
     /// The todo endpoints wait for the first sync.
     case readiness
     /// Broadcasts are repeated and passed on.

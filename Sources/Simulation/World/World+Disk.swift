@@ -257,7 +257,7 @@ extension World {
             disk.faults.ignoresSync = options.without.contains(.sync)
             return SQLiteDatabase(
                 nodeID: nodeID, cluster: cluster, of: clusterName, on: disk, checkpointPages: diskPick(8..<200),
-                forgetsChecksums: options.without.contains(.checksums))
+                without: options.without)
         }
     }
 }

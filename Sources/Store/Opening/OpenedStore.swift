@@ -71,7 +71,7 @@ struct OpenedStore {
             try WriterConnection(
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
                 vitals: queue.vitals),
-            rows: rows, cluster: opening.cluster, keeper: opening.keeper,
+            rows: rows, cluster: opening.cluster, keeper: opening.keeper, hasAudit: configuration.hasAudit,
             recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,

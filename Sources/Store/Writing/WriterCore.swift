@@ -18,6 +18,7 @@ final class WriterCore {
     /// The cluster that the transaction under way takes over, and the rows as hashed with its key.
     private var adoption: (cluster: ClusterIdentity, loaded: Loader.Loaded?)?
     private var keeper: TreeKeeper
+    private let hasAudit: Bool
     private let news: CommitNews
     private let queue: WriteQueue
     private var recovery: FileRecovery
@@ -32,14 +33,14 @@ final class WriterCore {
     private(set) var readingCount = 0
 
     init(
-        _ database: WriterConnection, rows: RowWriter, cluster: ClusterIdentity, keeper: TreeKeeper,
+        _ database: WriterConnection, rows: RowWriter, cluster: ClusterIdentity, keeper: TreeKeeper, hasAudit: Bool,
         recovery: FileRecovery, news: CommitNews, queue: WriteQueue
     ) {
         self.queue = queue
         self.database = database
         self.rows = rows
         self.cluster = cluster
-        self.keeper = keeper
+        (self.keeper, self.hasAudit) = (keeper, hasAudit)
         self.recovery = recovery
         self.news = news
     }
@@ -138,7 +139,7 @@ final class WriterCore {
         try takeOutsideChanges()
         saveTreeIfDue()
         database.trimLog()
-        try keeper.beginAuditIfDue(news.shared, database)
+        if hasAudit { try keeper.beginAuditIfDue(news.shared, database) }
         _ = try advance(\.audit, rowCount: Self.auditRowCount)
         guard !buckets.isEmpty else { return }
         let reader = try Reader(database.files)
