@@ -49,14 +49,20 @@ extension World {
         present.contains { one in present.contains { !network.isReadable(one.index, $0.index) } }
     }
 
+    /// A change of keys breaks the exchange that confirms a member. And a member whose copy has just run counts as replaced
+    /// until it answers a probe.
+    private var mayTakeMemberForDown: Bool {
+        present.contains { node in
+            (node.process?.core.membership.unconfirmedCount ?? 0) > 0
+                || present[0].process?.core.membership.member(named: node.name)?.isReplaced == true
+        }
+    }
+
     /// In a whole cluster whose nodes can read each other, the commands of the manual on one node leave every node with
     /// the new key alone. Force is needed only against members that are gone.
     func checkRotation() {
         guard rotationCount > 0 else { return }
-        // A change of keys breaks connections, so a member that is not confirmed yet would count as down.
-        for _ in 0..<200 where present.contains(where: { ($0.process?.core.membership.unconfirmedCount ?? 0) > 0 }) {
-            run(until: now + .milliseconds(50))
-        }
+        for _ in 0..<200 where mayTakeMemberForDown { run(until: now + .milliseconds(50)) }
         guard isWhole, !areKeysSplit, let key = SimulatedKeys.all.last else { return }
         let (start, leader) = (now, present[0])
         func command(_ change: KeyChange) {
