@@ -93,7 +93,7 @@ struct ObstacleTests {
         gone.noteFailure(.noAnswer, at: milliseconds(2_000))
         other.noteFailure(.store, at: milliseconds(11_000))
         #expect(look(&gone) == .noAnswer && look(&other) == nil)
-        other.inherit(gone, at: milliseconds(12_000))
+        other.inherit(gone, at: milliseconds(11_200))
         #expect(look(&other) == .store)
         other.noteCovered(until: milliseconds(11_500))
         #expect(look(&other) == nil)
