@@ -72,6 +72,16 @@ struct SerfTests {
         #expect(engine.status(of: "t") == .left)
     }
 
+    @Test("The list of an agent that is leaving does not hide its leave intent, here or in this node's list")
+    func leavingAgent() {
+        var engine = MembershipEngine.withAgent()
+        var listed = state()
+        listed.statusTimes = ["s": 70]
+        _ = engine.ask(listed)
+        #expect(SerfCodec.decodeState(engine.localState(isJoin: false).userState)?.statusTimes["s"] == 69)
+        #expect(engine.hear(.intent(SerfIntent(kind: .leave, node: "s", time: 70))).intents.count == 1)
+    }
+
     @Test("A query is answered and passed on once; a stranger gets no answer")
     func queries() {
         var engine = MembershipEngine.withAgent()

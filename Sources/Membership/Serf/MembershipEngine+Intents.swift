@@ -86,7 +86,11 @@ extension MembershipEngine {
         for name in table.slotsByName.map({ table[$0].name }) + [local.name] {
             guard let time = state.statusTimes[name], time < LamportClock.maxTime else { continue }
             let hasLeft = left.contains(name)
-            let intent = SerfIntent(kind: hasLeft ? .leave : .join, node: name, time: hasLeft ? time + 1 : time)
+            // An agent that is leaving is listed with the time of its leave intent. A join of that time would hide the
+            // intent from this node, and from each agent that gets this node's list.
+            let mayLeave = !state.isSenderFirst && time > 0 && member(named: name)?.isAgent == true
+            let intent = SerfIntent(
+                kind: hasLeft ? .leave : .join, node: name, time: hasLeft ? time + 1 : mayLeave ? time - 1 : time)
             // An agent that has missed the return of a node lists it as left for a day, with ever later times. Such a
             // list must not end the search for a failed node, which may hold data. It must not turn the next crash of a
             // living member into a farewell either.
