@@ -19,12 +19,14 @@ package struct Moment: Hashable, Sendable {
     package var rescuedCount: Int
     /// Grows whenever the store has found damage that may have cost rows. Zero at the start.
     package var damageCount: Int
+    /// Whether the store has ever held a record.
+    package var hasRecords: Bool
 
     /// Creates a moment from its parts.
     package init(
         time: EngineInstant, wallMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
         gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
-        damageCount: Int = 0
+        damageCount: Int = 0, hasRecords: Bool = false
     ) {
         self.time = time
         self.wallMilliseconds = wallMilliseconds
@@ -34,5 +36,6 @@ package struct Moment: Hashable, Sendable {
         self.tombstoneCount = tombstoneCount
         self.rescuedCount = rescuedCount
         self.damageCount = damageCount
+        self.hasRecords = hasRecords
     }
 }

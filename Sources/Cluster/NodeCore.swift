@@ -77,6 +77,14 @@ package struct NodeCore: Sendable {
             ? missing : missing.filter { $0.outcome == .otherCluster }
     }
 
+    /// The names of the replicas that are not known to carry records, sorted. While there is one, the node must write no
+    /// record: a node of version 2 refuses each walk that has one.
+    package var replicasWithoutRecords: [String] {
+        let peers = (membership.livingMembers + membership.failedMembers).compactMap(\.replicationPeer)
+        let able = Set(peers.filter(\.versions.carriesRecords).map(\.nodeID))
+        return replication.replicasWithoutRecords(able: able).sorted()
+    }
+
     /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being
     /// merged, so that a slow disk fills the transport's queue and nothing else.
     package func wantedArrivals(on channel: Channel) -> Int {
@@ -130,6 +138,7 @@ package struct NodeCore: Sendable {
         changes.noteInput(at: moment.time)
         noteCluster(moment, &out)
         noteGC(moment, &out)
+        noteRecords(moment, &out)
         if moment.damageCount != damageCount {
             damageCount = moment.damageCount
             replication.voidProof(at: moment.time)
@@ -262,6 +271,14 @@ package struct NodeCore: Sendable {
         if isJoining { carryOut(replication.joined(), moment, &out) }
         guard let tag = founding.tag else { return }
         carryOut(membership.setCluster(tag, at: moment.time), moment, &out)
+    }
+
+    /// With its first record the node gives up the versions that cannot carry one.
+    private mutating func noteRecords(_ moment: Moment, _ out: inout [Effect]) {
+        guard moment.hasRecords, replication.noteRecords() else { return }
+        let versions = VersionChoice.tag(of: replication.versions)
+        carryOut(membership.setTag(MemberTags.Key.replication, to: versions, at: moment.time), moment, &out)
+        if membership.clusterSize > 1 { changePeers(moment, &out) }
     }
 
     private mutating func noteGC(_ moment: Moment, _ out: inout [Effect]) {

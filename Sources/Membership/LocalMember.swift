@@ -42,10 +42,23 @@ package struct LocalMember: Hashable, Sendable {
         (tags, meta) = sealed
     }
 
+    /// Changes a tag that exists. Returns `false` if it stays as it is.
+    mutating func setTag(_ key: String, to value: String) -> Bool {
+        var new = tags
+        guard new.values.updateValue(value, forKey: key).map({ $0 != value }) == true,
+            let sealed = try? Self.sealed(new, nodeID, cluster)
+        else { return false }
+        (tags, meta) = sealed
+        return true
+    }
+
     /// Takes over the addresses and tags of `place`. Returns `false` if the other members know all of it already.
     mutating func move(to place: Self) -> Bool {
         let (oldAddress, oldMeta) = (address, meta)
-        guard let sealed = try? Self.sealed(place.tags, nodeID, cluster) else { return false }
+        var new = place.tags
+        // The versions may have changed since the start.
+        new.values[MemberTags.Key.replication] = tags.values[MemberTags.Key.replication]
+        guard let sealed = try? Self.sealed(new, nodeID, cluster) else { return false }
         (address, otherAddresses) = (place.address, place.otherAddresses)
         (tags, meta) = sealed
         return (address, meta) != (oldAddress, oldMeta)

@@ -28,6 +28,13 @@ extension MembershipEngine {
         return takeEffects()
     }
 
+    /// Changes one of this node's tags, and tells the other members.
+    package mutating func setTag(_ key: String, to value: String, at now: EngineInstant) -> [Effect] {
+        enter(now)
+        if !isLeaving, own.setTag(key, to: value) { perform(.broadcast(.alive(own.alive), about: local.name)) }
+        return takeEffects()
+    }
+
     /// Gives this node a new or a better address. All members are told by broadcast, and a few over a stream, which
     /// loses nothing.
     package mutating func move(to place: LocalMember, at now: EngineInstant) -> [Effect] {

@@ -46,6 +46,13 @@ struct SelfState: Sendable {
         return true
     }
 
+    /// Returns `false` if the other members know the tag already.
+    mutating func setTag(_ key: String, to value: String) -> Bool {
+        guard local.setTag(key, to: value) else { return false }
+        raiseIncarnation(above: incarnation)
+        return true
+    }
+
     /// Takes over the address of `place`. Returns `false` if the other members know it already.
     mutating func move(to place: LocalMember) -> Bool {
         let address = local.address

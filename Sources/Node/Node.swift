@@ -1,3 +1,4 @@
+internal import Cluster
 package import Logging
 internal import Runtime
 internal import ServiceLifecycle
@@ -23,6 +24,7 @@ package final class Node: Sendable {
     private let clock = HeldClock()
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
+    private let admitsRecords = AtomicFlag()
     /// Each request of a client reads this several times, so it takes no lock.
     private let parts = AtomicLazyReference<Parts>()
 
@@ -50,6 +52,22 @@ package final class Node: Sendable {
         return parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
     }
 
+    /// The names of the replicas that the cluster's first record has to wait for. Call this before a write of records: the
+    /// store goes by the last answer.
+    package func replicasWithoutRecords() async -> [String] {
+        guard store?.hasRecords == false, let driver else { return [] }
+        let names = await driver.look { core, _ in core.replicasWithoutRecords }
+        admitsRecords.set(names.isEmpty && isServing)
+        return names
+    }
+
+    /// Asks each second until there is a record, since another program may write the first one.
+    private func awaitFirstRecord(in store: Store) async {
+        while !settings.database.collections.isEmpty, !store.hasRecords, (try? await Task.sleep(for: .seconds(1))) != nil {
+            _ = await replicasWithoutRecords()
+        }
+    }
+
     /// Starts the node, and runs it until the graceful shutdown of its `ServiceGroup`. Call this once, and `close`
     /// afterwards. The description of an error is one sentence for the operator.
     package func run(_ hooks: NodeHooks = NodeHooks()) async throws {
@@ -71,6 +89,7 @@ package final class Node: Sendable {
                 settings, cluster, transport: transport, keys: keys, store: store, clock: clock, hooks: hooks,
                 logger: logger)
             _ = parts.storeIfNil(Parts(store, member))
+            async let _ = awaitFirstRecord(in: store)
             try await member.run()
         } else {
             _ = parts.storeIfNil(Parts(store, nil))
@@ -98,6 +117,8 @@ package final class Node: Sendable {
         configuration.place = settings.cluster.map {
             ClusterPlace(name: $0.name, leads: $0.seeds.map(\.description).sorted().joined(separator: " "))
         }
+        configuration.collections = settings.database.collections
+        configuration.admitsRecords = { [admitsRecords, standsAlone] in standsAlone || admitsRecords.isSet }
         configuration.onCommit = hooks.onCommit
         configuration.onTodoChanges = hooks.onTodoChanges
         configuration.onOutsideChanges = { [logger] in logger.note($0) }

@@ -13,6 +13,8 @@ package struct NodeSettings: Sendable {
         package var synchronous = StoreConfiguration.Synchronous.full
         /// Time between rounds of garbage collection, and the least age of a collected tombstone.
         package var gcInterval: Duration = .seconds(10)
+        /// The collections that get a table.
+        package var collections: [CollectionLayout] = []
 
         /// The defaults.
         package init() {}

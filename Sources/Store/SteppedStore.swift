@@ -10,7 +10,7 @@ package final class SteppedStore {
     /// What a write did, or tried to do, to its todo.
     package struct Attempt: Sendable {
         /// The row before the write; `nil`: there was none.
-        package var before: Row?
+        package var before: EncodedRow?
         /// The row that was written; `nil`: nothing was written, since the todo was missing, existed already, or did
         /// not meet the condition.
         package var after: EncodedRow?
@@ -33,6 +33,8 @@ package final class SteppedStore {
     package var streamStart: UInt64 { opened.streamStart }
     /// See `Store.damageCount`.
     package var damageCount: Int { opened.rows.shared.damageCount }
+    /// See `Store.hasRecords`.
+    package var hasRecords: Bool { opened.rows.shared.hasRecords }
     /// See `Store.outsideChanges`.
     package var outsideChanges: OutsideChanges { opened.rows.shared.outsideChanges }
     /// How often the writer has read all rows since the opening, other than for a new key of the tree.
@@ -55,7 +57,12 @@ package final class SteppedStore {
     package func knownMembers() throws(StoreError) -> [KnownMember] { try reader.knownMembers() }
 
     /// A row as the database has it, which may be a tombstone. Not to be called while a transaction is being made.
-    package func row(key: ByteString) throws(StoreError) -> Row? { try opened.core.rows.row(key: key) }
+    package func row(_ key: RowKey) throws(StoreError) -> EncodedRow? { try opened.core.rows.row(key) }
+
+    /// See `Store.page(_:timeLimit:)`.
+    package func page(_ query: RecordQuery) throws(StoreError) -> RecordQuery.Page {
+        try reader.page(query, timeLimit: .seconds(3_600))
+    }
 
     /// Answers a question of a walk that changes nothing. The others are requests of their own.
     package func answer(_ question: WalkQuestion) throws(StoreError) -> WalkAnswer {
@@ -78,7 +85,7 @@ package final class SteppedStore {
         externID: String, text: String, arrival: Int64? = nil,
         then reply: @escaping (Result<CreateOutcome, StoreError>, [Attempt]) -> Void
     ) {
-        submit(externID, arrival, reply) { () throws(StoreError) in try .create(externID: externID, text: text) }
+        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { () throws(StoreError) in try .create(externID: externID, text: text) }
     }
 
     /// See `Store.update`. `reply` also gets the attempts, as for `create`.
@@ -86,7 +93,7 @@ package final class SteppedStore {
         externID: String, text: String?, isCompleted: Bool?, if condition: TodoCondition?, arrival: Int64? = nil,
         then reply: @escaping (Result<Todo?, StoreError>, [Attempt]) -> Void
     ) {
-        submit(externID, arrival, reply) { () throws(StoreError) in
+        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { () throws(StoreError) in
             try .update(.externID(externID), text: text, isCompleted: isCompleted, if: condition)
         }
     }
@@ -96,7 +103,15 @@ package final class SteppedStore {
         externID: String, if condition: TodoCondition?, arrival: Int64? = nil,
         then reply: @escaping (Result<Bool, StoreError>, [Attempt]) -> Void
     ) {
-        submit(externID, arrival, reply) { .delete(.externID(externID), if: condition) }
+        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { .delete(.externID(externID), if: condition) }
+    }
+
+    /// See `Store.write(_:mode:)`. `reply` also gets the attempts, as for `create`.
+    package func write(
+        _ write: RecordWrite, arrival: Int64? = nil,
+        then reply: @escaping (Result<[RecordOutcome], StoreError>, [Attempt]) -> Void
+    ) {
+        submit(write.key, arrival, reply) { .records([write], mode: .atomic) }
     }
 
     /// See `Store.merge`.
@@ -134,16 +149,15 @@ package final class SteppedStore {
     /// Submits the write, and notes the row before and after it. The attempts of failed transactions are reported too:
     /// after an `ioError` their writes may be in the file.
     private func submit<Value: Sendable>(
-        _ externID: String, _ arrival: Int64?, _ reply: @escaping (Result<Value, StoreError>, [Attempt]) -> Void,
+        _ key: RowKey, _ arrival: Int64?, _ reply: @escaping (Result<Value, StoreError>, [Attempt]) -> Void,
         _ make: () throws(StoreError) -> TodoWrite<Value>
     ) {
         let write: TodoWrite<Value>
         do throws(StoreError) { write = try make() } catch { return reply(.failure(error), []) }
-        let key = ByteString(externID)
         var attempts: [Attempt] = []
         let request = LocalWrite(bytes: write.bytes, arrival: arrival ?? .max, reply: { reply($0, attempts) }) {
             (core: WriterCore) throws(StoreError) -> Value in
-            let before = try core.rows.row(key: key)
+            let before = try core.rows.row(key)
             let count = core.rows.changes.local.count
             let value = try write.body(core)
             let hasWritten = core.rows.changes.local.count > count

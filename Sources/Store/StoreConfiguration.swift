@@ -18,6 +18,10 @@ package struct StoreConfiguration: Sendable {
     package var synchronous: Synchronous = .full
     /// The cluster that the node is started for; `nil`: it stands alone.
     package var place: ClusterPlace?
+    /// The collections that get a table. Records of all others are stored too.
+    package var collections: [CollectionLayout] = []
+    /// Whether all replicas can carry records. Asked until the file has held one. Must return at once.
+    package var admitsRecords: @Sendable () -> Bool = { true }
     /// The wall time. It may jump.
     package var wallClock: @Sendable () -> WallReading = { WallReading(milliseconds: WallClock.milliseconds()) }
     /// Writes that may wait at the same time, and as many reads. Further ones fail with `overloaded`.

@@ -40,6 +40,10 @@ package enum StoreError: Error, Hashable, Sendable {
     case refused
     /// The write names another value for a member that cannot change. This is the todo as it is. Nothing has changed.
     case unlike(Todo)
+    /// A declared collection has the name of a table that is not this node's. Nothing has changed.
+    case nameTaken(path: String, name: String)
+    /// Some replica may not be able to carry records. Nothing has changed. A retry helps once all replicas can.
+    case recordsNotAdmitted
     /// Too many requests wait. This one was not queued. Try again later.
     case overloaded
     /// `close` was called. The request was not queued.
@@ -52,7 +56,7 @@ package enum StoreError: Error, Hashable, Sendable {
     /// Whether the todo did not meet the condition of the write.
     var isRefusal: Bool {
         if case .unlike = self { return true }
-        return self == .refused
+        return self == .refused || self == .recordsNotAdmitted
     }
 
     /// Whether the file holds something that this program has not written.
@@ -67,9 +71,10 @@ package enum StoreError: Error, Hashable, Sendable {
     /// Damage may concern a single request.
     var concernsAllRequests: Bool {
         switch self {
-        case .tooLarge, .refused, .unlike, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt: false
+        case .tooLarge, .refused, .unlike, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt, .recordsNotAdmitted:
+            false
         case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .busy, .diskFull, .ioError, .overloaded,
-            .closed, .cancelled, .diskHangs:
+            .closed, .cancelled, .diskHangs, .nameTaken:
             true
         }
     }
@@ -98,6 +103,9 @@ extension StoreError: CustomStringConvertible {
         case .tooLarge(let bytes, let limit): "\(bytes) bytes are more than the limit of \(limit)"
         case .refused: "the todo is not as the write wants it"
         case .unlike: "the write names another value of a member that cannot change"
+        case .nameTaken(let path, let name):
+            "\(path) already has a table, view or index '\(name)' that is no collection; rename it or the collection"
+        case .recordsNotAdmitted: "records cannot be written until every replica can carry them"
         case .overloaded: "too many requests wait for the database"
         case .closed: "the database is closed"
         case .cancelled: "the database was not opened: nobody wanted it any more"

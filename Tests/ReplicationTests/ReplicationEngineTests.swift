@@ -41,7 +41,7 @@ struct ReplicationEngineTests {
         var receiver = readyEngine(node: 2, peers: [1, 3])
         let merge = receiver.receive(push, at: .zero)
         guard case .merge(_, let rows) = merge.first else { Issue.record("\(merge)"); return }
-        #expect(rows.map(\.key) == ["big"])
+        #expect(rows.map(\.key.text) == ["big"])
     }
 
     @Test("news is relayed only if its sender did not reach everyone, and not to its sender or origin")

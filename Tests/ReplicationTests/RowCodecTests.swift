@@ -16,7 +16,7 @@ struct RowCodecTests {
             let decoded = try RowCodec.decode(from: &reader)
             #expect(decoded.row == row)
             #expect(decoded.bytes == bytes[...])
-            #expect(Array(decoded.key.utf8) == Array(row.key.utf8))
+            #expect(Array(decoded.key.text.utf8) == Array(row.key.utf8))
             #expect(reader.isAtEnd)
         }
     }
@@ -35,7 +35,7 @@ struct RowCodecTests {
     @Test("a row of an unknown kind is not reported as a damaged one")
     func unknownKind() {
         var bytes = RowCodec.encode(row("k"))
-        for kind: UInt8 in [0, 2, 255] {
+        for kind: UInt8 in [0, 3, 255] {
             bytes[0] = kind
             var reader = ByteReader(bytes)
             #expect(throws: RowCodec.Failure.unknownKind) { try RowCodec.decode(from: &reader) }

@@ -57,7 +57,7 @@ enum WalkMessageSamples {
                 .init(
                     lowestVersion: 1, highestVersion: 1, node: NodeID(7), cluster: .tested, summary: .empty, topSums: []
                 )),
-            .foreignOpen(3...9),
+            .foreignOpen(4...9),
             .sums([.init(top: 3, sums: sums), .init(top: 255, sums: sums)]), .sums([]),
             .digests([BucketDigests(bucket: 65_535, entries: [.init(keyHash: 1, rowHash: .max)])]),
             .rows((0..<20).map { EncodedRow(random.row(key: ByteString("k\($0)"))) }), .rows([]),

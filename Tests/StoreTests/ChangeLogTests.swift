@@ -119,7 +119,7 @@ struct ChangeLogTests {
                 try OtherProgram(store.path).run(write.sql)
                 costs.append(try await work(of: store) { _ = try await store.delete(.externID("nobody")) })
                 #expect(events.value == write.events, "\(write.sql)")
-                #expect(store.committed.takeNow(limit: .max).map(\.key.string) == write.sent, "\(write.sql)")
+                #expect(store.committed.takeNow(limit: .max).map(\.key.text.string) == write.sent, "\(write.sql)")
             }
             #expect(costs[0] == costs[1] && (1..<100).contains(costs[1].rows), "\(write.sql): \(costs)")
         }

@@ -60,7 +60,7 @@ struct ClusterRecordTests {
         _ = try await store.created("later")
         _ = other.merge(try await allRows(of: store))
         #expect(store.summary == other.summary)
-        let buckets = Set(rows.map { UInt16(other.cluster.hasher.keyHash($0.key) >> 48) }).sorted()
+        let buckets = Set(rows.map { UInt16(other.cluster.hasher.keyHash($0.header.key) >> 48) }).sorted()
         #expect(
             try await store.digests(buckets: buckets, limit: .all)
                 == other.digests(buckets: buckets, limit: .all))

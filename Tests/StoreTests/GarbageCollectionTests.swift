@@ -68,7 +68,7 @@ struct GarbageCollectionTests {
         let sizes = try ["", "-wal"].map {
             try FileManager.default.attributesOfItem(atPath: path + $0)[.size] as? UInt64
         }
-        #expect(try #require(sizes[0]) < 100_000 && sizes[1] == 0)
+        #expect(try #require(sizes[0]) <= emptyFileBytes() && sizes[1] == 0)
         await store.close()
     }
 

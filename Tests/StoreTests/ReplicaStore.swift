@@ -49,7 +49,7 @@ extension ReplicaStore {
         return value
     }
 
-    func page(after: ByteString?, maxBytes: Int) async throws -> RowPage {
+    func page(after: RowKey?, maxBytes: Int) async throws -> RowPage {
         guard case .page(let value) = try await answer(.page(after: after, maxBytes: maxBytes)) else {
             throw Self.otherAnswer
         }

@@ -244,7 +244,7 @@ struct ReplicaStoreTests {
         for maxBytes in [0, 1, 100, 200, 1_000, 100_000] {
             #expect(try await allRows(of: store.replica, maxBytes: maxBytes) == sorted)
         }
-        let end = try await store.replica.page(after: "\u{10ffff}", maxBytes: 10)
+        let end = try await store.replica.page(after: RowKey(.todo, "\u{10ffff}"), maxBytes: 10)
         #expect(end == RowPage(rows: [], isLast: true))
     }
 

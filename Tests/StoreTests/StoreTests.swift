@@ -308,7 +308,7 @@ struct StoreTests {
         var seen: [Row] = []
         var isLast = false
         while !isLast {
-            let page = try await store.page(after: seen.last?.key, maxBytes: 1_500)
+            let page = try await store.page(after: seen.last?.header.key, maxBytes: 1_500)
             seen += page.rows.map(\.row)
             isLast = page.isLast
             // These rows lie before, at and after the page. They are deleted, created anew or edited.

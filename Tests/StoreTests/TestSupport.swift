@@ -133,6 +133,13 @@ extension Store {
     }
 }
 
+/// The size of a database that has never had a row.
+func emptyFileBytes() throws -> UInt64 {
+    let directory = try TemporaryDirectory()
+    try SteppedStore(.test(directory.file())).close()
+    return try #require(FileManager.default.attributesOfItem(atPath: directory.file())[.size] as? UInt64)
+}
+
 struct TestFailure: Error, CustomStringConvertible {
     let description: String
     init(_ description: String) { self.description = description }
@@ -142,7 +149,7 @@ struct TestFailure: Error, CustomStringConvertible {
 func allRows(of store: any ReplicaStore, maxBytes: Int = 1 << 20) async throws -> [Row] {
     var rows: [Row] = []
     while true {
-        let page = try await store.page(after: rows.last?.key, maxBytes: maxBytes)
+        let page = try await store.page(after: rows.last?.header.key, maxBytes: maxBytes)
         rows += page.rows.map(\.row)
         if page.isLast { return rows }
         try #require(!page.rows.isEmpty)

@@ -40,9 +40,9 @@ extension Problem {
         switch error {
         case .refused, .unlike: self = .preconditionFailed
         case .diskFull: self = .storageFull
-        case .overloaded, .closed, .cancelled, .busy: self = .unavailable
+        case .overloaded, .closed, .cancelled, .busy, .recordsNotAdmitted: self = .unavailable
         case .cannotOpen, .notADatabase, .inUse, .ioError, .diskHangs, .corrupt, .rowChanged: self = .storageFailed
-        case .foreign, .newerVersion, .invalidRow, .tooLarge, .failed, .stampsUsedUp: self = .unexpected
+        case .foreign, .newerVersion, .invalidRow, .tooLarge, .failed, .stampsUsedUp, .nameTaken: self = .unexpected
         }
     }
 }

@@ -147,7 +147,7 @@ package actor NodeDriver {
         return Moment(
             time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
             gc: gc, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
-            damageCount: damageCount)
+            damageCount: damageCount, hasRecords: store.hasRecords)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.

@@ -83,7 +83,9 @@ extension ReplicationEngine {
     package func errand(with peer: ReplicationPeer) -> WalkErrand? {
         guard versions.hasGC, peer.versions.hasGC else { return nil }
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
-        return WalkErrand(purpose: purpose, seniority: copies.seniority, donor: purpose == .repair ? nil : peer.nodeID)
+        return WalkErrand(
+            purpose: purpose, seniority: copies.seniority, donor: purpose == .repair ? nil : peer.nodeID,
+            version: versions.upperBound)
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {

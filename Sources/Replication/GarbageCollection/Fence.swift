@@ -8,7 +8,7 @@ package protocol FencedRows {
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(Failure)
 
     /// Removes and returns the row with this key if it meets the condition. A todo goes to the rescued ones.
-    mutating func remove(_ key: ByteString, where condition: (EncodedRow) -> Bool) throws(Failure) -> RowHeader?
+    mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(Failure) -> RowHeader?
 }
 
 /// Keeps deleted todos out of a replica after their tombstones are gone. The writer of a store owns the fence, tells it
@@ -42,7 +42,7 @@ package struct Fence: Sendable {
     /// The part of `state.buried` that this process has seen end, without stamps that were ahead.
     private var timelyBuried = VersionVector()
     /// Refused tombstones. They keep their todos out until the floor is here.
-    private var refused: [ByteString: EncodedRow] = [:]
+    private var refused: [RowKey: EncodedRow] = [:]
 
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
@@ -153,6 +153,8 @@ package struct Fence: Sendable {
     {
         var (selection, bytes) = (Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried), 0)
         try rows.tombstones(upTo: time) { tombstone in
+            // A proposal is one message, so a tombstone with that many later fields stays.
+            guard tombstone.record == nil || tombstone.bytes.count <= EncodedRow.maxPartBytes else { return true }
             selection.tombstones.append(tombstone)
             bytes += tombstone.bytes.count
             selection.isFull = selection.tombstones.count >= Selection.maxCount || bytes >= Selection.maxBytes

@@ -1,35 +1,88 @@
+internal import Transport
+
 /// A row with its one encoding (see `RowCodec`). These bytes travel, are hashed for the tree, and are relayed. Encoding
 /// is the expensive part, so the bytes are kept with the row.
 package struct EncodedRow: Hashable, Sendable {
-    /// The decoded todo. Replication itself reads only `header` and `bytes`.
-    package let row: Row
+    /// A decoded row of either kind.
+    package enum Body: Hashable, Sendable {
+        case todo(Row)
+        case record(UserRecord)
+    }
+
+    /// A row that travels is little larger than this. See `parts`.
+    package static let maxPartBytes = Row.maxTextBytes
+
+    /// Replication itself reads only `header` and `bytes`.
+    package let body: Body
     /// The row's encoding: an array of its own, or a slice of the message that brought the row. A slice keeps the whole
-    /// message alive. For a row that is kept for long, use `init(_:)` or `compacted`.
+    /// message alive. For a row that is kept for long, use `compacted`.
     package let bytes: ArraySlice<UInt8>
 
-    /// Encodes the row.
+    /// Encodes the todo.
     package init(_ row: consuming Row) {
         bytes = RowCodec.encode(row)[...]
-        self.row = row
+        body = .todo(row)
     }
 
-    /// `bytes` must be the encoding of `row`.
-    init(row: Row, bytes: ArraySlice<UInt8>) {
-        self.row = row
-        self.bytes = bytes
-    }
+    /// Encodes the record.
+    package init(_ record: UserRecord) { self.init(.record(record), bytes: RowCodec.encode(record)[...]) }
+
+    /// `bytes` must be the encoding of `body`.
+    init(_ body: Body, bytes: ArraySlice<UInt8>) { (self.body, self.bytes) = (body, bytes) }
 
     /// A tombstone without fields. It names a row by its key and its stamp of presence.
     init(naming header: RowHeader) {
-        self.init(Row(key: header.key, presence: Register(.deleted, header.presenceStamp), text: nil, completed: nil))
+        let presence = Register(Presence.deleted, header.presenceStamp)
+        switch header.key.kind {
+        case .todo: self.init(Row(key: header.key.text, presence: presence, text: nil, completed: nil))
+        case .record: self.init(UserRecord(key: header.key, presence: presence))
+        }
     }
 
+    /// The todo. Only for a row that is known to be one.
+    package var row: Row {
+        guard case .todo(let row) = body else { preconditionFailure("a record was taken for a todo") }
+        return row
+    }
+
+    /// `nil` for a todo.
+    package var record: UserRecord? { if case .record(let record) = body { record } else { nil } }
+
     /// Computed, so that a row takes no more memory.
-    package var header: RowHeader { row.header }
+    package var header: RowHeader {
+        switch body {
+        case .todo(let row): row.header
+        case .record(let record): record.header
+        }
+    }
 
     /// The key of the row.
-    package var key: ByteString { row.key }
+    package var key: RowKey {
+        switch body {
+        case .todo(let row): RowKey(.todo, row.key)
+        case .record(let record): record.key
+        }
+    }
 
     /// The same row with a copy of its bytes.
-    package var compacted: EncodedRow { EncodedRow(row: row, bytes: Array(bytes)[...]) }
+    package var compacted: EncodedRow {
+        guard var reader = record.map({ _ in ByteReader(Array(bytes)) }), let copy = try? RowCodec.decode(from: &reader)
+        else { return EncodedRow(body, bytes: Array(bytes)[...]) }
+        return copy
+    }
+
+    /// The least upper bound of two versions of one row.
+    package func merged(with other: EncodedRow) -> EncodedRow {
+        guard let record, let theirs = other.record else { return EncodedRow(row.merged(with: other.row)) }
+        return EncodedRow(record.merged(with: theirs))
+    }
+}
+
+extension [EncodedRow] {
+    /// The rows as they travel. Merges can make a record larger than any message. Such a record goes as several records
+    /// with some of its fields each, and the receiver's merges join them again.
+    var parts: [EncodedRow] {
+        guard contains(where: { $0.bytes.count > EncodedRow.maxPartBytes }) else { return self }
+        return flatMap { $0.record?.parts(maxBytes: EncodedRow.maxPartBytes).map { EncodedRow($0) } ?? [$0] }
+    }
 }

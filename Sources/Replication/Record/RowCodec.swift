@@ -2,8 +2,8 @@ package import Transport
 
 /// The only byte form of a row, on the wire and for the hash:
 ///
-///     kind    u8    1: a todo
-///     body    of that kind, see `Row+Encoding`
+///     kind    u8    1: a todo, 2: a record
+///     body    of that kind, see `Row+Encoding` and `UserRecord+Encoding`
 ///
 /// A row has exactly one encoding. The decoder refuses any other, and rows that are not valid. Rows follow each other
 /// without lengths, so a message with an unknown kind cannot be read at all.
@@ -24,6 +24,14 @@ package enum RowCodec {
         return bytes
     }
 
+    static func encode(_ record: UserRecord) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(1 + record.maxBodyBytes)
+        bytes.append(RowKey.Kind.record.rawValue)
+        record.appendBody(to: &bytes)
+        return bytes
+    }
+
     /// Appends the encoding of a row.
     package static func append(_ row: Row, to bytes: inout [UInt8]) {
         bytes.append(Row.kind)
@@ -34,10 +42,17 @@ package enum RowCodec {
     package static func decode(from reader: inout ByteReader) throws(Failure) -> EncodedRow {
         do {
             let rest = reader.rest
-            guard try reader.integer(UInt8.self) == Row.kind else { throw Failure.unknownKind }
-            let row = try Row(body: &reader)
-            guard row.isValid else { throw Failure.invalid }
-            return EncodedRow(row: row, bytes: rest[..<reader.position])
+            switch RowKey.Kind(rawValue: try reader.integer()) {
+            case .todo:
+                let row = try Row(body: &reader)
+                guard row.isValid else { throw Failure.invalid }
+                return EncodedRow(.todo(row), bytes: rest[..<reader.position])
+            case .record:
+                let record = try UserRecord(body: &reader)
+                guard record.isValid else { throw Failure.invalid }
+                return EncodedRow(.record(record), bytes: rest[..<reader.position])
+            case nil: throw Failure.unknownKind
+            }
         } catch let failure as Failure {
             throw failure
         } catch {

@@ -12,9 +12,11 @@ package struct RowHasher: Sendable {
         RowDigest(keyHash: keyHash(row.key), rowHash: row.bytes.withUnsafeBytes { sipHash.hash($0) })
     }
 
-    /// The part of the digest that depends on the key alone.
-    package func keyHash(_ key: ByteString) -> UInt64 {
-        var string = key.string
+    /// The part of the digest that depends on the key alone. The text of a record's key is hashed after the byte 0xFF,
+    /// which UTF-8 does not have.
+    package func keyHash(_ key: RowKey) -> UInt64 {
+        guard key.kind == .todo else { return UInt64(truncatingIfNeeded: sipHash.hash([0xff] + key.text.utf8)) }
+        var string = key.text.string
         return UInt64(truncatingIfNeeded: string.withUTF8 { sipHash.hash(UnsafeRawBufferPointer($0)) })
     }
 }

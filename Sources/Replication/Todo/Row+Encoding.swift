@@ -14,7 +14,7 @@ package import Transport
 ///     stamp          u64 hybrid time, u64 origin
 extension Row {
     /// The kind of todos.
-    package static let kind: UInt8 = 1
+    package static let kind: UInt8 = RowKey.Kind.todo.rawValue
 
     /// Largest size of a row without its key and text, in bytes.
     private static let maxOverheadBytes = 1 + 2 + 16 + 8 + 16 + 4 + 16

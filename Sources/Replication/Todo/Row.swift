@@ -66,7 +66,8 @@ package struct Row: Hashable, Sendable {
 
     /// The row as replication knows it.
     package var header: RowHeader {
-        RowHeader(key: key, presenceStamp: presence.stamp, isDeleted: isDeleted, latestStamp: latestStamp)
+        RowHeader(
+            key: RowKey(.todo, key), presenceStamp: presence.stamp, isDeleted: isDeleted, latestStamp: latestStamp)
     }
 
     /// Whether the row keeps its rules and limits.

@@ -78,8 +78,7 @@ package struct WalkInitiator: Walk {
             state = .calling(isEmpty: summary.count == 0)
             let (terms, messages) = visit.open(top)
             let open = WalkMessage.Open(
-                lowestVersion: terms == nil ? 1 : 2, highestVersion: terms == nil ? 1 : WalkMessage.versions.upperBound,
-                node: node,
+                lowestVersion: terms == nil ? 1 : 2, highestVersion: visit.highestVersion, node: node,
                 wallMilliseconds: wallMilliseconds, cluster: top.cluster, summary: summary,
                 topSums: summary.count == 0 ? [] : top.sums, terms: terms)
             return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)

@@ -48,7 +48,7 @@ extension WalkMessage {
                 buckets.append(BucketDigests(bucket: bucket, entries: entries, span: span))
             }
             message = .digests(buckets)
-        case 4: message = .rows(try RowCodec.decodeAll(from: &reader))
+        case 4: message = .rows(try readRows(&reader, own))
         case 5:
             var wants: [BucketWant] = []
             while !reader.isAtEnd {
@@ -85,12 +85,18 @@ extension WalkMessage {
             message = .gc(state)
         case 13:
             message = .proposal(
-                Proposal(floor: try Floor(from: &reader), tombstones: try RowCodec.decodeAll(from: &reader)))
-        case 14: message = .refused(try RowCodec.decodeAll(from: &reader))
+                Proposal(floor: try Floor(from: &reader), tombstones: try readRows(&reader, own)))
+        case 14: message = .refused(try readRows(&reader, own))
         default: throw Failure.malformed
         }
         guard reader.isAtEnd else { throw Failure.malformed }
         return message
+    }
+
+    private static func readRows(_ reader: inout ByteReader, _ own: ClosedRange<UInt8>) throws -> [EncodedRow] {
+        let rows = try RowCodec.decodeAll(from: &reader)
+        guard own.carriesRecords || rows.allSatisfy({ $0.record == nil }) else { throw Failure.unknownRecord }
+        return rows
     }
 
     private static func readOpen(version: UInt8, _ own: ClosedRange<UInt8>, _ reader: inout ByteReader) throws -> Self {

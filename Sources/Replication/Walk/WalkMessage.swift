@@ -25,6 +25,8 @@ package import Transport
 ///     proposal   13, a `Floor`, then tombstones to the end
 ///     refused    14, tombstones to the end, each with the key and the stamp of presence of a refused row
 ///
+/// Version 3 adds no message. Its rows may be records.
+///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version. A node opens in version 2 if the peer's tags name that version.
 ///
@@ -212,7 +214,7 @@ package enum WalkMessage: Hashable, Sendable {
         let header = kind([]).encoded()
         var messages: [[UInt8]] = []
         var current = header
-        for row in rows {
+        for row in rows.parts {
             if current.count > headerBytes && current.count + row.bytes.count > targetBytes {
                 messages.append(current)
                 current = header

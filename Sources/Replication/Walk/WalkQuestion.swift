@@ -20,7 +20,7 @@ package enum WalkQuestion: Hashable, Sendable {
     /// The first of the rows that did not fit into an earlier answer, at least one, without those that have gone or moved.
     case rest([RowPlace], WalkLimit)
     /// Rows of one moment in key order, tombstones among them: at least one row, and no more than `maxBytes` otherwise.
-    case page(after: ByteString?, maxBytes: Int)
+    case page(after: RowKey?, maxBytes: Int)
 }
 
 /// The answer to the question of the same name.

@@ -16,10 +16,15 @@ package struct WalkErrand: Hashable, Sendable {
     let seniority: UInt64
     /// The node that has to answer; `nil`: any member will do. An address may have changed hands.
     let donor: NodeID?
+    /// The highest version that the leader speaks.
+    let version: UInt8
 
     /// By default an ordinary walk.
-    package init(purpose: WalkPurpose = .repair, seniority: UInt64 = 0, donor: NodeID? = nil) {
-        self.donor = donor
+    package init(
+        purpose: WalkPurpose = .repair, seniority: UInt64 = 0, donor: NodeID? = nil,
+        version: UInt8 = ReplicationMessage.versions.upperBound
+    ) {
+        (self.donor, self.version) = (donor, version)
         self.purpose = purpose
         self.seniority = seniority
     }

@@ -94,13 +94,15 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The versions of the replication channel that this program has. `ReplicationConfiguration.versions` may limit a
     /// node to some of them.
-    package static let versions: ClosedRange<UInt8> = 1...2
+    package static let versions: ClosedRange<UInt8> = 1...3
+    /// The first version that carries records.
+    package static let recordsVersion: UInt8 = 3
 
-    /// The beginning of a changes message. The encoded rows follow it.
+    /// The beginning of a changes message. The encoded rows follow it, and are all of one kind.
     package static func changesHeader(
-        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark()
+        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), kind: RowKey.Kind = .todo
     ) -> [UInt8] {
-        var bytes = [1, Kind.changes.rawValue]
+        var bytes = [kind == .todo ? 1 : recordsVersion, Kind.changes.rawValue]
         bytes.append(bigEndian: stream.origin.rawValue)
         bytes.append(bigEndian: stream.start)
         bytes.append(bigEndian: sequence)
@@ -110,7 +112,7 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The bytes of a heartbeat.
     package static func encode(_ heartbeat: Heartbeat, version: UInt8 = versions.upperBound) -> [UInt8] {
-        var bytes = [version, Kind.heartbeat.rawValue]
+        var bytes = [min(version, 2), Kind.heartbeat.rawValue]
         heartbeat.append(to: &bytes, version: version)
         return bytes
     }
@@ -165,6 +167,9 @@ package enum ReplicationMessage: Hashable, Sendable {
             guard sequence > 0 else { throw Failure.malformed }
             let cluster = try ClusterMark(from: &reader)
             let rows = try RowCodec.decodeAll(from: &reader)
+            guard version >= recordsVersion || rows.allSatisfy({ $0.key.kind == .todo }) else {
+                throw Failure.unknownRecord
+            }
             return .changes(Changes(stream: stream, sequence: sequence, cluster: cluster, rows: rows))
         case .heartbeat: return .heartbeat(try Heartbeat(from: &reader, version: version))
         case .pull: return .pull(try readPull(&reader))

@@ -46,4 +46,7 @@ extension VersionChoice {
 extension ClosedRange<UInt8> {
     /// Whether a node with these versions has what version 2 added: roster, floor, rounds, and the watch for copies.
     package var hasGC: Bool { upperBound >= 2 }
+
+    /// Whether a node with these versions can store and send records.
+    package var carriesRecords: Bool { upperBound >= ReplicationMessage.recordsVersion }
 }

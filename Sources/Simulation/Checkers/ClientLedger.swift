@@ -97,10 +97,10 @@ package struct ClientLedger: Sendable {
         let survivors = survivors.map(\.rows)
         for (key, discarded) in discarded.rows {
             guard var todo = todos[key] else { continue }
-            let held = survivors.compactMap { $0[key]?.row }
+            let held = survivors.compactMap { $0[key]?.todo }
             func exempt<Value>(_ versions: inout [Version<Value>], _ stamp: (Row) -> Stamp) {
                 for (index, version) in versions.enumerated() where version.isAcknowledged {
-                    guard stamp(discarded.row) >= version.stamp, !held.contains(where: { stamp($0) >= version.stamp })
+                    guard stamp(discarded.todo) >= version.stamp, !held.contains(where: { stamp($0) >= version.stamp })
                     else { continue }
                     versions[index].isAcknowledged = false
                     exemptedCount += 1
@@ -130,13 +130,13 @@ extension ClientLedger {
                 continue
             }
             // A collected delete that stands has taken the later registers of its row along.
-            if rows[key]?.row.isDeleted != false, graveyard.hasEnded(key, Self.latest(todo.presence)?.stamp ?? .least) {
+            if rows[key]?.todo.isDeleted != false, graveyard.hasEnded(key, Self.latest(todo.presence)?.stamp ?? .least) {
                 continue
             }
-            if let fault = Self.loss(todo, rows[key]?.row) { report(fault, "\(key)") }
+            if let fault = Self.loss(todo, rows[key]?.todo) { report(fault, "\(key)") }
         }
         for row in replica.sortedRows {
-            if let fault = invention(row.row) { report(.inventedWrite, "\(row.key): \(fault)") }
+            if let fault = invention(row.todo) { report(.inventedWrite, "\(row.key): \(fault)") }
         }
         return faults
     }

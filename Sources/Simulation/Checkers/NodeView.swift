@@ -56,13 +56,13 @@ struct NodeView {
     private func fault(_ key: ByteString, _ encoded: EncodedRow?, _ graveyard: Graveyard) -> Fault? {
         guard let last = shown[key], last != encoded else { return nil }
         // A collected row may be gone. The todo that it ended must not take its place.
-        let isOlderTodo = encoded.map { !$0.row.isDeleted && $0.row.presence.stamp < last.row.presence.stamp } ?? false
-        if isOlderTodo ? graveyard.isContested(key, last.row.presence.stamp) : graveyard.excuses(last.row) {
+        let isOlderTodo = encoded.map { !$0.todo.isDeleted && $0.todo.presence.stamp < last.todo.presence.stamp } ?? false
+        if isOlderTodo ? graveyard.isContested(key, last.todo.presence.stamp) : graveyard.excuses(last.todo) {
             return nil
         }
-        guard let row = encoded?.row else { return .isGone }
-        guard last.row.merged(with: row) != row else { return nil }
-        return last.row.isDeleted && !row.isDeleted ? .isBack : .isOlder
+        guard let row = encoded?.todo else { return .isGone }
+        guard last.todo.merged(with: row) != row else { return nil }
+        return last.todo.isDeleted && !row.isDeleted ? .isBack : .isOlder
     }
 
     /// The last sample from before `instant`. Earlier ones are dropped, so that later calls need a later `instant`.

@@ -15,7 +15,7 @@ extension World {
                 violate(.merged, "\(node.name) takes \(member.name) at \(member.address) for a member")
             }
             let writers = Set(strangers.map(\.nodeID))
-            if let row = node.replica.sortedRows.first(where: { writers.contains($0.row.presence.stamp.origin) }) {
+            if let row = node.replica.sortedRows.first(where: { writers.contains($0.todo.presence.stamp.origin) }) {
                 violate(.merged, "\(node.name) has \(row.key), which was written in another cluster")
             }
         }

@@ -169,9 +169,9 @@ extension World {
         guard !node.isCopy else { return }
         for row in node.replica.sortedRows {
             // The row that the others will agree on once they have exchanged theirs.
-            let theirs = others.compactMap { $0.replica.rows[row.key]?.row }
+            let theirs = others.compactMap { $0.replica.rows[row.key.text]?.todo }
             let joined = theirs.dropFirst().reduce(theirs.first) { $0?.merged(with: $1) }
-            if ledger.isLacking(row.row, in: joined), !graveyard.excuses(row.row) {
+            if ledger.isLacking(row.todo, in: joined), !graveyard.excuses(row.todo) {
                 return violate(.leaving, "\(node.name) leaves, and nobody has its \(row.key)")
             }
         }
@@ -189,10 +189,10 @@ extension World {
         let open = openNodes(besides: index)
         guard let first = open.first else { return [:] }
         return first.replica.rows.compactMapValues { encoded in
-            let row = encoded.row
+            let row = encoded.todo
             var least = PromisedRow(row)
             for node in open.dropFirst() {
-                guard let other = node.replica.rows[row.key]?.row else { return nil }
+                guard let other = node.replica.rows[row.key]?.todo else { return nil }
                 least.lower(to: PromisedRow(other))
             }
             return least
@@ -205,7 +205,7 @@ extension World {
         for node in nodes {
             guard let process = node.process, process.openSince == nil, node.index != opened.index else { continue }
             process.promised = process.promised.reduce(into: [:]) { lowered, promise in
-                guard let row = opened.replica.rows[promise.key]?.row else { return }
+                guard let row = opened.replica.rows[promise.key]?.todo else { return }
                 var least = promise.value
                 least.lower(to: PromisedRow(row))
                 lowered[promise.key] = least
@@ -238,7 +238,7 @@ extension World {
         let lacking = process.promised.filter { key, stamp in
             // A start from a saved tree finds a damaged row only afterwards, by the proof.
             if node.disk.isDamaged, node.replica.read(key) == nil { return false }
-            return !((node.replica.rows[key]?.row).map(stamp.isHeld) ?? false)
+            return !((node.replica.rows[key]?.todo).map(stamp.isHeld) ?? false)
                 && !graveyard.excuses(key, stamp.presence)
         }
         guard let key = lacking.keys.min() else { return }

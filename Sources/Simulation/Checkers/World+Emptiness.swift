@@ -26,7 +26,7 @@ extension World {
         let holder = process.fullSeeds.map { nodes[$0] }.first { seed in
             isFull(seed) && !roster.knows(seed.nodeID) && process.joinTimes[seed.name] == nil
                 && seed.discardedAt ?? .zero < process.startedAt
-                && !seed.replica.rows.contains { rows[$0.key]?.row.presence == $0.value.row.presence }
+                && !seed.replica.rows.contains { rows[$0.key]?.todo.presence == $0.value.todo.presence }
         }
         guard let holder else { return }
         violate(.staleStart, "\(node.name) is synced without any todo of \(holder.name), which it was told of")

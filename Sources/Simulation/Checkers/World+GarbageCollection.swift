@@ -7,11 +7,11 @@ extension World {
     func noteGC(_ result: DatabaseResult, on node: SimulatedNode) {
         switch (result.work, result.outcome) {
         case (.write, .written(let encoded, let before)):
-            guard before?.presence != encoded.row.presence else { return }
-            checkCreate(encoded.row, on: node)
-            noteStored(encoded.row, on: node)
+            guard before?.presence != encoded.todo.presence else { return }
+            checkCreate(encoded.todo, on: node)
+            noteStored(encoded.todo, on: node)
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
-            for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.row, on: node) }
+            for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.todo, on: node) }
         case (.adopt, _): noteAdoption(on: node)
         case (.collect(.select, _), _): node.roundBeganAt = now
         case (.collect(.collect(let proposal, _), _), .collected(.done)): noteRound(proposal, of: node)
@@ -23,7 +23,7 @@ extension World {
             // The commit may have reached the disk. Its rows are among the rescued ones then.
             if graveyard.expectsGuests || hasShortRetention {
                 for row in refused {
-                    graveyard.contest(row.key, upTo: (node.replica.rows[row.key] ?? row).row.latestStamp)
+                    graveyard.contest(row.key.text, upTo: (node.replica.rows[row.key.text] ?? row).todo.latestStamp)
                 }
             }
         case (.collect(.enter, _), .collected(.done(let removed))):
@@ -54,17 +54,17 @@ extension World {
         let whole = replicas.filter {
             !$0.disk.isDamaged && !$0.isCopy && $0.discardedAt ?? .zero < leader.roundBeganAt
         }
-        graveyard.rounds.append((proposal.floor, Set(proposal.tombstones.map(\.key)), Set(whole.map(\.nodeID))))
+        graveyard.rounds.append((proposal.floor, Set(proposal.tombstones.map(\.key.text)), Set(whole.map(\.nodeID))))
         for tombstone in proposal.tombstones {
-            let creates = (ledger.todos[tombstone.key]?.presence ?? []).map {
-                Graveyard.Create(key: tombstone.key, stamp: $0.stamp)
+            let creates = (ledger.todos[tombstone.key.text]?.presence ?? []).map {
+                Graveyard.Create(key: tombstone.key.text, stamp: $0.stamp)
             }
             // After a wrong clock, the floor covers only those creates of an evicted node that the leader saw end.
             let held = creates.filter { create in
                 replicas.contains { $0.heldCreates.contains(create) }
                     && (proposal.floor.covers(create.stamp) || !isAheadAndOut(create.stamp.origin, on: leader))
             }
-            graveyard.bury(tombstone.row, with: held, under: proposal.floor)
+            graveyard.bury(tombstone.todo, with: held, under: proposal.floor)
         }
     }
 
@@ -101,24 +101,24 @@ extension World {
 
     /// A guest has given up a row. A node that every round has waited for has no todo to give up.
     private func noteForgotten(_ row: RowHeader, by node: SimulatedNode) {
-        node.view.forget(row.key)
+        node.view.forget(row.key.text)
         if !row.isDeleted { node.rescuedCount += 1 }
-        let isEnded = graveyard.hasEnded(row.key, row.presenceStamp)
+        let isEnded = graveyard.hasEnded(row.key.text, row.presenceStamp)
         guard !row.isDeleted || !isEnded else { return }
-        if node.rescued.insert(row.key).inserted { stats.rescued += 1 }
-        say("\(node.name) gives up \(row.key), which \(isEnded ? "was" : "was not") deleted")
+        if node.rescued.insert(row.key.text).inserted { stats.rescued += 1 }
+        say("\(node.name) gives up \(row.key.text), which \(isEnded ? "was" : "was not") deleted")
         // A round without the node may have collected the delete, and the floor of another round covers the row.
         let wasAwaited =
             !node.isCopy
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
-                    || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key)))
+                    || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key.text)))
             }
         let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted
         if wasAwaited || isRobbed || !(graveyard.expectsGuests || hasShortRetention) {
-            violate(.guest, "\(node.name) gives up \(row.key)")
+            violate(.guest, "\(node.name) gives up \(row.key.text)")
         }
-        if !graveyard.hasEnded(row.key, row.latestStamp) { graveyard.contest(row.key, upTo: row.latestStamp) }
+        if !graveyard.hasEnded(row.key.text, row.latestStamp) { graveyard.contest(row.key.text, upTo: row.latestStamp) }
     }
 
     /// The node's database, or a part of it, is thrown away. Deletes are lost with it if no other floor stands for them.
@@ -147,7 +147,7 @@ extension World {
         func isCollected() -> Bool {
             areEqual && areSynced && isQuiet
                 && !present[0].replica.rows.values.contains {
-                    $0.row.isDeleted && $0.row.latestStamp.time.milliseconds < limit - 3_000
+                    $0.todo.isDeleted && $0.todo.latestStamp.time.milliseconds < limit - 3_000
                 }
         }
         for _ in 0..<240 {

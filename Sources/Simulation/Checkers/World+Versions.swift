@@ -9,6 +9,9 @@ extension World {
         for node in nodes where node.process != nil && !node.versions.hasGC && node.hasGCState {
             violate(.version, "\(node.name) speaks version 1, and takes part in collection")
         }
+        for node in nodes where node.process != nil && node.isOld && node.replica.hasRecords {
+            violate(.version, "\(node.name) has got a record that its release cannot read")
+        }
     }
 
     /// A node of version 1 holds garbage collection up, if the leader has had it as a peer since before the round.

@@ -10,8 +10,8 @@ extension World {
     /// A client was told that this row is written. A read now shows the row, or a later one.
     func checkWritten(_ row: EncodedRow, on node: SimulatedNode) {
         guard node.isViewed else { return }
-        _ = node.view.show(row.key, row)
-        checkRead(row.key, on: node.index)
+        _ = node.view.show(row.key.text, row)
+        checkRead(row.key.text, on: node.index)
     }
 
     /// A client reads a todo.
@@ -60,8 +60,8 @@ extension World {
         else { return }
         let rows = node.replica.rows
         let lacking = old.rows.filter { key, old in
-            (rows[key].map { $0 != old && $0.row.merged(with: old.row) != $0.row } ?? true)
-                && !graveyard.excuses(old.row)
+            (rows[key].map { $0 != old && $0.todo.merged(with: old.todo) != $0.todo } ?? true)
+                && !graveyard.excuses(old.todo)
         }
         guard let key = lacking.keys.min() else { return }
         let claim = isSynced ? "is synced" : "lags by nothing"
@@ -69,7 +69,8 @@ extension World {
     }
 
     func isPeer(_ other: SimulatedNode, of process: SimulatedProcess) -> Bool {
-        let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address, versions: other.versions)
+        let versions = other.process?.core.replication.versions ?? other.versions
+        let peer = ReplicationPeer(nodeID: other.nodeID, address: other.address, versions: versions)
         return process.withCore { $0.replication.peers.contains(peer) }
     }
 

@@ -22,15 +22,15 @@ struct DatabaseContents {
         if !isRead || !isKept { read(store) }
         guard let store else { return }
         for key in changed.sorted() {
-            guard case .success(let found) = Result(catching: { try store.row(key: key) }) else { continue }
-            rows[key] = found.map { EncodedRow($0) }
+            guard case .success(let found) = Result(catching: { try store.row(Things.key(key)) }) else { continue }
+            rows[key] = found
         }
         changed = []
     }
 
     private mutating func read(_ store: SteppedStore?) {
         guard let store, case .page(let page)? = try? store.answer(.page(after: nil, maxBytes: .max)) else { return }
-        rows = Dictionary(page.rows.map { ($0.key, $0) }) { _, last in last }
+        rows = Dictionary(page.rows.map { ($0.key.text, $0) }) { _, last in last }
         summary = store.summary
         isRead = true
         changed = []

@@ -37,6 +37,7 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     var damageCount: Int { 0 }
+    var hasRecords: Bool { replica.hasRecords }
 
     func knownMembers() -> [KnownMember] { members }
 
@@ -112,7 +113,7 @@ final class MemoryDatabase: NodeDatabase {
     private func apply(_ work: DatabaseWork, _ wall: WallReading) -> DatabaseResult.Outcome {
         switch work {
         case .write(let write):
-            let before = replica.rows[write.key]?.row
+            let before = replica.rows[write.key]?.todo
             guard let row = apply(write, wall.forWrite(arrivedAt: write.arrival)) else { return .refused }
             return .written(row, before: before)
         case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
@@ -126,7 +127,17 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     private func apply(_ write: ClientWrite, _ wall: WallReading) -> EncodedRow? {
-        switch write.kind {
+        let key = Things.key(write.key)
+        guard key.kind == .todo else {
+            let presence: Presence? =
+                switch write.kind {
+                case .create: .created(atMilliseconds: wall.shownMilliseconds)
+                case .update: nil
+                case .delete: .deleted
+                }
+            return replica.write(key, presence, Things.values(of: write), at: wall)
+        }
+        return switch write.kind {
         case .create(let text): replica.create(write.key, text: ByteString(text), at: wall)
         case .update(let text, let completed):
             replica.update(write.key, text: text.map { ByteString($0) }, completed: completed, at: wall)

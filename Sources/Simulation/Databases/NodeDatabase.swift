@@ -18,7 +18,7 @@ extension Replica {
 
     /// The todo with this key; `nil` where there is none or it is deleted.
     package func visible(_ key: ByteString) -> Row? {
-        guard let row = rows[key]?.row, !row.isDeleted else { return nil }
+        guard let row = rows[key]?.todo, !row.isDeleted else { return nil }
         return row
     }
 }
@@ -53,6 +53,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var gc: (state: GCState, tombstoneCount: Int) { get }
     /// See `Moment.damageCount`.
     var damageCount: Int { get }
+    /// See `Moment.hasRecords`.
+    var hasRecords: Bool { get }
     /// The faults of the disk under the database.
     var faults: DiskFaults { get set }
 
@@ -161,6 +163,8 @@ struct ClientWrite: Sendable {
     var arrival: Int64?
     /// See `ClientLedger.Span.horizon`.
     var horizon: Int64?
+    /// That of the process that takes the write.
+    var declaration = Things.Declaration.whole
 }
 
 /// The kinds of writes that clients ask for.

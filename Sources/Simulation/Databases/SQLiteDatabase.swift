@@ -24,7 +24,10 @@ final class SQLiteDatabase: NodeDatabase {
     private let checkpointPages: Int
     /// The mechanisms that are off. Without `checksums`, each process finds the rows without them.
     private let without: Set<Mechanism>
+    /// What the next process declares, and what the last one has made the table for.
+    var declaration = (next: Things.Declaration.none, made: Things.Declaration.none)
     private var store: SteppedStore?
+    private var hadRecords = false
     /// Results of work, in the order in which the store gave them.
     private var results: [DatabaseResult] = []
     private var lastGC = (state: GCState(), tombstoneCount: 0)
@@ -63,8 +66,10 @@ final class SQLiteDatabase: NodeDatabase {
         outside.counts = nil
         if without.contains(.checksums) { forgetChecksums() }
         do throws(StoreError) {
+            // A failed start may have changed the table.
+            declaration.made = .none
             let store = try SteppedStore(configuration(disk))
-            self.store = store
+            (self.store, declaration.made) = (store, declaration.next)
             return store.streamStart
         } catch {
             disk.endProcess()
@@ -118,6 +123,7 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.newCluster = { [firstCluster] _ in firstCluster }
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.checkpointPages = checkpointPages
+        configuration.collections = declaration.next.layouts
         configuration.hasAudit = !without.contains(.audit)
         // The tree is saved often, so that crashes, full disks and flipped bits meet it.
         configuration.minUnsavedRows = checkpointPages / 2
@@ -153,6 +159,21 @@ final class SQLiteDatabase: NodeDatabase {
 
     var damageCount: Int { store?.damageCount ?? 0 }
 
+    var hasRecords: Bool {
+        hadRecords = store?.hasRecords ?? (hadRecords || rows.values.contains { $0.record != nil })
+        return hadRecords
+    }
+
+    /// The ids and texts in the table of `Things`; `nil` where there is none.
+    func tableTexts() -> [String: String]? {
+        guard let store, let layout = declaration.made.layouts.first else { return nil }
+        var query = RecordQuery(layout)
+        (query.columns, query.limit) = ([.id, layout.fields[0]], .max - 1)
+        let rows = disk.undisturbed { (try? store.page(query).rows) ?? [] }
+        func text(_ content: FieldValue.Content) -> String { if case .string(let text) = content { text } else { "" } }
+        return Dictionary(rows.map { (text($0[0]), text($0[1])) }) { first, _ in first }
+    }
+
     func knownMembers() -> [KnownMember] { (try? store?.knownMembers()) ?? [] }
 
     func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer {
@@ -162,7 +183,7 @@ final class SQLiteDatabase: NodeDatabase {
 
     func read(_ key: ByteString) -> FoundRow? {
         guard let store, !hasOutsideWrite(to: key) else { return nil }
-        do throws(StoreError) { return FoundRow(row: try store.row(key: key).map { EncodedRow($0) }) } catch {
+        do throws(StoreError) { return FoundRow(row: try store.row(Things.key(key))) } catch {
             return nil
         }
     }
@@ -199,7 +220,7 @@ final class SQLiteDatabase: NodeDatabase {
 
     /// Flips one bit in the text of a todo. `false` where the files do not hold the text.
     func flipBit(ofText key: ByteString) -> Bool {
-        guard let text = rows[key]?.row.text?.value else { return false }
+        guard let text = rows[key]?.todo.text?.value else { return false }
         contents.isKept = false
         return disk.flipLastBit(of: Array(text.utf8))
     }
@@ -254,13 +275,13 @@ final class SQLiteDatabase: NodeDatabase {
         case .collect(let gc, _):
             store.collect(gc) { [unowned self] result in
                 if case .success(.done(let removed)) = result {
-                    for row in removed { contents.noteChange(of: row.key) }
+                    for row in removed { contents.noteChange(of: row.key.text) }
                 }
                 note(request, result) { .collected($0) }
             }
         case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
             store.merge(rows, from: floor) { [unowned self] result in
-                for row in rows { contents.noteChange(of: row.row.key) }
+                for row in rows { contents.noteChange(of: row.todo.key) }
                 note(request, result) { .merged($0) }
             }
         case .adopt(let cluster, _):
@@ -278,6 +299,17 @@ final class SQLiteDatabase: NodeDatabase {
     /// Calls the store in the same way as the REST API.
     private func submit(_ write: ClientWrite, as request: Request, to store: SteppedStore) {
         let (externID, arrival) = (write.key.string, write.arrival)
+        guard Things.key(write.key).kind == .todo else {
+            let action: RecordWrite.Action =
+                switch write.kind {
+                case .create: .create
+                case .update: .patch
+                case .delete: .delete
+                }
+            return store.write(RecordWrite(action, Things.key(write.key), Things.values(of: write)), arrival: arrival) {
+                [unowned self] in note(request, write.key, $0.map { _ in }, $1)
+            }
+        }
         switch write.kind {
         case .create(let text):
             store.create(externID: externID, text: text, arrival: arrival) { [unowned self] in
@@ -318,7 +350,7 @@ final class SQLiteDatabase: NodeDatabase {
         switch result {
         case .success:
             guard let last = attempts.last, let after = last.after else { return note(request, .refused) }
-            note(request, .written(after, before: last.before), attempts.dropLast())
+            note(request, .written(after, before: last.before?.todo), attempts.dropLast())
         case .failure(.refused): note(request, .refused, attempts)
         case .failure(let error): note(request, .failed(error), attempts)
         }
@@ -329,7 +361,7 @@ final class SQLiteDatabase: NodeDatabase {
     ) {
         results.append(
             DatabaseResult(
-                work: request.work, outcome: outcome, attempts: attempts.compactMap { $0.after?.row },
+                work: request.work, outcome: outcome, attempts: attempts.compactMap { $0.after?.todo },
                 isLate: request.isAnswered))
         request.isAnswered = true
     }

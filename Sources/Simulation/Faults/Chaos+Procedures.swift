@@ -19,8 +19,8 @@ extension Chaos {
             world.discardDatabase(of: index, for: snapshot)
             node.isReverted = true
             // Its next rounds may pass for those that it has forgotten, and bring their deleted todos back.
-            for row in snapshot.sortedRows where world.graveyard.hasEnded(row.key, row.row.presence.stamp) {
-                world.graveyard.contest(row.key, upTo: row.row.latestStamp)
+            for row in snapshot.sortedRows where world.graveyard.hasEnded(row.key.text, row.todo.presence.stamp) {
+                world.graveyard.contest(row.key.text, upTo: row.todo.latestStamp)
             }
             world.start(index)
             world.perform(in: alone) { world in

@@ -91,9 +91,11 @@ extension World {
 
     func upgradeAll() { for node in oldNodes { restart(node.index, speaking: ReplicationMessage.versions) } }
 
-    /// After the faults: a mixed cluster has to become equal as it is, unless a node cannot learn of collected deletes.
+    /// After the faults: a mixed cluster has to become equal as it is, unless a node cannot carry the records, or
+    /// learn of collected deletes.
     /// The other nodes then tell the operator to upgrade it.
     func upgradeIfCollected() {
+        if present.contains(where: \.replica.hasRecords) { return upgradeAll() }
         guard present.contains(where: { !$0.versions.hasGC }),
             present.contains(where: { !$0.replica.gc.state.floor.isEmpty })
         else { return }
@@ -103,7 +105,7 @@ extension World {
     /// Other faults move databases between machines. An executable refuses the file of a newer release, and the
     /// operator installs that release.
     func upgradeIfFileIsNewer(_ node: SimulatedNode) {
-        guard !node.versions.hasGC, node.hasGCState else { return }
+        guard !node.versions.hasGC && node.hasGCState || node.isOld && node.replica.hasRecords else { return }
         say("\(node.name) needs the present release for its database")
         node.versions = ReplicationMessage.versions
     }

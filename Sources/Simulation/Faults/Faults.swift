@@ -128,6 +128,8 @@ package struct Faults: Hashable, Sendable {
     package var silentSeeds = 0.0
     /// All nodes are replaced by empty ones, one after the other.
     package var replacements = 0.0
+    /// Share of the clients' keys that are those of records. Each start of a node then has another declaration.
+    package var records = 0.0
     /// An operator adds a key, uses it, and removes the old one.
     package var keyRotations = 0.0
 
@@ -201,13 +203,13 @@ package struct Faults: Hashable, Sendable {
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
-        "key-rotations": \.keyRotations,
+        "key-rotations": \.keyRotations, "records": \.records,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
-        "gone-seeds", "old-versions",
+        "gone-seeds", "old-versions", "records",
         "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
     ]
 

@@ -1,4 +1,5 @@
 package import Replication
+internal import Store
 package import Transport
 
 /// The rows of one node in memory, with the answers of a store in their simplest form. Tests compare the real
@@ -6,8 +7,10 @@ package import Transport
 package struct MemoryReplica: Replica, Sendable {
     /// The node that its writes are stamped with.
     package let nodeID: NodeID
-    /// All rows by key, tombstones included.
+    /// All rows by the text of their keys, tombstones included. No todo may have the text of a record's key.
     package private(set) var rows: [ByteString: EncodedRow] = [:]
+    /// Whether a record was ever stored.
+    package private(set) var hasRecords = false
     /// The hash tree over all rows.
     package private(set) var tree = HashTree()
     /// The clock for the stamps of writes.
@@ -17,14 +20,14 @@ package struct MemoryReplica: Replica, Sendable {
     /// The number of the last start: the wall time in milliseconds, or one more than the last number if that is
     /// greater.
     private var lastStart: UInt64 = 0
-    private var buckets: [UInt16: Set<ByteString>] = [:]
+    private var buckets: [UInt16: Set<RowKey>] = [:]
     /// The cluster's identity, with the key of the hash tree.
     package private(set) var cluster: ClusterIdentity
     private var hasher: RowHasher
     /// Keeps collected rows out.
     package private(set) var fence = Fence()
     /// The keys of the deleted rows.
-    private(set) var tombstoneKeys: Set<ByteString> = []
+    private(set) var tombstoneKeys: Set<RowKey> = []
     /// Mechanisms that are switched off.
     private let without: Set<Mechanism>
 
@@ -36,6 +39,11 @@ package struct MemoryReplica: Replica, Sendable {
         (self.nodeID, self.without) = (nodeID, without)
         self.cluster = cluster
         hasher = cluster.hasher
+    }
+
+    private subscript(key: RowKey) -> EncodedRow? {
+        get { rows[key.text] }
+        set { (rows[key.text], hasRecords) = (newValue, hasRecords || key.kind == .record) }
     }
 
     /// Root and count of the hash tree.
@@ -82,6 +90,19 @@ package struct MemoryReplica: Replica, Sendable {
         guard let row = visible(key) else { return nil }
         fence.bury(row.header, at: wall)
         return put(EncodedRow(row.deleted(at: nextStamp(after: row, at: wall))))
+    }
+
+    /// Writes fields of a record, and gives its row. `presence`: that of a create or a delete; `nil` for an update. Gives
+    /// `nil` where a create meets a record, or another write meets none.
+    mutating func write(_ key: RowKey, _ presence: Presence?, _ values: [RecordWrite.Value], at wall: WallReading) -> EncodedRow? {
+        let (old, isCreate) = (self[key]?.record, presence != nil && presence != .deleted)
+        guard isCreate == (old?.isDeleted ?? true) else { return nil }
+        let floor = isCreate ? fence.timeBeforeCreate(by: nodeID, at: wall) : .zero
+        let stamp = Stamp(time: clock.next(wall, after: max(old?.latestStamp.time ?? .zero, floor)), origin: nodeID)
+        let fields = values.map { UserRecord.Field(name: $0.name, value: $0.value, stamp: stamp) }
+        guard let presence else { return old.map { put(EncodedRow($0.writing(fields))) } }
+        if let old { fence.bury(old.header, at: wall) }
+        return put(EncodedRow(UserRecord(key: key, presence: Register(presence, stamp), fields: fields)))
     }
 
     /// Answers any question of a walk.
@@ -178,20 +199,20 @@ package struct MemoryReplica: Replica, Sendable {
         let trust = fence.trust(in: floor)
         var outcome = MergeOutcome(isNews: [])
         for encoded in incoming {
-            let row = encoded.row
-            let old = rows[row.key]?.row
-            guard !fence.refuses(row.header, over: old?.header, trust) else {
+            let (header, old) = (encoded.header, self[encoded.key])
+            guard !fence.refuses(header, over: old?.header, trust) else {
                 outcome.isNews.append(false)
-                outcome.refused.append(row.header)
+                outcome.refused.append(header)
                 continue
             }
-            let merged = old?.merged(with: row) ?? row
-            outcome.isNews.append(merged != old)
-            guard merged != old else { continue }
-            fence.noteMerge(of: row.header, over: old?.header, trust, at: wall)
-            clock.observe(row.latestStamp.time, at: wall)
-            outcome.noteNews(row.latestStamp, over: old?.latestStamp, at: wall)
-            put(merged == row ? encoded.compacted : EncodedRow(merged))
+            let merged = old.map { $0.bytes == encoded.bytes ? $0 : $0.merged(with: encoded) } ?? encoded.compacted
+            let isNews = merged.bytes != old?.bytes
+            outcome.isNews.append(isNews)
+            guard isNews else { continue }
+            fence.noteMerge(of: header, over: old?.header, trust, at: wall)
+            clock.observe(header.latestStamp.time, at: wall)
+            outcome.noteNews(header.latestStamp, over: old?.header.latestStamp, at: wall)
+            put(merged)
         }
         return outcome
     }
@@ -202,9 +223,10 @@ package struct MemoryReplica: Replica, Sendable {
 
     @discardableResult
     private mutating func put(_ row: EncodedRow) -> EncodedRow {
-        if let old = rows.updateValue(row, forKey: row.key) { tree.remove(hasher.digest(old)) }
+        if let old = self[row.key] { tree.remove(hasher.digest(old)) }
+        self[row.key] = row
         index(row)
-        if row.row.isDeleted { tombstoneKeys.insert(row.key) } else { tombstoneKeys.remove(row.key) }
+        if row.header.isDeleted { tombstoneKeys.insert(row.key) } else { tombstoneKeys.remove(row.key) }
         return row
     }
 
@@ -215,7 +237,7 @@ package struct MemoryReplica: Replica, Sendable {
     }
 
     private func digests(_ bucket: UInt16, _ budget: inout WalkBudget) -> BucketDigests {
-        let found = (buckets[bucket] ?? []).compactMap { rows[$0] }
+        let found = (buckets[bucket] ?? []).compactMap { self[$0] }
         for row in found { budget.noteRead(row.bytes.count) }
         let entries = found.map { row in
             let digest = hasher.digest(row)
@@ -241,11 +263,11 @@ package struct MemoryReplica: Replica, Sendable {
     }
 
     private func rows(in bucket: UInt16, with hashes: Set<UInt64>) -> [EncodedRow] {
-        (buckets[bucket] ?? []).filter { hashes.contains(hasher.keyHash($0)) }.sorted().compactMap { rows[$0] }
+        (buckets[bucket] ?? []).filter { hashes.contains(hasher.keyHash($0)) }.sorted().compactMap { self[$0] }
     }
 
     /// Rows with keys after `after`, in key order, up to `maxBytes`, but at least one.
-    package func page(after: ByteString?, maxBytes: Int) -> RowPage {
+    package func page(after: RowKey?, maxBytes: Int) -> RowPage {
         let later = sortedRows.drop { row in after.map { row.key <= $0 } ?? false }
         var page: [EncodedRow] = []
         var bytes = 0
@@ -269,19 +291,19 @@ extension MemoryReplica: FencedRows {
     /// In key order.
     package func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
         for key in tombstoneKeys.sorted() {
-            if let row = rows[key], row.row.latestStamp.time <= time, !take(row) { return }
+            if let row = self[key], row.header.latestStamp.time <= time, !take(row) { return }
         }
     }
 
     /// Keeps no rescued todos: the checkers get them from the answer.
-    package mutating func remove(_ key: ByteString, where condition: (EncodedRow) -> Bool) -> RowHeader? {
-        guard let row = rows[key], condition(row) else { return nil }
+    package mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? {
+        guard let row = self[key], condition(row) else { return nil }
         let digest = hasher.digest(row)
         tree.remove(digest)
         buckets[digest.bucket]?.remove(key)
         if buckets[digest.bucket]?.isEmpty == true { buckets[digest.bucket] = nil }
         tombstoneKeys.remove(key)
-        rows[key] = nil
+        self[key] = nil
         return row.header
     }
 }

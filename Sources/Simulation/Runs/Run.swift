@@ -134,24 +134,30 @@ struct Workload {
         guard world.now + wait < end else { return }
         world.perform(in: wait) { world in
             write(in: world)
-            world.checkRead("shared-\(world.pick(0..<plan.sharedKeys))", on: world.pick(0..<world.nodes.count))
+            world.checkRead(ByteString(key("shared", world.pick(0..<plan.sharedKeys))), on: world.pick(0..<world.nodes.count))
             schedule(in: world)
         }
+    }
+
+    /// The number decides whether the key is that of a record.
+    private func key(_ name: String, _ number: Int) -> String {
+        let isRecord = Double(number * 37 % 100) < plan.options.faults.records * 100
+        return "\(isRecord ? Things.name + "/" : "")\(name)-\(number)"
     }
 
     private func write(in world: World) {
         let index = world.pick(0..<world.nodes.count)
         world.writeCount += 1
         let number = world.writeCount
-        let shared = "shared-\(world.pick(0..<plan.sharedKeys))"
+        let shared = key("shared", world.pick(0..<plan.sharedKeys))
         if world.hasQuickGC, world.chance(0.5) {
             // No client creates these todos again, so a todo that comes back stays visible.
-            let key = "own-\(world.pick(max(0, number - 200)..<number))"
+            let key = key("own", world.pick(max(0, number - 200)..<number))
             world.write(
                 world.chance(0.7) ? .delete : .update(text: "text \(number)", completed: nil), key: key, on: index)
         }
         switch world.pick(0..<10) {
-        case 0..<3: world.write(.create(text: "text \(number)"), key: "own-\(number)", on: index)
+        case 0..<3: world.write(.create(text: "text \(number)"), key: key("own", number), on: index)
         case 3..<5: world.write(.create(text: "text \(number)"), key: shared, on: index)
         case 5..<7: world.write(.update(text: "text \(number)", completed: nil), key: shared, on: index)
         case 7..<8: world.write(.update(text: nil, completed: world.chance(0.5)), key: shared, on: index)

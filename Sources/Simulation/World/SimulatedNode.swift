@@ -13,6 +13,8 @@ final class SimulatedNode {
     var clusterName = ClusterTag.defaultName
     /// The versions of replication that the executable on this machine speaks.
     var versions = ReplicationMessage.versions
+    /// What the present process declares.
+    var declaration = Things.Declaration.none
     private(set) var address: PeerAddress
     /// Number of address changes so far.
     private var moveCount = 0

@@ -12,7 +12,7 @@ extension World {
         return Moment(
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
-            rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount)
+            rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount, hasRecords: node.replica.hasRecords)
     }
 
     /// The wall time that a node stamps with: that of its own clock, within the hold that its core has asked for.

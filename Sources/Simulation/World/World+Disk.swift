@@ -9,15 +9,23 @@ extension World {
     /// A client writes. `false` when the node does not take the write.
     @discardableResult
     package func write(_ kind: WriteKind, key: String, on index: Int) -> Bool {
-        guard isServing(index) else { return false }
+        guard isServing(index), Things.key(ByteString(key)).kind == .todo || takesRecord(kind, on: nodes[index]) else { return false }
         checkFirstService(of: nodes[index])
         let isConditional = options.store == .sqlite && diskChance(0.2)
         let arrival = reading(nodes[index]).milliseconds
         ledger.noteTime(arrival)
         let write = ClientWrite(
             key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now,
-            arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]))
+            arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]),
+            declaration: nodes[index].declaration)
         return commit(.write(write), on: index)
+    }
+
+    /// As in the REST API: the node declares the fields, and every replica can carry records.
+    private func takesRecord(_ kind: WriteKind, on node: SimulatedNode) -> Bool {
+        if case .update(_, completed: _?) = kind, !node.declaration.hasCompleted { return false }
+        return node.declaration != .none && node.versions.carriesRecords
+            && (node.replica.hasRecords || node.process?.core.replicasWithoutRecords == [])
     }
 
     /// `false` when the database refuses the work at once.
@@ -90,12 +98,12 @@ extension World {
         switch (result.work, result.outcome) {
         case (_, .written(let encoded, let before)):
             let wall = reading(node)
-            check(encoded.row, after: before, on: node, wall)
+            check(encoded.todo, after: before, on: node, wall)
             check(wall, of: node)
-            ledger.noteTime(encoded.row.latestStamp.time.milliseconds)
-            spread?.committed(encoded.key, at: now)
+            ledger.noteTime(encoded.todo.latestStamp.time.milliseconds)
+            spread?.committed(encoded.key.text, at: now)
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
-            for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.row.key, at: now) }
+            for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.todo.key, at: now) }
         case (_, .failed(let error)): noteFailure(error, of: node.index)
         default: break
         }
@@ -157,7 +165,7 @@ extension World {
         }
         for attempt in result.attempts { note(attempt, false, false) }
         if case .written(let encoded, let before) = result.outcome {
-            note(encoded.row, isTimely(encoded.row, after: before, on: node), isAcknowledged)
+            note(encoded.todo, isTimely(encoded.todo, after: before, on: node), isAcknowledged)
         }
     }
 
@@ -176,11 +184,11 @@ extension World {
     /// Like `flipBit`, but in the text of a todo, which SQLite's integrity check cannot notice.
     func flipText(of index: Int) {
         let node = nodes[index]
-        let rows = node.replica.sortedRows.filter { !$0.row.isDeleted }
+        let rows = node.replica.sortedRows.filter { !$0.todo.isDeleted }
         guard !node.isCopy, !node.hasOutsideWrites, !rows.isEmpty else { return }
         exempt(node.replica, of: index)
         let key = rows[diskPick(0..<rows.count)].key
-        if node.files?.flipBit(ofText: key) == true { noteDamage(of: node) }
+        if node.files?.flipBit(ofText: key.text) == true { noteDamage(of: node) }
     }
 
     private func noteDamage(of node: SimulatedNode) {
@@ -207,7 +215,8 @@ extension World {
         case .corrupt, .notADatabase, .foreign, .newerVersion, .invalidRow, .failed, .cannotOpen, .rowChanged:
             if !node.disk.isDamaged, !node.isCopy { violate(.store, words) }
             replaceSoon(index)
-        case .inUse, .busy, .stampsUsedUp, .tooLarge, .refused, .unlike, .closed, .cancelled:
+        case .inUse, .busy, .stampsUsedUp, .tooLarge, .refused, .unlike, .closed, .cancelled, .nameTaken,
+            .recordsNotAdmitted:
             violate(.store, words)
         case .diskFull: if !node.disk.isFull { violate(.store, words) }
         case .ioError:
@@ -221,6 +230,11 @@ extension World {
     func checkFiles() {
         for node in present where !node.disk.isDamaged {
             if let fault = node.files?.integrityFault() { violate(.store, "\(node.name): \(fault)") }
+            guard let shown = node.files?.tableTexts() else { continue }
+            let records = node.replica.rows.values.filter { $0.record?.isDeleted == false }
+            if shown != Dictionary(uniqueKeysWithValues: records.map { ($0.key.id, $0.todo.text?.value.string ?? "") }) {
+                violate(.store, "the table of \(node.name) differs from its records")
+            }
         }
     }
 

@@ -20,14 +20,21 @@ extension World {
         guard let database = node.files, !node.disk.isDamaged, !node.isCopy else { return }
         let rows = database.sortedRows
         guard !rows.isEmpty else { return }
-        let row = rows[pick(rows.count)].row
+        let row = rows[pick(rows.count)].todo
         guard !database.hasOutsideWrite(to: row.key) else { return }
         writeCount += 1
         let (key, text) = (row.key.string, "outside \(writeCount)")
         let (created, target) = (Timestamp.format(reading(node).shownMilliseconds), "extern_id = '\(key)'")
         let replace = "REPLACE INTO todos (id, extern_id, todo, created_at)"
+        let record = Things.key(row.key)
+        let column = database.declaration.made.textColumn
+        guard record.kind == .todo || column != nil else { return }
         let (sql, kinds): (String, [(String, WriteKind)]) =
-            switch pick(row.isDeleted ? 3 : 7) {
+            switch record.kind == .todo ? pick(row.isDeleted ? 3 : 7) : row.isDeleted ? 7 : 8 + pick(2) {
+            case 7: ("INSERT INTO things (id, \(column ?? "")) VALUES ('\(record.id)', '\(text)')", [(key, .create(text: text))])
+            case 8:
+                ("UPDATE things SET \(column ?? "") = '\(text)' WHERE id = '\(record.id)'", [(key, .update(text: text, completed: nil))])
+            case 9: ("DELETE FROM things WHERE id = '\(record.id)'", [(key, .delete)])
             case 0: ("CREATE TABLE IF NOT EXISTS notes (text); INSERT INTO notes VALUES ('\(text)')", [])
             case 1: ("PRAGMA wal_checkpoint(TRUNCATE)", [])
             case 2: ("\(replace) VALUES (NULL, '\(key)', '\(text)', '\(created)')", [(key, .create(text: text))])
@@ -61,7 +68,7 @@ extension World {
         }
         for write in writes {
             // A merge or a client may have written in the same transaction, and a guest may have given the row up.
-            guard let row = database.rows[write.key]?.row, row != write.before else {
+            guard let row = database.rows[write.key]?.todo, row != write.before else {
                 if !graveyard.expectsGuests, !hasShortRetention { violate(.lostWrite, "\(node.name): \(write.key)") }
                 continue
             }

@@ -34,6 +34,10 @@ extension World {
     /// operator replaces the database first.
     private func openDatabase(of node: SimulatedNode) -> UInt64? {
         let wall = WallReading(milliseconds: node.clock.milliseconds(at: now))
+        if options.faults.records > 0 {
+            node.declaration = Things.Declaration.allCases[diskPick(0..<Things.Declaration.allCases.count)]
+            node.files?.declaration.next = node.declaration
+        }
         do throws(StoreError) {
             let start = try node.replica.open(wall, forgetsBound: options.without.contains(.durableClock))
             check(start: start, of: node)

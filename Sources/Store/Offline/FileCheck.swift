@@ -8,6 +8,8 @@ package struct FileCheck: Sendable {
     package struct Rows: Sendable {
         /// Todos that are as a node wrote them.
         package fileprivate(set) var todoCount = 0
+        /// Records that are as a node wrote them.
+        package fileprivate(set) var recordCount = 0
         /// Tombstones that are as a node wrote them.
         package fileprivate(set) var tombstoneCount = 0
         /// Writes of other programs that no node has taken over yet.
@@ -44,7 +46,7 @@ package struct FileCheck: Sendable {
         self.path = path
         let connection = try Self.open(path)
         schema = (Int(try connection.integer("PRAGMA user_version")), [])
-        if schema.version == Schema.version { schema.missing = try Self.missingObjects(connection) }
+        if schema.version >= Schema.version { schema.missing = try Self.missingObjects(connection) }
         do throws(StoreError) {
             integrityFaults = try connection.texts("PRAGMA integrity_check(5)").filter { $0 != "ok" }
             label = try BackupLabel.read(connection)
@@ -120,12 +122,16 @@ extension FileCheck.Rows {
     init(_ connection: borrowing Connection, path: String, hasher: RowHasher?) throws(StoreError) {
         var tree = HashTree()
         let anyHasher = hasher ?? RowHasher(key0: 0, key1: 0)
-        for space in RowSpace.allCases {
+        for space in try RowSpace.all(in: connection) {
             let rows = try RowScanner(space, .all, on: connection)
             while try rows.next() {
                 switch rows.state(anyHasher) {
                 case .verified(let entry, let time, _):
-                    if space == .todos { todoCount += 1 } else { tombstoneCount += 1 }
+                    switch space {
+                    case .todos: todoCount += 1
+                    case .records: recordCount += 1
+                    case .tombstones, .recordTombstones: tombstoneCount += 1
+                    }
                     latest = max(latest, time)
                     tree.insert(entry.digest)
                 case .inserted, .edited:

@@ -28,6 +28,7 @@ package enum IdentityChange: Sendable {
         let nodeID = defaults.newNodeID()
         try connection.transaction { () throws(StoreError) in
             _ = try Schema.migrate(connection, path: path) { nodeID }
+            try RecordTable.install(connection)
             try BackupLabel.remove(connection)
             try Statement("UPDATE node SET node_id = ?1", on: connection).run(nodeID.rawValue)
             switch self {

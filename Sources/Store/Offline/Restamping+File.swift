@@ -48,7 +48,8 @@ extension Restamping {
             _ = try Schema.migrate(connection, path: path) {
                 preconditionFailure("a file without a node was taken for a node's")
             }
-            let count = try restampRows(connection)
+            try RecordTable.install(connection)
+            let count = try restampRows(connection) + restampRecords(connection)
             try SavedTree.clear(connection)
             try GCRecord.change(connection) { $0.moveTimes(time) }
             let bound = HybridTime(
@@ -90,10 +91,27 @@ extension Restamping {
             case (.todos, nil): try RowTable.moveTimes(ofTodo: reference.id, connection, time)
             case (.tombstones, let row?): try table.rewrite(row, at: reference)
             // A damaged tombstone gets the least stamp at the next start.
-            case (.tombstones, nil): break
+            case (.tombstones, nil), (.records, _), (.recordTombstones, _): break
             }
         }
         try RowTable.moveTimes(ofTodo: nil, connection, time)
+        return references.count
+    }
+
+    /// The same for records. A damaged one gets the least stamp at the next start.
+    private func restampRecords(_ connection: borrowing Connection) throws(StoreError) -> Int {
+        let (table, lookup) = (try RecordTable(on: connection), try RowLookup(on: connection))
+        var references: [RowReference] = []
+        for space in [RowSpace.records, .recordTombstones] {
+            let rows = try RowScanner(space, .all, on: connection)
+            while try rows.next() {
+                if let row = rows.verifiedRow(), moves(row.header.latestStamp.time) { references.append(rows.reference) }
+            }
+        }
+        for reference in references {
+            guard let record = try lookup.verifiedRow(reference)?.record else { continue }
+            _ = try table.store(EncodedRow(record.restamped(stamp)), replacing: reference)
+        }
         return references.count
     }
 }

@@ -56,5 +56,5 @@ package struct Restamping: Sendable {
         return moved
     }
 
-    private func stamp(_ stamp: Stamp) -> Stamp { Stamp(time: time(stamp.time), origin: stamp.origin) }
+    func stamp(_ stamp: Stamp) -> Stamp { Stamp(time: time(stamp.time), origin: stamp.origin) }
 }

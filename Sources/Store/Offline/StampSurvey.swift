@@ -6,6 +6,8 @@ package struct StampSurvey: Sendable {
     /// The register that a stamp belongs to, or a delete.
     package enum Kind: String, Sendable, CaseIterable {
         case presence, text, completed, delete
+        /// Any field of a record.
+        case field
     }
 
     /// The stamps of one kind that one node gave.
@@ -88,6 +90,19 @@ package struct StampSurvey: Sendable {
             if isThere || !rows.isNull(3) { note(.text, rows.isNull(3) ? 1 : 3) }
             if isThere || !rows.isNull(5) { note(.completed, rows.isNull(5) ? 1 : 5) }
             if isLater { laterCount += 1 }
+        }
+        for space in try RowSpace.all(in: connection) where space.kind == .record {
+            let records = try RowScanner(space, .all, on: connection)
+            while try records.next() {
+                guard let record = records.verifiedRow()?.record else { continue }
+                let presence: (Kind, Stamp) = (record.isDeleted ? .delete : .presence, record.presence.stamp)
+                for (kind, stamp) in [presence] + record.fields.map({ (.field, $0.stamp) }) {
+                    groups[kind, default: [:]][stamp.origin, default: Group(kind: kind, origin: stamp.origin)].note(stamp.time)
+                }
+                latest = max(latest, record.latestStamp.time)
+                rowCount += 1
+                if record.latestStamp.time > limit { laterCount += 1 }
+            }
         }
         // The next start gives the deletes of other programs stamps after these.
         if schemaVersion >= 2 {

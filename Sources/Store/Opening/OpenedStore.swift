@@ -56,11 +56,12 @@ struct OpenedStore {
         committed = BatchQueue<EncodedRow>(
             maxBytes: Self.maxCommittedBytes, maxCount: Self.maxCommittedRows, size: { $0.bytes.count })
         let rows = try RowWriter(
-            on: connection, nodeID: nodeID, cluster: opening.cluster, wallClock: configuration.wallClock,
+            on: connection, nodeID: nodeID, cluster: opening.cluster, configuration,
             clock: opening.clock)
         let shared = SharedIndex(
             opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes, fence: rows.fence,
             rescuedCount: try connection.rescuedCount())
+        if rows.hasRecords { shared.noteRecords() }
         var readers: [ReaderSlot] = []
         for _ in 0..<readerCount { readers.append(ReaderSlot(try Reader(files))) }
         self.readers = readers
@@ -79,6 +80,7 @@ struct OpenedStore {
             queue: queue)
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
+        try core.declareCollections()
     }
 
     /// Throws for a file that is neither this program's nor can be taken over. Leaves the file and its log as they are.

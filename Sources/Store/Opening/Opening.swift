@@ -51,6 +51,7 @@ struct Opening {
     ) throws(StoreError) -> Self {
         try connection.transaction { () throws(StoreError) in
             let isTakeOver = try Schema.migrate(connection, path: path, newNodeID: configuration.newNodeID)
+            try RecordTable.install(connection)
             try BackupLabel.remove(connection)
             let cluster = try ClusterRecord.open(connection, configuration)
             let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))

@@ -22,6 +22,7 @@ final class Reader {
     let lookup: RowLookup
     let todosFrom: RowScanner
     let tombstonesFrom: RowScanner
+    let recordByKey: RowScanner
     private let begin: Statement
     private let commit: Statement
     private var dataVersion: DataVersion
@@ -65,6 +66,7 @@ final class Reader {
         lookup = try RowLookup(on: connection)
         todosFrom = try RowScanner(.todos, .fromKey, on: connection)
         tombstonesFrom = try RowScanner(.tombstones, .fromKey, on: connection)
+        recordByKey = try RowScanner(.records, .key, on: connection)
         begin = try Statement("BEGIN", on: connection)
         commit = try Statement("COMMIT", on: connection)
         dataVersion = try DataVersion(on: connection)

@@ -69,8 +69,7 @@ final class ChangedRows {
     /// See `Fence.timeBeforeCreate`; `nil`: no round has begun.
     private let floorTime: HybridTime?
     private let foreign: Statement
-    private let todoEntry: Statement
-    private let tombstoneEntry: Statement
+    private var indexEntries: [RowScanner] = []
 
     /// `isTakeOver`: the rows without stamps come from the seed's database.
     init(
@@ -86,8 +85,7 @@ final class ChangedRows {
             state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
         foreign = try Statement(RowTable.valuesByID, on: connection)
         lookup = try RowLookup(on: connection)
-        todoEntry = try Statement(RowTable.indexEntry(in: .todos), on: connection)
-        tombstoneEntry = try Statement(RowTable.indexEntry(in: .tombstones), on: connection)
+        for space in RowSpace.allCases { indexEntries.append(try RowScanner(space, .indexEntry, on: connection)) }
     }
 
     /// Makes the writes of other programs writes of this node, gives damaged rows the least stamp, and empties the log.
@@ -204,6 +202,7 @@ final class ChangedRows {
     /// A damaged row keeps its values, as far as a todo can hold them. It gets the least stamp,
     /// so that every other copy wins.
     private func demote(_ reference: RowReference) throws(StoreError) -> Written {
+        guard reference.space.kind == .todo else { return try demoteRecord(reference) }
         guard let row = try checkKey(of: reference) else { return Written() }
         guard reference.space == .todos, try table.tombstone(key: row.key) != nil else {
             return try place(row, reference, counting: \.damaged)
@@ -211,6 +210,22 @@ final class ChangedRows {
         counts.damaged += 1
         try table.remove(reference)
         return Written()
+    }
+
+    /// A damaged record keeps its values if its bytes can still be read and name its key. Otherwise it goes.
+    private func demoteRecord(_ reference: RowReference) throws(StoreError) -> Written {
+        counts.damaged += 1
+        try table.records.noteRepair()
+        let salvaged = try lookup.read(reference) { rows in
+            rows.statement.decodedRecord(2)?.record.flatMap { $0.key.text == ByteString(rows.statement.text(1)) ? $0 : nil }
+        }
+        guard let salvaged, salvaged.isDeleted == reference.space.isDeleted else {
+            try table.remove(reference)
+            return Written()
+        }
+        let row = EncodedRow(salvaged.restamped { _ in .least })
+        try table.rewrite(row, at: reference)
+        return Written(new: (reference, row))
     }
 
     /// Throws `corrupt` if a damaged row has another key than its index entry: the key under which other nodes have the
@@ -228,8 +243,7 @@ final class ChangedRows {
 
     /// Whether the index leads from this key to this row.
     func isIndexed(_ key: ByteString, _ reference: RowReference) throws(StoreError) -> Bool {
-        if reference.space == .tombstones { return try tombstoneEntry.run(key.string, reference.id) }
-        return try todoEntry.run(key.string, reference.id)
+        try indexEntries.first { $0.space == reference.space }?.statement.run(key.string, reference.id) ?? false
     }
 
     // MARK: Rows

@@ -24,15 +24,17 @@ struct IndexMender {
     /// key than its index entry, which may be the right one; the file's trees are damaged; or rows with the same key
     /// cannot be told apart. The caller has to read all rows anew afterwards.
     func mend(_ spaces: [RowSpace], damaged: [RowReference], _ connection: borrowing Connection) throws(StoreError) {
-        for reference in damaged { try rows.checkKey(of: reference) }
+        for reference in damaged where reference.space.kind == .todo { try rows.checkKey(of: reference) }
         // If a damaged index leads into another tree, emptying the index would destroy that tree.
         let report = try connection.text("PRAGMA quick_check(1)")
         guard report == "ok" else { throw .corrupt(path: path, reason: report) }
-        var merged: [(reference: RowReference, row: Row?)] = []
+        var merged: [(reference: RowReference, row: EncodedRow?)] = []
         for each in try namesakes(connection) { merged.append(try unite(each)) }
         for space in spaces { try connection.execute("REINDEX \(space.rawValue)") }
-        for case (let reference, let row?) in merged { try rows.table.rewrite(EncodedRow(row), at: reference) }
-        try uniteTables(connection)
+        for case (let reference, let row?) in merged { try rows.table.rewrite(row, at: reference) }
+        try unite(.todos, .tombstones, connection)
+        try unite(.records, .recordTombstones, connection)
+        if spaces.contains(where: { $0.kind == .record }) { try rows.table.records.noteRepair() }
     }
 
     /// Finds the rows by scans, since the indexes cannot be trusted.
@@ -56,10 +58,10 @@ struct IndexMender {
 
     /// Removes the row that the index leads to. Returns the reference of the other row, and the merged content that it
     /// gets once it is in the index; `nil`: neither row has a fitting checksum.
-    private func unite(_ namesakes: Namesakes) throws(StoreError) -> (reference: RowReference, row: Row?) {
-        var (kept, merged) = ([RowReference](), Row?.none)
+    private func unite(_ namesakes: Namesakes) throws(StoreError) -> (reference: RowReference, row: EncodedRow?) {
+        var (kept, merged) = ([RowReference](), EncodedRow?.none)
         for reference in namesakes.references {
-            if let row = try rows.lookup.verifiedRow(reference)?.row {
+            if let row = try rows.lookup.verifiedRow(reference) {
                 merged = merged.map { $0.merged(with: row) } ?? row
             }
             if try rows.isIndexed(namesakes.key, reference) {
@@ -75,12 +77,12 @@ struct IndexMender {
         return (kept[0], merged)
     }
 
-    /// Makes one row of a todo and a tombstone with the same key: a key may be in one of the tables only.
-    private func uniteTables(_ connection: borrowing Connection) throws(StoreError) {
-        let select = try Statement(RowTable.pairs, on: connection)
+    /// Makes one row of a living row and a tombstone with the same key: a key may be in one of the tables only.
+    private func unite(_ living: RowSpace, _ deleted: RowSpace, _ connection: borrowing Connection) throws(StoreError) {
+        let select = try Statement(RowTable.pairs(living, deleted), on: connection)
         var pairs: [(todo: RowReference, tombstone: RowReference)] = []
         while try select.step() {
-            pairs.append((RowReference(.todos, select.integer(0)), RowReference(.tombstones, select.integer(1))))
+            pairs.append((RowReference(living, select.integer(0)), RowReference(deleted, select.integer(1))))
         }
         select.reset()
         for (todo, tombstone) in pairs {
@@ -92,9 +94,9 @@ struct IndexMender {
                 try rows.table.remove(todo)
                 continue
             }
-            let merged = EncodedRow(live.row.merged(with: dead.row))
-            try rows.table.remove(merged.row.isDeleted ? todo : tombstone)
-            try rows.table.rewrite(merged, at: merged.row.isDeleted ? tombstone : todo)
+            let merged = live.merged(with: dead)
+            try rows.table.remove(merged.header.isDeleted ? todo : tombstone)
+            try rows.table.rewrite(merged, at: merged.header.isDeleted ? tombstone : todo)
         }
     }
 }

@@ -37,6 +37,15 @@ extension String: SQLValue {
     }
 }
 
+/// Bytes for a parameter; at least one.
+struct Blob: SQLValue {
+    let bytes: ArraySlice<UInt8>
+
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
+        bytes.withUnsafeBytes { acs_bind_blob(statement, index, $0.baseAddress, Int32($0.count)) }
+    }
+}
+
 extension Optional: SQLValue where Wrapped: SQLValue {
     func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
         self?.bind(to: statement, at: index) ?? sqlite3_bind_null(statement, index)

@@ -68,11 +68,12 @@ struct Statement: ~Copyable {
 
     // MARK: Columns, counted from 0
 
-    enum ColumnType { case integer, text, null, other }
+    enum ColumnType { case integer, real, text, null, other }
 
     func type(_ column: Int32) -> ColumnType {
         switch sqlite3_column_type(handle, column) {
         case SQLITE_INTEGER: .integer
+        case SQLITE_FLOAT: .real
         case SQLITE_TEXT: .text
         case SQLITE_NULL: .null
         default: .other
@@ -80,6 +81,7 @@ struct Statement: ~Copyable {
     }
 
     func integer(_ column: Int32) -> Int64 { sqlite3_column_int64(handle, column) }
+    func real(_ column: Int32) -> Double { sqlite3_column_double(handle, column) }
     func unsigned(_ column: Int32) -> UInt64 { UInt64(bitPattern: sqlite3_column_int64(handle, column)) }
     /// What SQLite's `WHERE` makes of the value: 0.5 is true, and so is the text `1st`.
     func isTrue(_ column: Int32) -> Bool { sqlite3_column_double(handle, column) != 0 }

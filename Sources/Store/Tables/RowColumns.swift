@@ -12,8 +12,12 @@ extension RowTable {
         case ids(after: Int64, through: Int64)
         /// The row whose id is parameter 1.
         case id
+        /// The row whose key is parameter 1.
+        case key
         /// In the order of their keys, from parameter 1 on.
         case fromKey
+        /// Has a row, without columns, if the index leads from the key ?1 to the id ?2.
+        case indexEntry
         /// The rows whose presence has a time up to parameter 1.
         case upToTime
         /// The images in `ChangeLog`, in the order of their ids.
@@ -21,7 +25,8 @@ extension RowTable {
     }
 
     static func select(_ selection: Selection, in space: RowSpace) -> String {
-        let rows = space == .todos ? todos : tombstones
+        let records = "SELECT id, extern_id, bytes, checksum FROM \(space.rawValue) t"
+        let rows = space.kind == .record ? records : space == .todos ? todos : tombstones
         switch selection {
         case .all: return rows
         case .indexedColumns:
@@ -29,7 +34,9 @@ extension RowTable {
                 "SELECT id, extern_id\(space == .todos ? ", NULL, completed, created_at" : "") FROM \(space.rawValue) NOT INDEXED"
         case .ids(let after, let last): return rows + " WHERE t.id > \(after) AND t.id <= \(last) ORDER BY t.id"
         case .id: return rows + " WHERE t.id = ?1"
+        case .key: return rows + " WHERE t.extern_id = ?1"
         case .fromKey: return rows + " WHERE t.extern_id >= ?1 ORDER BY t.extern_id"
+        case .indexEntry: return indexEntry(in: space)
         case .beforeImages: return "SELECT * FROM acs_changes ORDER BY id"
         case .upToTime: return rows + " WHERE presence_time BETWEEN 0 AND ?1"
         }

@@ -35,6 +35,11 @@ final class RowScanner {
     var reference: RowReference { RowReference(space, id) }
 
     func state(_ hasher: RowHasher) -> State {
+        guard space.kind == .todo else {
+            guard let row = verifiedRow() else { return .damaged }
+            let entry = TreeIndex.Entry(digest: hasher.digest(row), reference: reference)
+            return .verified(entry, latest: row.header.latestStamp.time, normalization: nil)
+        }
         guard statement.hasStamps && id > 0 || space == .tombstones else { return .inserted }
         let stored: StoredRow
         do throws(StoreError) { stored = try statement.storedRow(in: space) } catch {
@@ -56,6 +61,7 @@ final class RowScanner {
     /// The row with its encoding, for other nodes; `nil`: it is not as this program wrote it. Such a row has to wait until
     /// the writer has taken it over or repaired it, since its stamps do not belong to its values.
     func verifiedRow() -> EncodedRow? {
+        guard space.kind == .todo else { return statement.verifiedRecord(in: space) }
         guard let stored = try? statement.storedRow(in: space) else { return nil }
         let encoded = EncodedRow(stored.row)
         return stored.claim.finding(RowChecksum.of(encoded)) == .asWritten ? encoded : nil
@@ -64,19 +70,18 @@ final class RowScanner {
 
 /// Finds rows by their references.
 struct RowLookup {
-    private let todos: RowScanner
-    private let tombstones: RowScanner
+    private var scanners: [RowScanner] = []
 
     init(on connection: borrowing Connection) throws(StoreError) {
-        todos = try RowScanner(.todos, .id, on: connection)
-        tombstones = try RowScanner(.tombstones, .id, on: connection)
+        for space in RowSpace.allCases { scanners.append(try RowScanner(space, .id, on: connection)) }
     }
 
     /// Calls `body` with a scanner that is on the row; `nil`: the row is missing.
     func read<Value>(
         _ reference: RowReference, _ body: (RowScanner) throws(StoreError) -> Value?
     ) throws(StoreError) -> Value? {
-        let rows = reference.space == .todos ? todos : tombstones
+        let space = reference.space
+        guard let rows = scanners.first(where: { $0.space == space }) else { return nil }
         defer { rows.statement.reset() }
         try rows.statement.bind(reference.id, at: 1)
         return try rows.next() ? try body(rows) : nil

@@ -42,19 +42,22 @@ extension RowTable {
         """
     }
 
-    /// The ids of a todo and a tombstone with one key.
-    static let pairs = "SELECT t.id, x.id FROM tombstones x CROSS JOIN todos t ON t.extern_id = x.extern_id"
+    /// The ids of a living row and a tombstone with one key.
+    static func pairs(_ living: RowSpace, _ deleted: RowSpace) -> String {
+        "SELECT t.id, x.id FROM \(deleted.rawValue) x CROSS JOIN \(living.rawValue) t ON t.extern_id = x.extern_id"
+    }
 
     // MARK: Stamps and deletes
 
-    /// Has a row unless the file has neither todos nor deletes.
-    static let anyRow = "SELECT 1 FROM todos UNION ALL SELECT 1 FROM tombstones UNION ALL SELECT 1 FROM removals"
+    /// Has a row unless the file has neither todos, records nor deletes.
+    static let anyRow = RowSpace.allCases.map { "SELECT 1 FROM \($0.rawValue) UNION ALL " }.joined() + "SELECT 1 FROM removals"
     /// The latest time of each row that another program has removed.
     static let removalTimes =
         "SELECT max(presence_time, coalesce(text_time, 0), coalesce(completed_time, 0)) FROM removals"
     /// A removal whose key has a row again stays: it only orders that row after the one that it replaced.
     static let forgetDeletes = """
         DELETE FROM tombstones;
+        DELETE FROM acs_tombstones;
         DELETE FROM removals WHERE extern_id IS NOT NULL AND extern_id NOT IN (SELECT extern_id FROM todos);
         """
 

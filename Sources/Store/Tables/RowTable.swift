@@ -11,6 +11,8 @@ struct StoredRow {
 /// Loads and stores replicated rows in `todos`, `stamps` and `tombstones`. For the thread of its connection. Writes run
 /// within the caller's transaction. The other SQL on these tables stands in extensions of this type.
 final class RowTable {
+    let records: RecordTable
+    let collections: CollectionTables
     private let todoByKey: Statement
     private let todoByID: Statement
     private let tombstoneByKey: Statement
@@ -32,6 +34,8 @@ final class RowTable {
     private var scratch: [UInt8] = []
 
     init(on connection: borrowing Connection) throws(StoreError) {
+        records = try RecordTable(on: connection)
+        collections = try CollectionTables(on: connection)
         todoByKey = try Statement(Self.todos + " WHERE t.extern_id = ?1", on: connection)
         todoByID = try Statement(Self.select(.id, in: .todos), on: connection)
         tombstoneByKey = try Statement(Self.tombstones + " WHERE extern_id = ?1", on: connection)
@@ -97,13 +101,13 @@ final class RowTable {
 
     /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
-        defer { oldTombstones.statement.reset() }
-        try oldTombstones.statement.bind(Int64(clamping: time.rawValue), at: 1)
-        while try oldTombstones.next() {
-            guard let row = oldTombstones.verifiedRow(), row.row.latestStamp.time <= time else {
-                continue
+        for rows in [oldTombstones, records.oldTombstones] {
+            defer { rows.statement.reset() }
+            try rows.statement.bind(Int64(clamping: time.rawValue), at: 1)
+            while try rows.next() {
+                guard let row = rows.verifiedRow(), row.header.latestStamp.time <= time else { continue }
+                guard take(row) else { return }
             }
-            guard take(row) else { return }
         }
     }
 
@@ -177,6 +181,7 @@ final class RowTable {
 
     /// Writes all columns and stamps of a row, which stays in its space.
     func rewrite(_ encoded: EncodedRow, at reference: RowReference) throws(StoreError) {
+        guard reference.space.kind == .todo else { return _ = try records.store(encoded, replacing: reference) }
         let id = reference.id
         guard reference.space == .todos else { return _ = try storeTombstone(encoded, id: id) }
         guard case .created(let milliseconds) = encoded.row.presence.value else {
@@ -193,6 +198,7 @@ final class RowTable {
             switch row.reference.space {
             case .todos: try putChecksum.run(id, checksum)
             case .tombstones: try putTombstoneChecksum.run(id, checksum)
+            case .records, .recordTombstones: break
             }
         }
         if let milliseconds = row.createdAtMilliseconds { try setCreatedAt(milliseconds, id: id) }
@@ -209,6 +215,8 @@ final class RowTable {
             try deleteStamps.run(row.id)
         case .tombstones:
             try deleteTombstone.run(row.id)
+        case .records, .recordTombstones:
+            try records.remove(row)
         }
     }
 

@@ -11,7 +11,7 @@ internal import Transport
 ///     from 257     changes  of one transaction; for each entry:
 ///                           u8 (0 removed, 1 inserted), key hash u64, row hash u128, reference u64
 ///
-/// The saved tree covers all tombstones, and the todos up to the last id. Later todos are read from their table.
+/// The saved tree covers all tombstones and records, and the todos up to the last id. Later todos are read from their table.
 enum SavedTree {
     /// A tree that a start has made without reading all rows.
     struct Restored {

@@ -14,6 +14,7 @@ final class SharedIndex: @unchecked Sendable {
     private var damage: (first: Int, last: Int)
     private var fence: Fence
     private var rescued: Int
+    private var isRecordHolder = false
 
     /// `changes`: the numbers from the first reading of the rows.
     init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges, fence: Fence, rescuedCount: Int) {
@@ -30,10 +31,11 @@ final class SharedIndex: @unchecked Sendable {
     }
 
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
+    var hasRecords: Bool { lock.withLock { isRecordHolder } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
     var gc: (state: GCState, tombstoneCount: Int) {
-        lock.withLock { (fence.state, index.tree.count - index.todoCount) }
+        lock.withLock { (fence.state, index.tree.count - index.todoCount - index.recordCount) }
     }
 
     var topSums: TopSums {
@@ -45,6 +47,8 @@ final class SharedIndex: @unchecked Sendable {
     var outsideChanges: OutsideChanges { lock.withLock { changes } }
     var damageCount: Int { lock.withLock { damage.last - damage.first } }
     var spoiltCount: Int { lock.withLock { spoilt } }
+
+    func noteRecords() { lock.withLock { isRecordHolder = true } }
 
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
 

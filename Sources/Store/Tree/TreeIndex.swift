@@ -34,12 +34,22 @@ struct TreeIndex {
     private(set) var totals = Totals()
     /// Number of todos, without tombstones.
     private(set) var todoCount = 0
+    /// Number of records, without tombstones.
+    private(set) var recordCount = 0
+
+    private mutating func count(_ reference: RowReference, _ step: Int) {
+        switch reference.space {
+        case .todos: todoCount += step
+        case .records: recordCount += step
+        case .tombstones, .recordTombstones: break
+        }
+    }
 
     mutating func insert(_ entry: Entry) {
         tree.insert(entry.digest)
         lists[entry.digest.bucket].append(entry.reference)
         totals.add(entry)
-        if entry.reference.space == .todos { todoCount += 1 }
+        count(entry.reference, 1)
     }
 
     /// Does nothing if the row is not in the tree. A saved tree may lack a row until `TreeProof` has noticed that.
@@ -47,7 +57,7 @@ struct TreeIndex {
         guard lists[entry.digest.bucket].remove(entry.reference) else { return }
         tree.remove(entry.digest)
         totals.subtract(entry)
-        if entry.reference.space == .todos { todoCount -= 1 }
+        count(entry.reference, -1)
     }
 
     mutating func apply(_ change: RowChange) {
@@ -79,14 +89,15 @@ struct TreeIndex {
 
     /// Fills an empty bucket with its saved sum and its `encodedReferences`.
     mutating func restore(bucket: UInt16, sum: UInt128, references: [UInt8]) {
-        var (count, todos, places) = (0, 0, UInt64(0))
+        var (count, todos, records, places) = (0, 0, 0, UInt64(0))
         lists[bucket] = ReferenceList(references) { reference in
             count += 1
-            if reference.space == .todos { todos += 1 }
+            if reference.space == .todos { todos += 1 } else if reference.space == .records { records += 1 }
             places &+= Totals.place(reference, bucket)
         }
         tree.add(sum, ofRows: count, to: bucket)
         todoCount += todos
+        recordCount += records
         totals.hashes &+= sum
         totals.places &+= places
     }

@@ -34,8 +34,13 @@ struct TreeProof {
         do throws(StoreError) {
             let ids = RowTable.Selection.ids(after: position, through: SavedTree.lastID(in: space, lastID))
             let rows = try RowScanner(space, ids, on: connection)
-            for _ in 0..<rowCount {
-                guard try rows.next() else { return endSpace() }
+            for count in 0..<rowCount {
+                guard try rows.next() else {
+                    endSpace()
+                    // Most files have no records, and their empty tables should cost no steps.
+                    guard spaces.first?.kind == .record else { return }
+                    return try step(rowCount: rowCount - count, spoilt: spoilt, hasher, connection)
+                }
                 if space == .todos, spoilt.contains(rows.id) {
                     position = rows.id
                     continue

@@ -33,6 +33,7 @@ struct CommitNews {
             shared.replace(with: item.reloaded, of: item.cluster)
             if let reloaded = item.reloaded, reloaded.changes != OutsideChanges() { onOutsideChanges(reloaded.changes) }
         }
+        if item.changes.hasRecords { shared.noteRecords() }
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         if item.changes.outside != OutsideChanges() { publish(item.changes.outside) }
         if !item.changes.tree.isEmpty {

@@ -43,8 +43,28 @@ extension RowWriter: FencedRows {
         noteRescuedChange()
         return count
     }
+
+    /// The same for records.
+    func releaseRescued(_ keys: [RowKey], restores: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int {
+        let select = try Statement("SELECT bytes FROM acs_rescued WHERE extern_id = ?1", on: connection)
+        let delete = try Statement("DELETE FROM acs_rescued WHERE extern_id = ?1", on: connection)
+        var count = 0
+        for key in keys {
+            try select.bind(key.text.string, at: 1)
+            let found = try select.step() ? select.decodedRecord(0)?.record : nil
+            select.reset()
+            guard let record = found else { continue }
+            var create = RecordWrite(.create, key, record.fields.map { ($0.name, $0.value) })
+            create.createdAtMilliseconds = record.createdAtMilliseconds
+            if restores, try write([create], mode: .atomic).contains(where: \.isFailure) { continue }
+            try delete.run(key.text.string)
+            count += 1
+        }
+        noteRescuedChange()
+        return count
+    }
 }
 
 extension Connection {
-    func rescuedCount() throws(StoreError) -> Int { Int(try integer(RowTable.rescuedCount)) }
+    func rescuedCount() throws(StoreError) -> Int { Int(try integer(RowTable.rescuedCount) + integer(RecordTable.rescuedCount)) }
 }

@@ -16,6 +16,7 @@ final class RowWriter {
         /// Further todos may have changed.
         var isReset = false
         var hasRescuedChanged = false
+        var hasRecords = false
         var outside = OutsideChanges()
     }
 
@@ -31,21 +32,31 @@ final class RowWriter {
     /// As of the transaction under way.
     private(set) var fence: Fence
     /// The changes of the transaction so far.
-    private(set) var changes = Changes()
+    var changes = Changes()
+    /// The declared collections.
+    let collections: [CollectionLayout]
+    /// Whether a committed transaction has held a record.
+    var hasRecords: Bool
+    /// Other programs have written to the tables of collections while records were not admitted.
+    var hasWaitingEdits = false
+    private let isAdmitting: @Sendable () -> Bool
     /// A buffer for encodings that are only hashed.
     private var scratch: [UInt8] = []
 
     init(
         on connection: borrowing Connection, nodeID: NodeID, cluster: ClusterIdentity,
-        wallClock: @escaping @Sendable () -> WallReading, clock: HybridClock
+        _ configuration: StoreConfiguration, clock: HybridClock
     ) throws(StoreError) {
         table = try RowTable(on: connection)
         fence = Fence(try GCRecord.read(connection))
         self.nodeID = nodeID
         hasher = cluster.hasher
-        self.wallClock = wallClock
-        self.clock = clock
+        (wallClock, self.clock) = (configuration.wallClock, clock)
+        (collections, isAdmitting) = (configuration.collections, configuration.admitsRecords)
+        hasRecords = try RecordTable.hasRecords(connection)
     }
+
+    var admitsRecords: Bool { hasRecords || changes.hasRecords || isAdmitting() }
 
     /// The changes since the last call. Call this after each commit.
     func takeChanges() -> Changes {
@@ -100,10 +111,15 @@ final class RowWriter {
     /// Discards all that a failed transaction has changed, except for the clock.
     func rollBack(to cluster: ClusterIdentity, _ fence: Fence) {
         (hasher, self.fence, changes) = (cluster.hasher, fence, Changes())
+        // The transaction may have taken the edits that waited.
+        hasWaitingEdits = !hasRecords && !collections.isEmpty
     }
 
     /// The row with this key, as the transaction sees it. It may be a tombstone.
-    func row(key: ByteString) throws(StoreError) -> Row? { try table.row(key: key)?.row }
+    func row(_ key: RowKey) throws(StoreError) -> EncodedRow? {
+        guard key.kind == .todo else { return try table.records.record(key: key)?.encoded }
+        return try table.row(key: key.text).map { EncodedRow($0.row) }
+    }
 
     // MARK: Local writes
 
@@ -117,13 +133,8 @@ final class RowWriter {
         }
         if let found { return .exists(Todo(id: found.reference.id, row: found.row)) }
         let tombstone = try table.tombstone(key: key)
-        let wall = wallClock()
-        let shown = min(
-            max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
-        let earlier = max(tombstone?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
-        var row = Row.created(
-            key: key, text: text, completed: isCompleted, atMilliseconds: shown,
-            stamp: try nextStamp(after: earlier, at: wall))
+        let (shown, stamp) = try nextCreate(after: tombstone?.row.latestStamp.time, atMilliseconds: atMilliseconds)
+        var row = Row.created(key: key, text: text, completed: isCompleted, atMilliseconds: shown, stamp: stamp)
         if let tombstone { row = row.merged(with: tombstone.row) }
         let id = try writeLocal(row, over: tombstone).id
         guard let todo = Todo(id: id, row: row) else {
@@ -149,7 +160,7 @@ final class RowWriter {
     func delete(_ address: TodoAddress, _ condition: TodoCondition?) throws(StoreError) -> Bool {
         guard let old = try find(address, condition) else { return false }
         try writeLocal(old.row.deleted(at: try nextStamp(after: old.row.latestStamp.time)), over: old)
-        fence.bury(old.row.header, at: wallClock())
+        bury(old.row.header)
         return true
     }
 
@@ -168,27 +179,34 @@ final class RowWriter {
 
     /// Merges one row. A spoilt row stays as it is: an operator has to repair it.
     func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, at wall: WallReading) throws(StoreError) -> Merged {
+        if let record = encoded.record { return try merge(record, encoded, trust, at: wall) }
         let (row, header) = (encoded.row, encoded.header)
         guard row.isValid else { return .passedOver }
         let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: row.key) }
         guard let stored = found else { return .passedOver }
         guard !fence.refuses(header, over: stored?.row.header, trust) else { return .refused }
         guard let old = stored else {
-            fence.noteMerge(of: header, over: nil, trust, at: wall)
-            clock.observe(header.latestStamp.time, at: wall)
+            noteMerge(of: header, over: nil, trust, at: wall)
             try write(encoded, over: nil, from: header.latestStamp.origin)
             return .news(over: nil)
         }
         let merged = old.row.merged(with: row)
         guard merged != old.row else { return .known }
-        fence.noteMerge(of: header, over: old.row.header, trust, at: wall)
-        clock.observe(header.latestStamp.time, at: wall)
+        noteMerge(of: header, over: old.row.header, trust, at: wall)
         // Mostly the merged row is the one that came, and keeps its bytes.
         try write(merged == row ? encoded : EncodedRow(merged), over: old, from: header.latestStamp.origin)
         return .news(over: old.row.latestStamp)
     }
 
+    /// A merge of `row` changes the stored one.
+    func noteMerge(of row: RowHeader, over stored: RowHeader?, _ trust: Fence.Trust, at wall: WallReading) {
+        fence.noteMerge(of: row, over: stored, trust, at: wall)
+        clock.observe(row.latestStamp.time, at: wall)
+    }
+
     // MARK: Garbage collection
+
+    func bury(_ row: RowHeader) { fence.bury(row, at: wallClock()) }
 
     func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var rows = self
@@ -196,8 +214,9 @@ final class RowWriter {
     }
 
     /// See `FencedRows`.
-    func remove(_ key: ByteString, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
-        let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: key) }
+    func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
+        guard key.kind == .todo else { return try removeRecord(key, where: condition) }
+        let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: key.text) }
         guard let stored = found ?? nil else { return nil }
         let encoded = EncodedRow(stored.row)
         guard condition(encoded) else { return nil }
@@ -208,8 +227,7 @@ final class RowWriter {
             noteChange(from: stored, to: nil, origin: nil)
             noteRescuedChange()
         }
-        let entry = TreeIndex.Entry(digest: hasher.digest(encoded), reference: stored.reference)
-        changes.tree.append(RowChange(old: entry, new: nil))
+        changes.tree.append(RowChange(old: entry(encoded, stored.reference), new: nil))
         return encoded.header
     }
 
@@ -238,7 +256,20 @@ final class RowWriter {
         do throws(StoreError) { return try read() } catch .invalidRow { return nil }
     }
 
-    private func nextStamp(after earlier: HybridTime, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
+    func entry(_ row: EncodedRow, _ reference: RowReference) -> TreeIndex.Entry {
+        TreeIndex.Entry(digest: hasher.digest(row), reference: reference)
+    }
+
+    /// The `created_at` and the stamp of a new row. `earlier`: the latest time in its tombstone.
+    func nextCreate(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
+        let wall = wallClock()
+        let shown = min(
+            max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
+        let time = max(earlier ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
+        return (shown, try nextStamp(after: time, at: wall))
+    }
+
+    func nextStamp(after earlier: HybridTime, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
         let time = clock.next((wall ?? wallClock()).forWrite(arrivedAt: arrival), after: earlier)
         guard time.milliseconds <= Stamp.maxMilliseconds else { throw .stampsUsedUp }
         return Stamp(time: time, origin: nodeID)

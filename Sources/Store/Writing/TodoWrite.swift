@@ -1,6 +1,6 @@
 internal import Replication
 
-/// A write of todos, as a client asks for it. Its sizes are checked; `body` runs in the transaction.
+/// A write of todos or records, as a client asks for it. Its sizes are checked; `body` runs in the transaction.
 struct TodoWrite<Value: Sendable>: Sendable {
     /// The size of its key and text.
     let bytes: Int
@@ -42,6 +42,12 @@ extension TodoWrite<Todo?> {
 extension TodoWrite<Bool> {
     static func delete(_ address: TodoAddress, if condition: TodoCondition?) -> Self {
         Self(bytes: 0) { (core) throws(StoreError) in try core.rows.delete(address, condition) }
+    }
+}
+
+extension TodoWrite<[RecordOutcome]> {
+    static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode) -> Self {
+        Self(bytes: writes.reduce(0) { $0 + $1.bytes }) { (core) throws(StoreError) in try core.rows.write(writes, mode: mode) }
     }
 }
 

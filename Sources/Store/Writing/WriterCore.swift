@@ -6,7 +6,7 @@ internal import Runtime
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
     /// What a transaction without requests does.
-    private enum Upkeep { case readAll, saveTree, forgetTree }
+    private enum Upkeep { case readAll, saveTree, forgetTree, reconcile }
 
     /// The rows that each `repair` reads for the audit: about 2 ms.
     private static let auditRowCount = 1_024
@@ -57,6 +57,14 @@ final class WriterCore {
         var loaded = adoption?.loaded
         if !own.isSameCluster(as: other) { loaded = try rows.rehash(for: other, database.connection, path: path) }
         adoption = (other, loaded)
+    }
+
+    /// Makes the tables of the declared collections, and drops those of others. Call this once, before any work.
+    func declareCollections() throws(StoreError) {
+        let hasTables = try database.connection.integer("SELECT 1 FROM acs_tables") == 1
+        guard hasTables || !rows.collections.isEmpty else { return }
+        news.publish(try transactionWithTemporaryFiles([], .reconcile))
+        database.checkpoint()
     }
 
     /// Works until the queue is closed and empty, then leaves a database without a log.
@@ -122,9 +130,11 @@ final class WriterCore {
     func takeOutsideChanges() throws(StoreError) {
         try recoverFiles()
         let version = try database.dataVersion.current()
-        guard database.seemsLogCut || version != database.dataVersion.known else { return }
+        guard database.seemsLogCut || version != database.dataVersion.known || hasDueEdits else { return }
         news.publish(try transaction([]))
     }
+
+    private var hasDueEdits: Bool { rows.hasWaitingEdits && rows.admitsRecords }
 
     private func recoverFiles() throws(StoreError) {
         guard let (new, table) = try recovery.recover(database) else { return }
@@ -260,13 +270,13 @@ final class WriterCore {
     }
 
     /// Reading all rows may rebuild an index. SQLite chooses the place of temporary data when a transaction begins.
-    private func transactionReadingAll(_ work: [WriteQueue.Work]) throws(StoreError) -> CommitNews.Item {
+    private func transactionWithTemporaryFiles(_ work: [WriteQueue.Work], _ upkeep: Upkeep) throws(StoreError) -> CommitNews.Item {
         database.connection.rollBack()
         hasTemporaryFiles = true
         defer { hasTemporaryFiles = false }
         let database = database
         return try database.connection.withTemporaryFiles(beside: path, in: database.files.system) {
-            () throws(StoreError) in try transaction(work, .readAll)
+            () throws(StoreError) in try transaction(work, upkeep)
         }
     }
 
@@ -291,10 +301,16 @@ final class WriterCore {
             isUnreadable = version != database.dataVersion.known
             var readsAll = upkeep == .readAll
             if isUnreadable, !readsAll { readsAll = try !takeLoggedWrites(&keeper) }
-            if readsAll, !hasTemporaryFiles { return try transactionReadingAll(work) }
+            if readsAll, !hasTemporaryFiles { return try transactionWithTemporaryFiles(work, .readAll) }
             var reloaded = readsAll ? try readAll() : nil
+            if isUnreadable || readsAll || upkeep == .reconcile || hasDueEdits {
+                try rows.reconcileCollections(database.connection)
+                // The header names the version of the schema.
+                if !readsAll { try keeper.renewHeader(cluster, database.connection) }
+            }
             isUnreadable = false
             for piece in work { try piece.run(self) }
+            if rows.changes.hasRecords, !rows.hasRecords { try RecordTable.noteFirstRecord(database.connection) }
             if let rehashed = adoption?.loaded {
                 let changes = reloaded?.changes ?? OutsideChanges()
                 reloaded = rehashed
@@ -318,6 +334,7 @@ final class WriterCore {
             database.clockBound.durable = bound
             database.dataVersion.known = version
             self.keeper = keeper
+            rows.hasRecords = rows.hasRecords || rows.changes.hasRecords
             cluster = adoption?.cluster ?? cluster
             adoption = nil
             return CommitNews.Item(

@@ -1,0 +1,80 @@
+package import Replication
+
+/// The part of a declaration that shapes a collection's table. Rules for values are the business of the caller.
+package struct CollectionLayout: Hashable, Sendable {
+    /// A column of the table.
+    package struct Column: Hashable, Sendable {
+        /// The record's id.
+        package static let id = Column(builtIn: "id", .string)
+        /// The time of the record's create.
+        package static let createdAt = Column(builtIn: "created_at", .timestamp)
+
+        /// A valid name of a field, and so safe in SQL between double quotes.
+        package let name: String
+        /// The name of the field in the records.
+        package let storedName: ArraySlice<UInt8>
+        /// The column shows a value of another type as NULL.
+        package let type: FieldType
+
+        /// `nil`: a name is not valid.
+        package init?(_ name: String, _ type: FieldType, storedAs: String? = nil) {
+            (self.name, storedName, self.type) = (name, ArraySlice((storedAs ?? name).utf8), type)
+            guard RowKey.isFieldName(name.utf8), RowKey.isFieldName(storedName) else { return nil }
+        }
+
+        private init(builtIn name: String, _ type: FieldType) { (self.name, storedName, self.type) = (name, [], type) }
+
+        var quoted: String { "\"\(name)\"" }
+    }
+
+    /// Most fields of one collection.
+    package static let maxFieldCount = UserRecord.maxFieldCount / 2
+
+    /// A valid name of a collection.
+    package let name: String
+    /// Without `id` and `created_at`.
+    package let fields: [Column]
+    /// Each has at least one of `columns`.
+    package let indexes: [[Column]]
+
+    /// `nil`: the name is not valid, there are too many fields, names repeat without regard to case, stored names repeat,
+    /// or an index is empty or names no column.
+    package init?(_ name: String, fields: [Column], indexes: [[String]] = []) {
+        let all = [Column.id, .createdAt] + fields
+        (self.name, self.fields) = (name, fields)
+        self.indexes = indexes.map { $0.compactMap { name in all.first { $0.name == name } } }
+        guard RowKey.isCollectionName(name.utf8), fields.count <= Self.maxFieldCount,
+            Set(all.map { $0.name.lowercased() }).count == all.count, Set(fields.map(\.storedName)).count == fields.count,
+            zip(indexes, self.indexes).allSatisfy({ !$0.isEmpty && $0.count == $1.count })
+        else { return nil }
+    }
+
+    /// Whether SQLite or the store needs this name for itself.
+    package static func isReserved(_ name: String) -> Bool {
+        let tables = "todos stamps tombstones removals rescued members node cluster collection tree"
+        return ["sqlite_", "acs_", "idx_todos_"].contains { name.utf8.starts(with: $0.utf8) }
+            || tables.split(separator: " ").contains(name[...])
+    }
+
+    /// All columns, in the order of the table.
+    package var columns: [Column] { [.id, .createdAt] + fields }
+
+    var quoted: String { "\"\(name)\"" }
+
+    /// The fields as `acs_tables` keeps them: a line of name, stored name and tag for each.
+    var text: String {
+        fields.map { "\($0.name) \(String(decoding: $0.storedName, as: UTF8.self)) \($0.type.rawValue)\n" }.joined()
+    }
+
+    /// A layout without indexes, from its `text`.
+    init?(_ name: String, text: String) {
+        var fields: [Column] = []
+        for words in text.split(separator: "\n").map({ $0.split(separator: " ").map(String.init) }) {
+            guard words.count == 3, let type = UInt8(words[2]).flatMap(FieldType.init),
+                let column = Column(words[0], type, storedAs: words[1])
+            else { return nil }
+            fields.append(column)
+        }
+        self.init(name, fields: fields)
+    }
+}

@@ -1,0 +1,51 @@
+internal import Replication
+
+/// The ordinary table of one collection: a row for each living record, and a column for each declared field. For the
+/// writer's thread, within its transaction.
+final class CollectionTable {
+    let layout: CollectionLayout
+    private let put: Statement
+    private let delete: Statement
+    private let select: Statement
+
+    init(_ layout: CollectionLayout, on connection: borrowing Connection) throws(StoreError) {
+        self.layout = layout
+        let names = layout.columns.map(\.quoted).joined(separator: ", ")
+        let parameters = layout.columns.map { _ in "?" }.joined(separator: ", ")
+        put = try Statement("REPLACE INTO \(layout.quoted) (\(names)) VALUES (\(parameters))", on: connection)
+        delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
+        select = try Statement("SELECT \(names) FROM \(layout.quoted) WHERE id = ?1", on: connection)
+    }
+
+    /// Makes the row with this id show the record. `nil` and a tombstone remove it.
+    func show(_ record: UserRecord?, id: String) throws(StoreError) {
+        guard let record, let created = record.createdAtMilliseconds else { return _ = try delete.run(id) }
+        try put.bind(id, at: 1)
+        try put.bind(Timestamp.format(created), at: 2)
+        for (field, index) in zip(layout.fields, Int32(3)...) {
+            try put.bind(record[field.storedName].content(as: field.type), at: index)
+        }
+        try put.run()
+    }
+
+    /// The row with this id: its `created_at` if that is a time, and the value of each field.
+    func row(id: String) throws(StoreError) -> (createdAt: Int64?, values: [FieldValue.Content])? {
+        defer { select.reset() }
+        try select.bind(id, at: 1)
+        guard try select.step() else { return nil }
+        var values: [FieldValue.Content] = []
+        for (field, column) in zip(layout.fields, Int32(2)...) { values.append(select.content(column, as: field.type)) }
+        guard case .timestamp(let created) = select.content(1, as: .timestamp) else { return (nil, values) }
+        return (created, values)
+    }
+
+    /// Fills the empty table from the records. Damaged ones are left out; their repair fills the table again.
+    func fill(_ connection: borrowing Connection) throws(StoreError) {
+        let records = try RowScanner(.records, .fromKey, on: connection)
+        let prefix = layout.name + "/"
+        try records.statement.bind(prefix, at: 1)
+        while try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) }) {
+            if let record = records.verifiedRow()?.record { try show(record, id: record.key.id) }
+        }
+    }
+}

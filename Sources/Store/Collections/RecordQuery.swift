@@ -1,0 +1,95 @@
+package import Replication
+
+/// One page of a list of records. Its results are SQLite's, and each value is a parameter of the SQL.
+package struct RecordQuery: Sendable {
+    /// A column of the collection.
+    package typealias Column = CollectionLayout.Column
+
+    /// What a column has to meet. NULL meets only `isNull`.
+    package enum Test: Hashable, Sendable {
+        case compare(Comparison, FieldValue.Content)
+        case oneOf([FieldValue.Content])
+        /// These two compare bytes, and have no wildcards.
+        case contains(String)
+        case startsWith(String)
+        case isNull(Bool)
+    }
+
+    /// The raw value is the operator in SQL.
+    package enum Comparison: String, Sendable {
+        case equal = "="
+        case notEqual = "<>"
+        case less = "<"
+        case lessOrEqual = "<="
+        case greater = ">"
+        case greaterOrEqual = ">="
+    }
+
+    /// A test of one column.
+    package typealias Condition = (column: Column, test: Test)
+    /// A key of the order. NULL is the least value.
+    package typealias SortKey = (column: Column, isDescending: Bool)
+
+    /// The rows of a page, and where the next one begins.
+    package struct Page: Sendable {
+        /// The values of `columns`, for each record.
+        package internal(set) var rows: [[FieldValue.Content]] = []
+        /// The `cursor` of the next page; `nil`: no record follows.
+        package internal(set) var next: [FieldValue.Content]?
+    }
+
+    let layout: CollectionLayout
+    /// All of them must hold.
+    package var conditions: [Condition] = []
+    /// See `sortKeys`.
+    package var order: [SortKey] = []
+    /// The columns to read; at first all.
+    package var columns: [Column]
+    /// The values of `sortKeys` in the last record of the page before. They hold on every node.
+    package var cursor: [FieldValue.Content]?
+    /// Most records of the page; at least 1.
+    package var limit = 1_000
+    /// The page ends early once its texts have this many bytes.
+    package var maxBytes = Int.max
+
+    /// All records, by id.
+    package init(_ layout: CollectionLayout) { (self.layout, columns) = (layout, layout.columns) }
+
+    /// `order`, and then `id`. Keys after an `id` in `order` decide nothing.
+    package var sortKeys: [SortKey] {
+        order.firstIndex { $0.column == .id }.map { Array(order[...$0]) } ?? order + [(.id, false)]
+    }
+
+    /// The columns of an index that serves the query: those with equal values, and then the order or one range.
+    package var helpfulIndex: [Column] {
+        var (equal, ranges) = ([Column](), [Column]())
+        for (column, test) in conditions {
+            switch test {
+            case .compare(.equal, _), .isNull(true): equal.append(column)
+            case .compare(.notEqual, _), .contains: break
+            case .compare, .oneOf, .startsWith, .isNull: ranges.append(column)
+            }
+        }
+        let all = equal + (order.isEmpty ? Array(ranges.prefix(1)) : order.map(\.column))
+        return all.indices.filter { all[$0] != .id && !all[..<$0].contains(all[$0]) }.map { all[$0] }
+    }
+
+    /// The conditions that together select what follows the cursor, in the order of their rows. Each has equal values
+    /// for the first keys and one range for the next, so that SQLite finds its start in an index.
+    var ranges: [[Condition]] {
+        guard let cursor else { return [[]] }
+        let keys = Array(zip(sortKeys, cursor))
+        return keys.indices.reversed().flatMap { index -> [[Condition]] in
+            let equal: [Condition] = keys[..<index].map { ($0.column, $1 == .null ? .isNull(true) : .compare(.equal, $1)) }
+            let (key, value) = keys[index]
+            let later: [Test] =
+                switch (key.isDescending, value == .null) {
+                case (false, true): [.isNull(false)]
+                case (false, false): [.compare(.greater, value)]
+                case (true, true): []
+                case (true, false): [.compare(.less, value), .isNull(true)]
+                }
+            return later.map { equal + [(key.column, $0)] }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+internal import Replication
+internal import Transport
+
+/// A record as the file has it.
+struct StoredRecord {
+    let reference: RowReference
+    let record: UserRecord
+    let encoded: EncodedRow
+}
+
+/// Loads and stores the encoded records of all collections, declared or not. They are the truth; a `CollectionTable` is
+/// made from them. For the thread of its connection. Writes run within the caller's transaction.
+final class RecordTable {
+    /// The statements of one space.
+    private final class Space {
+        let byKey: RowScanner
+        let put: Statement
+        let delete: Statement
+
+        init(_ space: RowSpace, on connection: borrowing Connection) throws(StoreError) {
+            byKey = try RowScanner(space, .key, on: connection)
+            put = try Statement("REPLACE INTO \(space.rawValue) VALUES (?1, ?2, ?3, ?4, ?5)", on: connection)
+            delete = try Statement("DELETE FROM \(space.rawValue) WHERE id = ?1", on: connection)
+        }
+    }
+
+    private let living: Space
+    private let deleted: Space
+    /// A `REPLACE` would write the index of the keys too.
+    private let update: Statement
+    private let putRescued: Statement
+    private let markStale: Statement
+    let oldTombstones: RowScanner
+
+    init(on connection: borrowing Connection) throws(StoreError) {
+        living = try Space(.records, on: connection)
+        deleted = try Space(.recordTombstones, on: connection)
+        update = try Statement("UPDATE acs_records SET bytes = ?3, checksum = ?4 WHERE id = ?1", on: connection)
+        putRescued = try Statement(
+            "REPLACE INTO acs_rescued SELECT extern_id, bytes FROM acs_records WHERE id = ?1", on: connection)
+        markStale = try Statement("UPDATE acs_tables SET is_stale = 1", on: connection)
+        oldTombstones = try RowScanner(.recordTombstones, .upToTime, on: connection)
+    }
+
+    /// The record with this key, which may be a tombstone. Throws `rowChanged` if it is damaged.
+    func record(key: RowKey) throws(StoreError) -> StoredRecord? {
+        if let found = try living.byKey.record(key: key) { return found }
+        return try deleted.byKey.record(key: key)
+    }
+
+    /// Writes `row` in place of the stored record with its key. Returns its new reference.
+    func store(_ row: EncodedRow, replacing old: RowReference?) throws(StoreError) -> RowReference {
+        let header = row.header
+        let space = RowSpace(.record, isDeleted: header.isDeleted)
+        if let old, old.space != space { try remove(old) }
+        let id = old?.space == space ? old?.id : nil
+        if let id, space == .records {
+            try update.bind(id, at: 1)
+            try bindEncoding(of: row, to: update)
+            try update.run()
+            return RowReference(space, id)
+        }
+        let table = header.isDeleted ? deleted : living
+        try table.put.bind(id, at: 1)
+        try table.put.bind(header.key.text.string, at: 2)
+        try bindEncoding(of: row, to: table.put)
+        try table.put.bind(header.isDeleted ? header.presenceStamp.time.rawValue : nil, at: 5)
+        return RowReference(space, try table.put.insertedID())
+    }
+
+    private func bindEncoding(of row: EncodedRow, to statement: borrowing Statement) throws(StoreError) {
+        try statement.bind(Blob(bytes: row.bytes), at: 3)
+        try statement.bind(RowChecksum.of(row), at: 4)
+    }
+
+    func remove(_ row: RowReference) throws(StoreError) { try (row.space.isDeleted ? deleted : living).delete.run(row.id) }
+
+    /// Moves a living record to `acs_rescued`, in place of an earlier one with its key.
+    func rescue(_ row: RowReference) throws(StoreError) {
+        try putRescued.run(row.id)
+        try remove(row)
+    }
+
+    /// A repair has changed records without their tables. `CollectionTables` then fills these anew.
+    func noteRepair() throws(StoreError) { try markStale.run() }
+}
+
+/// The tables belong to no version of the schema. A file gets `Schema.recordsVersion` with its first record, so until then
+/// 0.2.0 opens it.
+extension RecordTable {
+    static let rescuedCount = "SELECT count(*) FROM acs_rescued"
+
+    /// Makes the tables that the file lacks. Only a tombstone has a `presence_time`.
+    static func install(_ connection: borrowing Connection) throws(StoreError) {
+        for space in [RowSpace.records, .recordTombstones] {
+            try connection.execute(
+                """
+                CREATE TABLE IF NOT EXISTS \(space.rawValue) (id INTEGER PRIMARY KEY, extern_id TEXT NOT NULL UNIQUE,
+                  bytes BLOB NOT NULL, checksum INTEGER NOT NULL, presence_time INTEGER)
+                """)
+        }
+        try connection.execute(
+            """
+            CREATE TABLE IF NOT EXISTS acs_rescued (extern_id TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID;
+            CREATE TABLE IF NOT EXISTS acs_tables (name TEXT PRIMARY KEY, layout TEXT NOT NULL, is_stale INTEGER NOT NULL)
+              WITHOUT ROWID;
+            CREATE TABLE IF NOT EXISTS acs_edits (collection TEXT, record_id);
+            """)
+    }
+
+    /// Whether the file has ever held a record.
+    static func hasRecords(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        try connection.integer("PRAGMA user_version") >= Schema.recordsVersion
+    }
+
+    static func noteFirstRecord(_ connection: borrowing Connection) throws(StoreError) {
+        try connection.execute("PRAGMA user_version = \(Schema.recordsVersion)")
+    }
+}
+
+extension RowScanner {
+    /// For a scanner of records that selects by `key`. Throws `rowChanged` if the record is damaged.
+    func record(key: RowKey) throws(StoreError) -> StoredRecord? {
+        defer { statement.reset() }
+        try statement.bind(key.text.string, at: 1)
+        guard try next() else { return nil }
+        guard let row = verifiedRow(), let record = row.record, record.key == key else {
+            throw .rowChanged(path: statement.databasePath, id: id)
+        }
+        return StoredRecord(reference: reference, record: record, encoded: row)
+    }
+}
+
+extension Statement {
+    /// The record whose encoding is in this column; `nil`: the bytes are none. The checksum is not looked at.
+    borrowing func decodedRecord(_ column: Int32) -> EncodedRow? {
+        var reader = ByteReader(withRawBytes(column) { Array($0) })
+        guard let row = try? RowCodec.decode(from: &reader), reader.isAtEnd, row.record != nil else { return nil }
+        return row
+    }
+
+    /// For the columns id, extern_id, bytes, checksum; `nil`: the row is not as this program wrote it.
+    borrowing func verifiedRecord(in space: RowSpace) -> EncodedRow? {
+        guard let row = decodedRecord(2), RowChecksum.of(row) == integer(3), row.record?.isDeleted == space.isDeleted,
+            withRawBytes(1, { $0.elementsEqual(row.key.text.utf8) })
+        else { return nil }
+        return row
+    }
+}

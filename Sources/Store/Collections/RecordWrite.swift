@@ -1,0 +1,75 @@
+package import Replication
+
+/// A write of one record, as a client asks for it. The caller has judged the values by the declaration.
+package struct RecordWrite: Sendable {
+    /// What happens to a record that exists, and to one that does not.
+    package enum Action: Sendable {
+        /// Creates the record, and fails if it exists.
+        case create
+        /// Creates the record, or writes the fields.
+        case put
+        /// Creates the record, or writes those fields that differ.
+        case sync
+        /// Writes the fields, and fails if the record is missing.
+        case patch
+        case delete
+    }
+
+    /// How the writes of one transaction depend on each other.
+    package enum Mode: Sendable {
+        /// The outcomes end at the first failure, and nothing is written then.
+        case atomic
+        /// The same outcomes, and nothing is written in any case.
+        case dryRun
+        /// A failure concerns only its own write.
+        case separate
+    }
+
+    /// A value under the stored name of its field.
+    package typealias Value = (name: ArraySlice<UInt8>, value: FieldValue)
+
+    let key: RowKey
+    let action: Action
+    /// Their names differ. Fields that are not named stay as they are.
+    let values: [Value]
+    /// The `created_at` of a new record; `nil`: now.
+    package var createdAtMilliseconds: Int64?
+    /// Replaces the values where the record exists. Runs on the writer's thread.
+    package var valuesForRecord: (@Sendable (UserRecord) -> [Value])?
+    /// Gets the living record, or `nil`. The write fails unless this holds.
+    package var condition: (@Sendable (EncodedRow?) -> Bool)?
+
+    /// Creates a write without a condition.
+    package init(_ action: Action, _ key: RowKey, _ values: [Value] = []) {
+        (self.action, self.key, self.values) = (action, key, values)
+    }
+
+    var bytes: Int { values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count } }
+}
+
+/// The result of a `RecordWrite`.
+package enum RecordOutcome: Hashable, Sendable {
+    case created(EncodedRow)
+    case updated(EncodedRow)
+    /// There was no field to write.
+    case unchanged(EncodedRow)
+    case deleted
+    /// A create has met this record.
+    case exists(EncodedRow)
+    case missing
+    /// The condition does not hold.
+    case refused
+
+    /// Whether the write was not carried out.
+    package var isFailure: Bool {
+        switch self {
+        case .created, .updated, .unchanged, .deleted: false
+        case .exists, .missing, .refused: true
+        }
+    }
+}
+
+extension EncodedRow {
+    /// Differs between versions of a row, and is the same on every node.
+    package var version: UInt64 { UInt64(bitPattern: RowChecksum.of(self)) }
+}

@@ -1,0 +1,54 @@
+package import Replication
+
+/// The records of collections.
+extension Store {
+    /// Whether the file has ever held a record. Read from memory.
+    package var hasRecords: Bool { rows.shared.hasRecords }
+
+    /// Number of records in all collections, declared or not, without tombstones. Read from memory.
+    package var recordCount: Int { rows.shared.read { index, _ in index.recordCount } }
+
+    /// `nil`: there is no such record.
+    package func record(_ key: RowKey) async throws(StoreError) -> EncodedRow? {
+        try await readers.read(.short) { (reader) throws(StoreError) in try reader.record(key) }
+    }
+
+    /// The records of a collection, declared or not, in the order of their ids: about `maxBytes` of them. Empty at the end.
+    package func records(in collection: String, afterID id: String?, maxBytes: Int) async throws(StoreError)
+        -> [EncodedRow]
+    {
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            try reader.records(in: collection, afterID: id, maxBytes: maxBytes)
+        }
+    }
+
+    /// One snapshot of a declared collection. Throws `cancelled` after `timeLimit`.
+    package func page(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> RecordQuery.Page {
+        try await readers.read(.list) { (reader) throws(StoreError) in try reader.page(query, timeLimit: timeLimit) }
+    }
+
+    /// The number of records that meet the query's conditions. Throws `cancelled` after `timeLimit`.
+    package func count(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> Int {
+        try await readers.read(.list) { (reader) throws(StoreError) in try reader.count(query, timeLimit: timeLimit) }
+    }
+
+    /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.admitsRecords`.
+    package func write(_ writes: [RecordWrite], mode: RecordWrite.Mode = .atomic) async throws(StoreError) -> [RecordOutcome] {
+        try await write(.records(writes, mode: mode))
+    }
+
+    /// The records that this node has set aside as a guest, in the order of their keys. Empty at the end.
+    package func rescuedRecords(after key: RowKey?, maxBytes: Int) async throws(StoreError) -> [EncodedRow] {
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            try reader.rescuedRecords(after: key, maxBytes: maxBytes)
+        }
+    }
+
+    /// Takes records out of the rescued ones, and returns their number. With `restores` each is created again, as a new
+    /// write of this node; one whose key exists stays.
+    package func releaseRescued(_ keys: [RowKey], restores: Bool) async throws(StoreError) -> Int {
+        try await write(arrival: wallClock().milliseconds) { (core) throws(StoreError) in
+            try core.rows.releaseRescued(keys, restores: restores, core.database.connection)
+        }
+    }
+}

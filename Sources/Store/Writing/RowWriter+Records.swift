@@ -1,0 +1,167 @@
+internal import Replication
+internal import Transport
+
+/// Local writes and merges of records. Each changes the record and its row in the collection's table.
+extension RowWriter {
+    /// The edits of other programs beyond this size are not broadcast. Walks bring them to the peers.
+    private static let maxBroadcastEditBytes = 8 << 20
+
+    /// Carries out the writes in order.
+    func write(_ writes: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError) -> [RecordOutcome] {
+        guard admitsRecords else { throw .recordsNotAdmitted }
+        var outcomes: [RecordOutcome] = []
+        var planned: [(old: StoredRecord?, new: EncodedRow)] = []
+        var places: [RowKey: Int] = [:]
+        for write in writes {
+            let place = places[write.key]
+            let stored = place == nil ? try table.records.record(key: write.key) : nil
+            let (outcome, new) = try plan(write, over: place.map { planned[$0].new } ?? stored?.encoded)
+            outcomes.append(outcome)
+            if mode != .separate, outcome.isFailure { return outcomes }
+            guard let new else { continue }
+            if let place {
+                planned[place].new = new
+            } else {
+                if writes.count > 1 { places[write.key] = planned.count }
+                planned.append((stored, new))
+            }
+        }
+        for (old, new) in planned where mode != .dryRun {
+            try writeLocal(new, over: old)
+            changes.local.append(new)
+        }
+        return outcomes
+    }
+
+    /// The outcome of a write, and the row that it makes.
+    private func plan(_ write: RecordWrite, over old: EncodedRow?) throws(StoreError) -> (RecordOutcome, EncodedRow?) {
+        let living = old?.record?.isDeleted == false ? old : nil
+        if living == nil, write.action == .patch || write.action == .delete { return (.missing, nil) }
+        guard write.condition?(living) != false else { return (.refused, nil) }
+        guard let living, let record = living.record else {
+            let row = try encoded(created(write, after: old?.header.latestStamp.time))
+            return (.created(row), row)
+        }
+        guard write.action != .create else { return (.exists(living), nil) }
+        var values = write.valuesForRecord?(record) ?? write.values
+        if write.action == .sync { values.removeAll { record[$0.name] == $0.value } }
+        guard write.action == .delete || !values.isEmpty else { return (.unchanged(living), nil) }
+        let stamp = try nextStamp(after: record.latestStamp.time)
+        guard write.action != .delete else {
+            return (.deleted, EncodedRow(UserRecord(key: write.key, presence: Register(.deleted, stamp))))
+        }
+        let row = try encoded(record.writing(values.map { .init(name: $0.name, value: $0.value, stamp: stamp) }))
+        return (.updated(row), row)
+    }
+
+    /// A field that a record lacks is null, so a create leaves such fields out.
+    private func created(_ write: RecordWrite, after earlier: HybridTime?) throws(StoreError) -> UserRecord {
+        let (shown, stamp) = try nextCreate(after: earlier, atMilliseconds: write.createdAtMilliseconds)
+        let fields = write.values.filter { $0.value != .null }.map {
+            UserRecord.Field(name: $0.name, value: $0.value, stamp: stamp)
+        }
+        return UserRecord(key: write.key, presence: Register(.created(atMilliseconds: shown), stamp), fields: fields)
+    }
+
+    private func encoded(_ record: UserRecord) throws(StoreError) -> EncodedRow {
+        guard record.isValid else {
+            throw .tooLarge(bytes: record.fields.map(\.value.bytes.count).max() ?? 0, limit: FieldValue.maxBytes)
+        }
+        return EncodedRow(record)
+    }
+
+    // MARK: Merges
+
+    func merge(
+        _ record: UserRecord, _ encoded: EncodedRow, _ trust: Fence.Trust, at wall: WallReading
+    ) throws(StoreError) -> Merged {
+        // Another node has written a record, so the cluster admits them.
+        if hasWaitingEdits { try takeEdits() }
+        let (header, old) = (record.header, try table.records.record(key: record.key))
+        let stored = old?.record.header
+        guard !fence.refuses(header, over: stored, trust) else { return .refused }
+        let merged = old?.record.merged(with: record) ?? record
+        guard merged != old?.record else { return .known }
+        noteMerge(of: header, over: stored, trust, at: wall)
+        try write(old == nil || merged == record ? encoded : EncodedRow(merged), over: old)
+        return .news(over: stored?.latestStamp)
+    }
+
+    /// See `FencedRows`.
+    func removeRecord(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
+        guard let stored = try table.records.record(key: key), condition(stored.encoded) else { return nil }
+        if stored.record.isDeleted {
+            try table.records.remove(stored.reference)
+        } else {
+            try table.records.rescue(stored.reference)
+            try table.collections.tables[key.collection]?.show(nil, id: key.id)
+            noteRescuedChange()
+        }
+        changes.tree.append(RowChange(old: entry(stored.encoded, stored.reference), new: nil))
+        return stored.record.header
+    }
+
+    // MARK: Tables, and writes of other programs
+
+    /// Takes over what other programs have written to the tables of collections, and then makes these tables those of the
+    /// declarations. Call this before any other work on records, so that no merge overwrites an edit unseen.
+    func reconcileCollections(_ connection: borrowing Connection) throws(StoreError) {
+        try table.collections.open(connection)
+        if admitsRecords { try takeEdits() }
+        try table.collections.reconcile(with: collections, connection)
+        hasWaitingEdits = try table.collections.hasEdits()
+    }
+
+    private func takeEdits() throws(StoreError) {
+        var bytes = 0
+        try table.collections.takeEdits { (collection, id) throws(StoreError) in
+            guard let key = RowKey(collection: collection.layout.name, id: id) else { return }
+            let old = try table.records.record(key: key)
+            guard let new = try plan(edit(of: key, in: collection, old?.record), over: old?.encoded).1 else {
+                // The row may differ from the record in its form alone.
+                return try collection.show(old?.record, id: id)
+            }
+            try writeLocal(new, over: old)
+            let count: WritableKeyPath<OutsideChanges, Int> =
+                new.header.isDeleted ? \.removed : old?.record.isDeleted == false ? \.edited : \.takenOver
+            changes.outside[keyPath: count] += 1
+            bytes += new.bytes.count
+            if bytes <= Self.maxBroadcastEditBytes { changes.local.append(new) }
+        }
+        hasWaitingEdits = false
+    }
+
+    /// The write that makes the record show what its row has. Only columns that differ count, so a value that the table
+    /// hides stays.
+    private func edit(of key: RowKey, in collection: CollectionTable, _ old: UserRecord?) throws(StoreError)
+        -> RecordWrite
+    {
+        guard let row = try collection.row(id: key.id) else { return RecordWrite(.delete, key) }
+        var values: [RecordWrite.Value] = []
+        for (field, content) in zip(collection.layout.fields, row.values) {
+            let value = FieldValue(content)
+            let shown = old?.isDeleted == false ? old?[field.storedName].content(as: field.type) : nil
+            // The triggers refuse larger values, unless bytes that are no UTF-8 have grown.
+            if value != FieldValue(shown ?? .null), value.bytes.count <= FieldValue.maxBytes {
+                values.append((field.storedName, value))
+            }
+        }
+        var write = RecordWrite(.put, key, values)
+        write.createdAtMilliseconds = row.createdAt
+        return write
+    }
+
+    // MARK: Rows
+
+    private func writeLocal(_ row: EncodedRow, over old: StoredRecord?) throws(StoreError) {
+        try write(row, over: old)
+        if let old = old?.record.header, old.presenceStamp != row.header.presenceStamp { bury(old) }
+    }
+
+    private func write(_ row: EncodedRow, over old: StoredRecord?) throws(StoreError) {
+        let (key, reference) = (row.key, try table.records.store(row, replacing: old?.reference))
+        try table.collections.tables[key.collection]?.show(row.record, id: key.id)
+        changes.tree.append(RowChange(old: old.map { entry($0.encoded, $0.reference) }, new: entry(row, reference)))
+        changes.hasRecords = true
+    }
+}

@@ -1,0 +1,123 @@
+@testable import Replication
+import Simulation
+import Testing
+import TestSupport
+import Transport
+
+@Suite("Records of collections")
+struct RecordTests {
+    private func stamp(_ time: Int64) -> Stamp { Stamp(time: HybridTime(milliseconds: time), origin: NodeID(1)) }
+
+    private func record(_ presence: Presence, _ time: Int64, _ fields: [String: String] = [:]) -> UserRecord {
+        UserRecord(
+            key: RowKey(.record, "things/one"), presence: Register(presence, stamp(time)),
+            fields: fields.map { .init(name: ArraySlice($0.utf8), value: FieldValue(.string($1)), stamp: stamp(time)) })
+    }
+
+    private func decode(_ bytes: [UInt8]) -> EncodedRow? {
+        var reader = ByteReader(bytes)
+        return try? RowCodec.decode(from: &reader)
+    }
+
+    @Test("merging is commutative, associative and idempotent, also beyond the limit of fields", arguments: [4, 900])
+    func laws(nameCount: Int) {
+        var random = RandomRecords(seed: 1)
+        random.names = (0..<nameCount).map { "f\($0)" }
+        var fullCount = 0
+        for _ in 0..<(20_000 / nameCount) {
+            let (a, b, c) = (random.record(), random.record(), random.record())
+            let ab = a.merged(with: b)
+            #expect(ab == b.merged(with: a) && ab.merged(with: a) == ab && a.merged(with: a) == a)
+            #expect(ab.merged(with: c) == a.merged(with: b.merged(with: c)))
+            #expect(decode(RowCodec.encode(ab))?.record == ab)
+            if ab.fields.count == UserRecord.maxFieldCount { fullCount += 1 }
+        }
+        #expect((fullCount > 0) == (nameCount > UserRecord.maxFieldCount))
+    }
+
+    @Test("no field returns after a delete and a create that lacks it")
+    func createBeginsAnew() {
+        let (first, again) = (record(.created(atMilliseconds: 1), 1, ["f": "old"]), record(.created(atMilliseconds: 3), 3))
+        #expect(first.merged(with: record(.deleted, 2).merged(with: again)) == again)
+    }
+
+    @Test("the decoder takes only the one encoding of a record")
+    func oneEncoding() {
+        var random = RandomRecords(seed: 2)
+        var acceptedCount = 0
+        for _ in 0..<10_000 {
+            var bytes = RowCodec.encode(random.record())
+            #expect(decode(Array(bytes.dropLast(random.pick(bytes.count) + 1))) == nil)
+            bytes[random.pick(bytes.count)] ^= 1 << random.pick(8)
+            guard let row = decode(bytes), let record = row.record else { continue }
+            acceptedCount += 1
+            #expect(EncodedRow(UserRecord(key: record.key, presence: record.presence, fields: record.fields)) == row)
+        }
+        #expect(acceptedCount > 1_000)
+    }
+
+    @Test("each value is read as it was written")
+    func values() {
+        let integers: [Int64] = [0, 1, -1, 127, 128, -128, -129, 1 << 53 + 1, .max, .min]
+        let others: [FieldValue.Content] = [.null, .boolean(false), .number(-1e300), .number(.leastNonzeroMagnitude), .string("\0")]
+        for content in integers.map(FieldValue.Content.integer) + others { #expect(FieldValue(content).content == content) }
+        #expect(integers.map { FieldValue(.integer($0)).bytes.count } == [0, 1, 1, 1, 2, 1, 2, 7, 8, 8])
+        #expect(FieldValue(.number(-0.0)) == FieldValue(.number(0)))
+        #expect(FieldValue(.string("7")).content(as: .integer) == .null)
+        #expect(FieldValue(tag: 99, bytes: [1]).content == nil)
+    }
+
+    @Test("a key has a valid name and an id of 1 to 200 characters, and hashes apart from a todo's")
+    func keys() throws {
+        let key = try #require(RowKey(collection: "a_1", id: "\u{301}/x"))
+        #expect(key.collection == "a_1" && key.id.utf8.elementsEqual("\u{301}/x".utf8))
+        #expect(RowKey(collection: "a", id: String(repeating: "😀", count: 200)) != nil)
+        for (name, id) in [("a", ""), ("a", String(repeating: "x", count: 201)), ("A", "x"), ("1", "x"), ("a/b", "x")] {
+            #expect(RowKey(collection: name, id: id) == nil)
+        }
+        let hasher = RowHasher(key0: 1, key1: 2)
+        #expect(hasher.keyHash(key) != hasher.keyHash(RowKey(.todo, key.text)))
+    }
+
+    @Test("a record that is larger than a message arrives whole by a walk", arguments: [false, true])
+    func largeRecord(isEmpty: Bool) throws {
+        let text = String(repeating: "x", count: FieldValue.maxBytes)
+        let large = record(.created(atMilliseconds: 1), 1, .init(uniqueKeysWithValues: (0..<20).map { ("f\($0)", text) }))
+        var (left, right) = (MemoryReplica(nodeID: NodeID(1)), MemoryReplica(nodeID: NodeID(2)))
+        let wall = WallReading(milliseconds: 9)
+        _ = right.merge([EncodedRow(large), EncodedRow(row("todo"))], at: wall)
+        if !isEmpty { _ = left.merge([EncodedRow(row("other"))], at: wall) }
+        let pair = try WalkPair.run(&left, &right)
+        #expect(left.summary == right.summary && left.rows.values.compactMap(\.record) == [large])
+        #expect(pair.toInitiator.allSatisfy { $0.count < EncodedRow.maxPartBytes + 2_000 })
+    }
+
+    @Test("todos and records share no message, and a node of version 2 still reads those with todos")
+    func messages() throws {
+        var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
+        let messages = own.number([EncodedRow(row("a")), EncodedRow(record(.deleted, 1)), EncodedRow(row("b"))])
+        #expect(messages.map(\.first) == [1, 3, 1])
+        #expect(messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...2)) != nil } == [true, false, true])
+        #expect(throws: ReplicationMessage.Failure.unknownRecord) {
+            try ReplicationMessage.decode([1] + messages[1].dropFirst())
+        }
+    }
+
+    @Test("an old peer holds up the first record; after it, that peer is left out and is no obstacle")
+    func oldPeer() {
+        var versions = PeerVersions()
+        let peers = [peer(2), ReplicationPeer(nodeID: NodeID(3), address: address(3), versions: 1...2)]
+        #expect(versions.choose(among: peers).peers == peers && versions.spoken == 2)
+        let isNews = versions.noteRecords()
+        let choice = versions.choose(among: peers)
+        #expect(isNews && versions.own == 3...3 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
+        #expect(versions.leftOutCount == 0 && versions.choose(among: peers).newlyLeftOut == [])
+
+        var engine = ReplicationEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)
+        let replicas = (1...3).map { Roster.Replica(nodeID: NodeID($0), name: "node-\($0)") }
+        engine.setMembers(Array(replicas[1...]), local: replicas[0])
+        #expect(engine.replicasWithoutRecords(able: [NodeID(2)]) == ["node-3"])
+        _ = engine.noteRecords()
+        #expect(engine.replicasWithoutRecords(able: []) == [])
+    }
+}

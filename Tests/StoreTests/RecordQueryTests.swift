@@ -1,0 +1,49 @@
+import Replication
+@testable import Store
+import Testing
+import TestSupport
+
+@Suite("Lists of records")
+struct RecordQueryTests {
+    @Test("random queries, read in small pages, give what one SQL statement gives")
+    func pages() async throws {
+        let shop = try Shop(Shop.layout(indexes: [["name", "order"]]))
+        var random = RandomRecords(seed: 1)
+        let names: [FieldValue.Content] = [.null, .string(""), .string("a%"), .string("ab"), .string("Ab"), .string("é")]
+        let orders: [FieldValue.Content] = [.null, .integer(-1), .integer(2), .integer(.max)]
+        _ = try await shop.store.write(
+            (0..<80).map { product(.create, "\($0)", ["name": names[random.pick(6)], "order": orders[random.pick(4)]]) })
+        let (name, order) = (shop.layout.fields[0], shop.layout.fields[1])
+        let conditions: [(RecordQuery.Condition, String)] = [
+            ((name, .startsWith("a")), "substr(name, 1, 1) = 'a'"), ((name, .contains("%")), "name = 'a%'"),
+            ((name, .compare(.notEqual, .string("ab"))), "name <> 'ab'"), ((name, .isNull(true)), "name ISNULL"),
+            ((order, .oneOf([.integer(2), .integer(-1)])), "\"order\" < 3"), ((.id, .compare(.less, .string("5"))), "id < '5'"),
+        ]
+        for _ in 0..<150 {
+            var query = RecordQuery(shop.layout)
+            let chosen = (0..<random.pick(3)).map { _ in conditions[random.pick(conditions.count)] }
+            (query.conditions, query.columns, query.limit) = (chosen.map(\.0), [.id], 1 + random.pick(9))
+            query.order = [name, order, .id].shuffled(using: &random.generator).prefix(random.pick(4)).map { ($0, random.pick(2) == 0) }
+            var ids: [FieldValue.Content] = []
+            repeat {
+                let page = try await shop.store.page(query, timeLimit: .seconds(60))
+                try #require(page.rows.count == query.limit || page.next == nil)
+                (ids, query.cursor) = (ids + page.rows.joined(), page.next)
+            } while query.cursor != nil && ids.count <= 80
+            let keys = query.order.map { "\"\($0.column.name)\"\($0.isDescending ? " DESC" : ""), " }.joined()
+            let sql = "SELECT id FROM products WHERE 1\(chosen.map { " AND " + $0.1 }.joined()) ORDER BY \(keys)id"
+            #expect(try ids == shop.rows(sql).map { .string($0) }, "\(sql)")
+            #expect(try await shop.store.count(query, timeLimit: .seconds(60)) == ids.count)
+        }
+    }
+
+    @Test("a query ends at its time limit, and the reader goes on")
+    func timeLimit() async throws {
+        let shop = try Shop()
+        _ = try await shop.store.write((0..<4_000).map { product(.create, "\($0)") })
+        var query = RecordQuery(shop.layout)
+        query.conditions = Array(repeating: (shop.layout.fields[0], .isNull(true)), count: 40)
+        #expect(await failure { _ = try await shop.store.count(query, timeLimit: .zero) } == .cancelled)
+        #expect(try await shop.store.count(query, timeLimit: .seconds(60)) == 4_000)
+    }
+}
