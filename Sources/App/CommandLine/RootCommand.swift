@@ -18,6 +18,7 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Data",
                 subcommands: [
                     BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self, ImportCommand.self,
+                    DeclareCommand.self,
                 ]),
             CommandGroup(
                 name: "Cluster",

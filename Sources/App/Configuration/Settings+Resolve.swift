@@ -25,6 +25,7 @@ extension Settings {
         do throws(ConfigurationFault) {
             exposedKeyFile = try draft.readKeyFile()
         } catch { throw ConfigurationError(path: path, faults: [error]) }
+        try draft.readCollectionsFile()
         var settings = draft.finished(hostName: hostName)
         if let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
@@ -66,6 +67,20 @@ extension SettingsDraft {
             .sorted { ($0.element.line ?? 0, $0.offset) < ($1.element.line ?? 0, $1.offset) }.map(\.element)
         let faults = faultsOfFile + flagFaults + relationFaults.filter { $0.line == nil }
         guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
+    }
+
+    /// The errors have the path of that file.
+    fileprivate mutating func readCollectionsFile() throws(ConfigurationError) {
+        guard let path = collectionsFile else { return }
+        let text = try ConfigurationFile.read(path).text
+        var reader = DeclarationReader()
+        do throws(ConfigurationFault) {
+            guard settings.collections.isEmpty else {
+                throw ConfigurationFault(location: "", message: "expected collections or collections_file, found both")
+            }
+            settings.collections = try YAMLDocument.compose(text).map { reader.read(file: $0) } ?? []
+        } catch { throw ConfigurationError(path: path, faults: [error]) }
+        guard reader.faults.isEmpty else { throw ConfigurationError(path: path, faults: reader.faults) }
     }
 
     private mutating func read(_ flags: [String: String], by table: SettingsTable) -> [ConfigurationFault] {

@@ -2,6 +2,7 @@ internal import AutoClusterSyncNode
 internal import Keys
 internal import Logging
 internal import Operations
+internal import Store
 
 /// All settings of a node: flags override the file, and the file overrides the defaults.
 ///
@@ -68,8 +69,13 @@ struct Settings: Sendable, Equatable {
     var cluster: NodeSettings.Cluster?
     /// `nil`: the program does not serve Serf's RPC. Only a member of a cluster does.
     var rpc: RPC?
+    var collections: [CollectionDeclaration] = []
 
-    var node: NodeSettings { NodeSettings(name: nodeName, database: database, cluster: cluster) }
+    var node: NodeSettings {
+        var database = database
+        database.collections = collections.map(\.layout)
+        return NodeSettings(name: nodeName, database: database, cluster: cluster)
+    }
 
     /// Whether this process has keys or tokens.
     var hasSecrets: Bool {

@@ -28,6 +28,8 @@ struct SettingsDraft: Sendable, Equatable {
     var seeds: [HostAndPort]?
     /// The file with the cluster key. `readKeyFile` puts the key into `cluster`.
     var keyFile: String?
+    /// The file with the declarations. `readCollectionsFile` puts them into `settings`.
+    var collectionsFile: String?
     /// Whether the file holds a key or a token itself, rather than the name of a file with one.
     var isFileSecret = false
 

@@ -45,6 +45,11 @@ struct SettingsReader {
     }
 
     private mutating func read(_ node: YAMLNode, at path: String, into draft: inout SettingsDraft) {
+        if path == "collections" {
+            var reader = DeclarationReader()
+            draft.settings.collections = reader.read(node)
+            return faults += reader.faults
+        }
         // `transport: zmq` is short for `transport: {kind: zmq}`.
         let key = path == "node.transport" && node.text != nil ? "node.transport.kind" : path
         guard let setting = table.settings.first(where: { $0.key.isSame(as: key) }) else {
@@ -66,7 +71,7 @@ struct SettingsReader {
         if let flaw = node.flaw { return fault(node, path, flaw) }
         guard !node.isAbsent else { return }
         let prefix = path.isEmpty ? "" : path + "."
-        let names = table.names(below: prefix)
+        let names = table.names(below: prefix) + (path.isEmpty ? ["collections"] : [])
         let expectation = names.joined(separator: ", ")
         guard case .mapping(let entries) = node.content else {
             let hint = node.text?.contains(":") == true ? Self.colonHint : ""

@@ -40,6 +40,10 @@ struct SettingsTable: Sendable {
             $0.settings.logLevel = $1
         },
         Setting(
+            "collections_file", .path,
+            "A file with the one key collections, which all nodes can share. That key may also stand in this file."
+        ) { $0.collectionsFile = $1 },
+        Setting(
             "node.name", flag: "node-name", .nodeName,
             "Name of this node, unique in the cluster: 1 to 128 printable ASCII characters. Default: the host name."
         ) { $0.nodeName = $1 },

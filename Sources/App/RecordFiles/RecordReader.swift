@@ -30,6 +30,9 @@ struct RecordReader {
     /// Whether the file is CSV or TSV, whose values have no types.
     var isTable: Bool { if case .table = format { true } else { false } }
 
+    /// The names in the header of a table; empty for JSON.
+    var columns: [String] { if case .table(let table) = format { table.columns } else { [] } }
+
     /// The number of lines with text above the header of a table. They yield no records.
     var titleLineCount: Int { if case .table(let table) = format { table.titleLineCount } else { 0 } }
 

@@ -6,7 +6,7 @@ struct TableReader {
     private let input: TextInput
     private let names: FieldNames
     private let separator: UInt8
-    private var columns: [String] = []
+    private(set) var columns: [String] = []
     /// The cells of the header as they are written.
     private var headings: Set<String> = []
     private var isBelowHeader = true

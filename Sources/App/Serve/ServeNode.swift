@@ -73,7 +73,9 @@ private func run(
         basePath: settings.http.basePath, isReady: { parts.isServing })
     api.endpoints +=
         KeyEndpoints(parts: parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]
-    api.tags.append(AdminEndpoints.tag)
+    let records = RecordEndpoints(settings.collections, parts: parts, unsent: unsent, basePath: settings.http.basePath)
+    api.endpoints += records.all
+    api.tags = records.tags + api.tags + [AdminEndpoints.tag]
     api.adminTokens = credentials.adminTokens
     api = api.documented(limits: limits, wantsToken: wantsToken)
     let figures = NodeFigures(

@@ -18,6 +18,27 @@ package struct Preconditions: Sendable {
         ifNoneMatch = try Self.tags(of: .ifNoneMatch, arguments)
     }
 
+    /// Reads the headers of a request that is part of a body. Their names may be in any case.
+    package init(headers: JSONObject) throws(Problem) {
+        var arguments = Arguments()
+        for parameter in [Operation.Parameter.ifMatch, .ifNoneMatch] {
+            guard let header = headers.pairs.first(where: { $0.name.lowercased() == parameter.name.lowercased() }) else {
+                continue
+            }
+            // A value of another type names no tag.
+            arguments.parameters.append((parameter.name, .text(headers.string(header.name) ?? "")))
+        }
+        try self.init(arguments)
+    }
+
+    /// Whether the request has no condition.
+    package var isEmpty: Bool { ifMatch == nil && ifNoneMatch == nil }
+
+    /// Whether a write may change the resource with this tag; `nil`: the resource does not exist.
+    package func allowWrite(over tag: EntityTag?) -> Bool {
+        tag.map { isMatchMet($0) && isNoneMatchMet($0) } ?? (ifMatch == nil)
+    }
+
     private static func tags(
         of parameter: Operation.Parameter, _ arguments: Arguments
     ) throws(Problem) -> EntityTagList? {

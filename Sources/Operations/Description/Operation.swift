@@ -44,6 +44,15 @@ package struct Operation: Sendable {
         }
     }
 
+    /// What becomes of parameters in the query that the description lacks.
+    package enum QueryRule: Sendable {
+        case ignored
+        /// They are faults. In this case and the next a plus sign is a blank, as forms write it.
+        case closed
+        /// The endpoint judges them: see `Arguments.query`.
+        case free
+    }
+
     /// Unique in the API: `get-book`.
     package var id: String
     /// `GET` also answers `HEAD`.
@@ -75,6 +84,12 @@ package struct Operation: Sendable {
     package var isOpen: Bool
     /// Whether the operation is for operators alone: see `API.adminTokens`.
     package var isAdmin: Bool
+    /// See `QueryRule`.
+    package var queryRule = QueryRule.ignored
+    /// A limit for the body above that of the server; `nil`: the server's limit counts.
+    package var maximumBodyBytes: Int?
+    /// A second successful answer, such as that of a `PUT` that has created something.
+    package var otherAnswer: Answer?
 
     /// See the properties.
     package init(
@@ -103,6 +118,8 @@ package struct Operation: Sendable {
 
 extension Operation {
     var isConditional: Bool { parameters.contains { $0.field == .ifMatch || $0.field == .ifNoneMatch } }
+
+    func bodyLimit(_ limits: HTTPLimits) -> Int { max(limits.maximumBodyBytes, maximumBodyBytes ?? 0) }
 
     var isRead: Bool { method == .get }
 

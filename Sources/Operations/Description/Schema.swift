@@ -48,16 +48,23 @@ package struct Schema: Sendable {
         let name: String
         let schema: Schema
         let isRequired: Bool
+        /// Whether a request may have `null` for it.
+        let takesNull: Bool
 
-        private init(_ name: String, _ schema: Schema, isRequired: Bool) {
-            (self.name, self.schema, self.isRequired) = (name, schema, isRequired)
+        private init(_ name: String, _ schema: Schema, isRequired: Bool, takesNull: Bool) {
+            (self.name, self.schema, self.isRequired, self.takesNull) = (name, schema, isRequired, takesNull)
         }
 
         /// A member that must be present.
-        package static func required(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: true) }
+        package static func required(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: true, takesNull: false) }
 
         /// A member that may be missing.
-        package static func optional(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: false) }
+        package static func optional(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: false, takesNull: true) }
+
+        /// A member of a request that may be missing, and must not be `null`.
+        package static func notNull(_ name: String, _ schema: Schema) -> Self {
+            Self(name, schema, isRequired: false, takesNull: false)
+        }
     }
 
     var kind: Kind
@@ -70,6 +77,12 @@ package struct Schema: Sendable {
     var isClosed = false
     /// For a property in a request: a client may send back the value that it has read, but cannot change it.
     var isReadOnly = false
+    /// For a value in an answer.
+    var isNullable = false
+    /// A further check of a value that has passed all others. It returns the message of the fault.
+    var rule: (@Sendable (JSONValue) -> String?)?
+    /// The keywords of JSON Schema that tell readers of the document about `rule`.
+    var keywords: [(String, JSONValue)] = []
 }
 
 extension Schema {
@@ -117,6 +130,22 @@ extension Schema {
     package var readOnly: Self {
         var schema = self
         schema.isReadOnly = true
+        return schema
+    }
+
+    /// The same schema for a value in an answer that may be `null`.
+    package var orNull: Self {
+        var schema = self
+        schema.isNullable = true
+        return schema
+    }
+
+    /// The same schema with a further check, which returns the message of a fault. `keywords` go into the document.
+    package func checked(
+        documentedAs keywords: [(String, JSONValue)] = [], by rule: @escaping @Sendable (JSONValue) -> String?
+    ) -> Self {
+        var schema = self
+        (schema.rule, schema.keywords) = (rule, keywords)
         return schema
     }
 

@@ -26,18 +26,19 @@ struct JSONParser {
     static let maximumValueCount = 10_000
 
     private let bytes: UnsafeBufferPointer<UInt8>
+    private let valueLimit: Int
     private var position = 0
     private var valueCount = 0
 
-    static func parse(_ bytes: some Collection<UInt8>) throws(JSONSyntaxError) -> JSONValue {
+    static func parse(_ bytes: some Collection<UInt8>, maximumValueCount: Int = maximumValueCount) throws(JSONSyntaxError) -> JSONValue {
         func read(_ buffer: UnsafeBufferPointer<UInt8>) -> Result<JSONValue, JSONSyntaxError> {
-            var parser = JSONParser(bytes: buffer)
+            var parser = JSONParser(bytes: buffer, valueLimit: maximumValueCount)
             return Result { () throws(JSONSyntaxError) in try parser.document() }
         }
         return try (bytes.withContiguousStorageIfAvailable(read) ?? Array(bytes).withUnsafeBufferPointer(read)).get()
     }
 
-    private init(bytes: UnsafeBufferPointer<UInt8>) { self.bytes = bytes }
+    private init(bytes: UnsafeBufferPointer<UInt8>, valueLimit: Int) { (self.bytes, self.valueLimit) = (bytes, valueLimit) }
 
     private mutating func document() throws(JSONSyntaxError) -> JSONValue {
         let value = try value(depth: 1)
@@ -49,7 +50,7 @@ struct JSONParser {
     private mutating func value(depth: Int) throws(JSONSyntaxError) -> JSONValue {
         skipSpace()
         valueCount += 1
-        guard valueCount <= Self.maximumValueCount else { throw error("more than \(Self.maximumValueCount) values") }
+        guard valueCount <= valueLimit else { throw error("more than \(valueLimit) values") }
         guard let first = current else { throw error("unexpected end") }
         switch first {
         case UInt8(ascii: "{"): return .object(try object(depth: depth))

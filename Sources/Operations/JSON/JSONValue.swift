@@ -9,7 +9,9 @@ package enum JSONValue: Sendable, Equatable {
     case object(JSONObject)
 
     /// Reads a whole text by the rules of `JSONParser`. The description of an error names the fault and its place.
-    package init(parsing bytes: some Collection<UInt8>) throws { self = try JSONParser.parse(bytes) }
+    package init(parsing bytes: some Collection<UInt8>, maximumValueCount: Int? = nil) throws {
+        self = try JSONParser.parse(bytes, maximumValueCount: maximumValueCount ?? JSONParser.maximumValueCount)
+    }
 
     /// A whole number.
     package static func integer(_ number: some BinaryInteger) -> Self { .number(String(number)) }

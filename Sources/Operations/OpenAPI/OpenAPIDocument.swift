@@ -87,7 +87,22 @@ struct OpenAPIDocument {
 
         private mutating func responses(of operation: Operation) -> JSONObject {
             var responses = JSONObject()
-            let answer = operation.answer
+            for answer in [operation.answer, operation.otherAnswer].compactMap({ $0 }) {
+                responses.append(String(answer.status.code), describe(answer))
+            }
+            if operation.isConditional, operation.isRead {
+                var unchanged = JSONObject([("description", "The client has the current representation.")])
+                append([(.eTag, "Names this state.")], to: &unchanged)
+                responses.append("304", .object(unchanged))
+            }
+            let problems = api.problems(of: operation, limits: limits, wantsToken: wantsToken)
+            for status in Set(problems.map(\.status.code)).sorted() {
+                responses.append(String(status), describe(problems.filter { $0.status.code == status }))
+            }
+            return responses
+        }
+
+        private mutating func describe(_ answer: Operation.Answer) -> JSONValue {
             var success = JSONObject([("description", .string(answer.note))])
             append(answer.headers.map { ($0.name, $0.note) }, to: &success)
             if let schema = answer.schema {
@@ -99,17 +114,7 @@ struct OpenAPIDocument {
                 let events = JSONObject(answer.events.map { ($0.name, schemas.reference(to: $0.data)) })
                 success.append("content", [type: answer.events.isEmpty ? [:] : ["x-events": .object(events)]])
             }
-            responses.append(String(answer.status.code), .object(success))
-            if operation.isConditional, operation.isRead {
-                var unchanged = JSONObject([("description", "The client has the current representation.")])
-                append([(.eTag, "Names this state.")], to: &unchanged)
-                responses.append("304", .object(unchanged))
-            }
-            let problems = api.problems(of: operation, limits: limits, wantsToken: wantsToken)
-            for status in Set(problems.map(\.status.code)).sorted() {
-                responses.append(String(status), describe(problems.filter { $0.status.code == status }))
-            }
-            return responses
+            return .object(success)
         }
 
         /// Describes the problems that share one status.

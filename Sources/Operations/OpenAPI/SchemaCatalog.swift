@@ -19,13 +19,13 @@ struct SchemaCatalog {
 
     private mutating func description(of schema: Schema, isNullable: Bool = false) -> JSONObject {
         var object = JSONObject()
-        func type(_ name: String) -> JSONValue { isNullable ? [.string(name), "null"] : .string(name) }
+        func type(_ name: String) -> JSONValue { isNullable || schema.isNullable ? [.string(name), "null"] : .string(name) }
         switch schema.kind {
         case .object(let properties):
             object.append("type", "object")
             var described = JSONObject()
             for property in properties {
-                let isNullable = schema.isClosed && !property.isRequired
+                let isNullable = schema.isClosed && property.takesNull
                 described.append(
                     property.name,
                     property.schema.name == nil
@@ -44,7 +44,7 @@ struct SchemaCatalog {
             object.append("items", reference(to: element))
         case .string(let text):
             object.append("type", type("string"))
-            append(text, to: &object)
+            append(text, isNullable: isNullable, to: &object)
         case .integer(let range):
             object.append("type", type("integer"))
             object.append("format", "int64")
@@ -54,19 +54,20 @@ struct SchemaCatalog {
         case .boolean: object.append("type", type("boolean"))
         case .any: break
         }
+        for (name, value) in schema.keywords { object.append(name, value) }
         if schema.isReadOnly { object.append("readOnly", true) }
         object.append("description", ifAny: schema.note)
         if let example = schema.example { object.append("examples", [example]) }
         return object
     }
 
-    private func append(_ text: Schema.Text, to object: inout JSONObject) {
+    private func append(_ text: Schema.Text, isNullable: Bool, to object: inout JSONObject) {
         if let length = text.length {
             object.append("minLength", .number(String(length.lowerBound)))
             object.append("maxLength", .number(String(length.upperBound)))
         }
         object.append("format", ifAny: text.format)
-        if !text.values.isEmpty { object.append("enum", .array(text.values.map { .string($0) })) }
+        if !text.values.isEmpty { object.append("enum", .array(text.values.map { .string($0) } + (isNullable ? [.null] : []))) }
         object.append("pattern", ifAny: text.pattern?.expression)
     }
 }

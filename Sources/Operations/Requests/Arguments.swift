@@ -11,6 +11,8 @@ package struct Arguments: Sendable {
 
     /// In the order of the operation's parameters; `nil` for a missing one.
     package internal(set) var parameters: [(name: String, value: Value?)] = []
+    /// All parameters of the query in their order, decoded. Only with `Operation.QueryRule.free`.
+    package internal(set) var query: [(name: String, value: String)] = []
     /// The JSON body; empty if the operation reads none.
     package internal(set) var body = JSONObject()
     /// The sender of the request.

@@ -32,6 +32,25 @@ struct ParameterReader {
         }
     }
 
+    /// All parameters of the query, decoded as a form is. Adds a fault for each that the operation cannot take.
+    func formItems(for operation: Operation, _ faults: inout RequestFaults) -> [(name: String, value: String)] {
+        Self.items(request.queryBytes).compactMap { item in
+            let texts = [item.name, item.value].compactMap {
+                PercentEncoding.decode(String(decoding: $0.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }, as: UTF8.self)[...].utf8)
+            }
+            let location = "query.\(String(Substring(item.name)).prefix(100))"
+            guard texts.count == 2 else {
+                faults.add("invalid percent-encoding", at: location, nil)
+                return nil
+            }
+            if operation.queryRule == .free { return (texts[0], texts[1]) }
+            if !operation.parameters.contains(where: { $0.place == .query && $0.name == texts[0] }) {
+                faults.add("unknown parameter", at: location, nil)
+            }
+            return nil
+        }
+    }
+
     /// Adds a fault for each of these parameters in the query. The caller must have read a parameter of the query.
     func refuse(_ unsupported: [Operation.UnsupportedParameter], _ faults: inout RequestFaults) {
         guard let queryItems else { return }

@@ -1,17 +1,17 @@
 /// Texts as segments of a path (RFC 3986 §2.1).
 package enum PercentEncoding {
-    /// Encodes every byte except letters and digits.
-    package static func encode(_ text: String) -> String {
+    /// Encodes every byte except letters, digits and the ASCII characters of `kept`.
+    package static func encode(_ text: String, keeping kept: String = "") -> String {
         text.utf8.map { byte in
             let character = Character(Unicode.Scalar(byte))
-            guard !character.isASCII || !(character.isLetter || character.isNumber) else { return String(character) }
+            guard !character.isASCII || !(character.isLetter || character.isNumber || kept.utf8.contains(byte)) else { return String(character) }
             return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
         }.joined()
     }
 
     /// The decoded text. A plus sign stays a plus sign. `nil` if a percent sign has no two hexadecimal digits after it,
     /// or the bytes are not UTF-8.
-    static func decode(_ bytes: Substring.UTF8View) -> String? {
+    package static func decode(_ bytes: Substring.UTF8View) -> String? {
         guard bytes.contains(UInt8(ascii: "%")) else { return String(Substring(bytes)) }
         var decoded: [UInt8] = []
         var rest = bytes

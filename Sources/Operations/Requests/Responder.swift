@@ -113,11 +113,15 @@ final class Responder: Sendable {
         var reader = ParameterReader(request: call.request, pathSegments: segments)
         arguments.parameters = endpoint.operation.parameters.map { ($0.name, reader.read($0, &faults)) }
         reader.refuse(endpoint.operation.unsupportedParameters, &faults)
+        if endpoint.operation.queryRule != .ignored { arguments.query = reader.formItems(for: endpoint.operation, &faults) }
         if let schema = endpoint.operation.body {
-            try call.request.checkBodyMayBeJSON(maximumBytes: limits.maximumBodyBytes)
+            let limit = endpoint.operation.bodyLimit(limits)
+            try call.request.checkBodyMayBeJSON(maximumBytes: limit)
             call.isBodyRead = true
             if call.request.headerFields.contains(.expect) { call.client.askForBody() }
-            let value = try call.request.json(in: try await collect(call.body))
+            let value = try call.request.json(
+                in: try await collect(call.body, limit: limit),
+                maximumValueCount: max(JSONParser.maximumValueCount, (endpoint.operation.maximumBodyBytes ?? 0) / 32))
             schema.check(value, at: "body", &faults)
             if case .object(let object) = value { arguments.body = object }
         }
@@ -155,14 +159,12 @@ final class Responder: Sendable {
         if isAdmin, api.adminTokens == nil, !request.isLocal(from: client.address()) { throw .notLocal }
     }
 
-    /// Throws when the body exceeds `maximumBodyBytes`, whatever length the client has announced.
-    private func collect(_ chunks: RequestBody) async throws -> ByteBuffer {
+    /// Throws when the body exceeds `limit`, whatever length the client has announced.
+    private func collect(_ chunks: RequestBody, limit: Int) async throws -> ByteBuffer {
         var body = ByteBuffer()
         for try await var chunk in chunks {
             if body.readableBytes == 0 { body = chunk } else { body.writeBuffer(&chunk) }
-            guard body.readableBytes <= limits.maximumBodyBytes else {
-                throw Problem.tooLarge(limit: limits.maximumBodyBytes)
-            }
+            guard body.readableBytes <= limit else { throw Problem.tooLarge(limit: limit) }
         }
         return body
     }

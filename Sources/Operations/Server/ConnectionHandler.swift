@@ -66,7 +66,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
         let place = (isHTTP2 ? channel.parent : channel).flatMap { common.places.place(of: $0) }
         self.place = isHTTP2 ? nil : place
         held = HeldRequests(
-            share: common.requests.share(of: place?.network), maximumBodyBytes: limits.maximumBodyBytes)
+            share: common.requests.share(of: place?.network), maximumBodyBytes: limits.maximumBodyBytes,
+            largerLimit: common.largerBodyLimit)
         output = AnswerOutput(unsent: common.unsent.share(of: place?.network))
         watch = ConnectionWatch(limits)
     }

@@ -49,7 +49,7 @@ package struct HTTPServer: Service {
         responder = Responder(
             api, limits: limits, browsers: browsers ?? standard, tokens: tokens, observer: observer)
         common = CommonRoom(
-            limits: limits, unsent: unsent ?? SharedRoom(maximum: limits.maximumUnsentBytes), isTight: isTight)
+            api, limits: limits, unsent: unsent ?? SharedRoom(maximum: limits.maximumUnsentBytes), isTight: isTight)
         self.observer = observer
         self.logger = logger
         self.onListening = onListening

@@ -42,10 +42,11 @@ struct HeldRequests {
 
     private let share: SharedRoom.Share
     private let maximumBodyBytes: Int
+    private let largerLimit: CommonRoom.BodyLimit
     private var requests = CircularBuffer<Held>(initialCapacity: 2)
 
-    init(share: SharedRoom.Share, maximumBodyBytes: Int) {
-        (self.share, self.maximumBodyBytes) = (share, maximumBodyBytes)
+    init(share: SharedRoom.Share, maximumBodyBytes: Int, largerLimit: @escaping CommonRoom.BodyLimit) {
+        (self.share, self.maximumBodyBytes, self.largerLimit) = (share, maximumBodyBytes, largerLimit)
     }
 
     var count: Int { requests.count }
@@ -70,7 +71,8 @@ struct HeldRequests {
         request.bytes = bytes
         // A copy, since a small part would keep the whole buffer that it arrived in.
         request.body.writeImmutableBuffer(part)
-        if request.body.readableBytes > maximumBodyBytes { endBody(.success(())) }
+        let length = request.body.readableBytes
+        if length > maximumBodyBytes, length > largerLimit(request.head) ?? 0 { endBody(.success(())) }
         return true
     }
 

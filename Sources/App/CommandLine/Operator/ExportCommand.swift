@@ -25,10 +25,15 @@ struct ExportCommand: AsyncParsableCommand {
         help: ArgumentHelp("Read this backup or database instead of a running node.", valueName: "file"),
         completion: .file())
     var from: String?
+    @Option(
+        name: CommandLineNames.both("collection"),
+        help: ArgumentHelp("Write the records of this declared collection, ordered by id, not todos.", valueName: "name"))
+    var collection: String?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
     func validate() throws {
+        guard from == nil || collection == nil else { throw ValidationError("--from and --collection exclude each other") }
         guard from == nil || !node.namesAnotherNode else {
             throw ValidationError("--from and --url exclude each other")
         }
@@ -44,16 +49,31 @@ struct ExportCommand: AsyncParsableCommand {
         }
         let warning = CopyWarning("export", doubt: doubt)
         if let target {
+            let noun = collection == nil ? "todo" : "record"
             try target.finish()
             try result.show(
-                "Exported \(count.counted("todo")) to \(file)",
-                .object(ifAny: ["file": .string(file), "todo_count": .integer(count), "warning": warning?.json]))
+                "Exported \(count.counted(noun)) to \(file)",
+                .object(ifAny: ["file": .string(file), "\(noun)_count": .integer(count), "warning": warning?.json]))
         }
         try warning?.raise()
     }
 
     /// Hands over the lines, piece by piece. Returns the reason why they may lack writes, if there is one.
     private func read(_ take: (ByteBuffer) throws -> Void) async throws -> String? {
+        if let collection {
+            try await NodeClient.with(node) { client in
+                _ = try await client.fields(of: collection)
+                try await client.eachPage(of: collection) { records in
+                    var lines = ByteBuffer()
+                    for record in records {
+                        lines.writeJSON(JSONValue.object(record))
+                        lines.writeStaticString("\n")
+                    }
+                    try take(lines)
+                }
+            }
+            return nil
+        }
         guard let from else {
             return try await NodeClient.with(node) { client in
                 try await client.download(.exportTodos) { piece, _ in try take(piece) }

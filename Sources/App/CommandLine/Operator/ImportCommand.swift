@@ -2,13 +2,17 @@ internal import ArgumentParser
 internal import Commands
 internal import NIOCore
 internal import Operations
+internal import Replication
 
-/// Creates todos on a running node from a file.
+/// Creates records or todos on a running node from a file.
 struct ImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
-        "import", "Creates todos on a running node from CSV, TSV, JSON or JSON lines.",
+        "import", "Creates records or todos from CSV, TSV, JSON or JSON lines.",
         """
-        Each row or object needs extern_id and todo, and may have completed and created_at. A table needs a header \
+        With --collection, each column goes into the declared field of its name, and an empty cell is null. A record \
+        whose id exists is skipped.
+
+        For todos, each row or object needs extern_id and todo, and may have completed and created_at. A table needs a header \
         with these names. The content decides the format and the separator. The output of 'export', \
         'todos list --json' and GET /todos fits as it is.
 
@@ -18,10 +22,16 @@ struct ImportCommand: AsyncParsableCommand {
 
     @Argument(help: "The file; - is the standard input.", completion: .file()) var file = "-"
     @Option(
-        name: CommandLineNames.both("encoding"),
-        help: ArgumentHelp("utf-8 (the default) or windows-1252. UTF-16 is recognized without it.", valueName: "name"),
-        transform: Self.encoding(named:))
-    var encoding: TextEncoding?
+        name: CommandLineNames.both("collection"),
+        help: ArgumentHelp("Import records into this declared collection, not todos.", valueName: "name"))
+    var collection: String?
+    @Option(name: CommandLineNames.both("id"), help: ArgumentHelp("The column with the records' ids, if not id.", valueName: "column"))
+    var id: String?
+    @Flag(name: CommandLineNames.both("update"), help: "Where a record exists, write the fields that differ.")
+    var updates = false
+    @Flag(name: CommandLineNames.both("replace"), help: "Like --update; then delete the records that the file lacks.")
+    var replaces = false
+    @OptionGroup var text: EncodingOption
     @Option(
         name: CommandLineNames.both("date-order"),
         help: ArgumentHelp("dmy or mdy: how to read a date such as 01/02/2026.", valueName: "order"),
@@ -30,12 +40,17 @@ struct ImportCommand: AsyncParsableCommand {
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
+    func validate() throws {
+        if collection == nil, id != nil || updates || replaces { throw ValidationError("--id, --update and --replace need --collection") }
+    }
+
     func run() async throws {
         let input = try InputFile(file)
         try await NodeClient.with(node) { client in
+            if let collection { return try await importRecords(into: collection, from: input, client) }
             var importer = Importer(client)
             do {
-                var todos = try TodoFile(encoding: encoding ?? .utf8, dateOrder: dateOrder) {
+                var todos = try TodoFile(encoding: text.encoding ?? .utf8, dateOrder: dateOrder) {
                     try input.nextPiece().map { Array($0.readableBytesView) }
                 }
                 defer { todos.notes.forEach(TerminalProgress.warn) }
@@ -52,14 +67,19 @@ struct ImportCommand: AsyncParsableCommand {
         }
     }
 
-    private static func encoding(named name: String) throws -> TextEncoding {
-        switch FieldNames.key(name) {
-        case "utf8": return .utf8
-        case "windows1252", "cp1252", "latin1", "iso88591": return .windows1252
-        default:
-            throw ValidationError(
-                "expected utf-8 or windows-1252. UTF-16 needs no option; convert others with 'iconv -f NAME -t utf-8'")
-        }
+    private func importRecords(into collection: String, from input: InputFile, _ client: NodeClient) async throws {
+        let fields = try await client.fields(of: collection)
+        var importer = CollectionImporter(client, collection: collection, updates: updates || replaces)
+        do {
+            var records = CollectionFile(try text.reader(of: input, list: collection), fields: fields, idColumn: id, dateOrder: dateOrder)
+            (records.needsIDs, records.clearsMissingFields) = (id != nil || updates || replaces, replaces)
+            defer { records.notes.forEach(TerminalProgress.warn) }
+            try await importer.run(&records)
+            // A failed command leaves such a file.
+            if replaces, records.ids.isEmpty { throw RecordFault("the input has no records, and --replace would delete all") }
+            if replaces { try await importer.deleteAll(but: records.ids) }
+        } catch { throw CommandFailure("\(error)\nThe import is incomplete. \(importer.summary).") }
+        try result.show(importer.summary, importer.json)
     }
 
     private static func dateOrder(named name: String) throws -> FieldTime.DateOrder {

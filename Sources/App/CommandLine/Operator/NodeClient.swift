@@ -14,6 +14,8 @@ struct NodeClient {
     struct Refusal: Error, CustomStringConvertible {
         let status: UInt
         let description: String
+        /// The first fault of the request, if the problem names one.
+        var fault: JSONObject?
     }
 
     private static let maxAnswerBytes = 64 << 20
@@ -95,9 +97,10 @@ struct NodeClient {
         } catch { throw CommandFailure("no answer from \(url): \(Self.reason(error))") }
         let status = response.status.code
         guard status == operation.answer.status.code else {
-            let detail = await Self.problem(in: response) ?? response.status.reasonPhrase
+            let problem = await Self.problem(in: response)
+            let detail = problem?.text ?? response.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" : ""
-            throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
+            throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault)
         }
         let type = operation.answer.mediaType ?? "application/json"
         guard status == 204 || response.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
@@ -107,16 +110,17 @@ struct NodeClient {
     }
 
     private static func value(in response: HTTPClientResponse) async -> JSONValue? {
-        try? JSONValue(parsing: await response.body.collect(upTo: maxAnswerBytes).readableBytesView)
+        try? JSONValue(parsing: await response.body.collect(upTo: maxAnswerBytes).readableBytesView, maximumValueCount: .max)
     }
 
     /// The detail of a problem, and its first fault.
-    private static func problem(in response: HTTPClientResponse) async -> String? {
+    private static func problem(in response: HTTPClientResponse) async -> (text: String, fault: JSONObject?)? {
         guard case .object(let problem) = await value(in: response), let detail = problem.string("detail") else {
             return nil
         }
         let fault = problem.objects("errors").first
-        return [detail, fault?.string("location"), fault?.string("message")].compactMap { $0 }.joined(separator: ": ")
+        let parts = [detail, fault?.string("location"), fault?.string("message")]
+        return (parts.compactMap { $0 }.joined(separator: ": "), fault)
     }
 
     private static func tls(_ options: NodeOptions) throws -> TLSConfiguration {

@@ -1,0 +1,76 @@
+internal import Hummingbird
+internal import NIOCore
+internal import Operations
+internal import Replication
+internal import Store
+
+/// The JSON array of a list of records. Without a limit it is read in pages while it is sent, so the node holds one page.
+///
+/// `@unchecked Sendable`: only the task that answers the request uses the list.
+final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sendable {
+    /// SQLite may work this long for one page, or for one count.
+    static let timeLimit = Duration.seconds(2)
+    /// A page with a limit ends early at the first size, and a part of a whole list at the second.
+    private static let maximumBytes = (page: 8 << 20, part: 256 << 10)
+
+    private let store: Store
+    private let isPaged: Bool
+    private let share: SharedRoom.Share
+    private let isWanted: @Sendable () -> Bool
+    private var query: RecordQuery
+    private var (isAtStart, isAtEnd) = (true, false)
+    private var first: ByteBuffer?
+    private var heldBytes = 0
+
+    init(_ list: RecordList, _ store: Store, _ unsent: SharedRoom, for client: Client) {
+        (self.store, isPaged, query, isWanted) = (store, list.isPaged, list.query, client.isThere)
+        share = unsent.share(of: client.address().flatMap { ClientNetwork($0) })
+        query.maxBytes = isPaged ? Self.maximumBytes.page : Self.maximumBytes.part
+    }
+
+    deinit { share.give(heldBytes) }
+
+    /// Reads the first page, so a failure can still be the answer. Returns the body, and the cursor of the next page.
+    func begin() async throws -> (body: ResponseBody, next: [FieldValue.Content]?) {
+        guard !share.isUsedUp else { throw Problem.unavailable }
+        let text = try await read()
+        guard !isAtEnd else { return (ResponseBody(byteBuffer: text), query.cursor) }
+        first = text
+        return (ResponseBody(asyncSequence: self), nil)
+    }
+
+    func makeAsyncIterator() -> RecordListText { self }
+
+    func next() async throws -> ByteBuffer? {
+        if let text = first.take() { return text }
+        return isAtEnd ? nil : try await read()
+    }
+
+    private func read() async throws -> ByteBuffer {
+        guard isWanted() else { throw CancellationError() }
+        let page: RecordQuery.Page
+        do { page = try await store.page(query, timeLimit: Self.timeLimit) } catch {
+            throw error == .cancelled ? Problem.slowQuery(query) : error
+        }
+        (query.cursor, isAtEnd) = (page.next, isPaged || page.next == nil)
+        // No name of a column needs an escape.
+        let names = query.columns.enumerated().map { "\($0 == 0 ? "{" : ",")\"\($1.name)\":" }
+        var text = ByteBuffer()
+        text.reserveCapacity(3 + page.rows.count * names.count * 32)
+        if isAtStart { text.writeStaticString("[") }
+        for (index, row) in page.rows.enumerated() {
+            if index > 0 || !isAtStart { text.writeStaticString(",") }
+            for (name, value) in zip(names, row) {
+                text.writeString(name)
+                text.writeJSON(value.json)
+            }
+            text.writeStaticString("}")
+        }
+        if isAtEnd { text.writeStaticString("]\n") }
+        // The server counts a whole answer itself.
+        let bytes = isAtStart && isAtEnd ? 0 : text.readableBytes
+        share.add(bytes - heldBytes)
+        (heldBytes, isAtStart) = (bytes, false)
+        return text
+    }
+}

@@ -1,0 +1,130 @@
+internal import HTTPTypes
+internal import Operations
+internal import Replication
+internal import Store
+
+extension Schema {
+    static func array(of element: Self, upTo count: Int) -> Self {
+        array(of: element).checked(documentedAs: [("maxItems", .integer(count))]) { value in
+            if case .array(let all) = value, all.count > count { "expected at most \(count) items" } else { nil }
+        }
+    }
+
+    /// Clients and proxies remove `.` and `..` from a path (RFC 3986 §5.2.4), so no client could ask for such a record.
+    static let recordID = string(
+        length: 1...RowKey.maxIDLength,
+        pattern: Pattern(expression: #"^(?!\.{1,2}$)"#, expectation: "anything but . and .., which no path can hold") {
+            $0 != "." && $0 != ".."
+        }
+    ).noted("The same on every node.").example("tea")
+
+    static let newRecordID = any.noted("A text, or an integer that counts as its digits. By default a UUIDv7.").example("tea")
+        .checked(
+            documentedAs: [("type", ["string", "integer", "null"]), ("minLength", 1), ("maxLength", .integer(RowKey.maxIDLength))]
+        ) { value in
+            guard let id = value.recordID else { return "expected string or integer" }
+            var faults = RequestFaults()
+            recordID.check(.string(id), at: "", &faults)
+            return faults.list.first?.message
+        }
+}
+
+extension Problem {
+    static let noSuchCollection = Problem(status: .notFound, detail: "this node declares no such collection")
+    static let noSuchRecord = Problem(status: .notFound, detail: "record not found")
+    static let duplicateRecord = Problem(status: .conflict, detail: "a record with this id already exists")
+
+    /// The cluster's first record has to wait for these replicas.
+    static func tooOldForRecords(_ names: [String]) -> Self {
+        let detail = "records need every replica; upgrade, start or evict \(names.prefix(10).joined(separator: ", "))"
+        return Self(status: .serviceUnavailable, detail: detail, headers: [.retryAfter: "1"])
+    }
+
+    static func slowQuery(_ query: RecordQuery) -> Self {
+        let names = query.helpfulIndex.map(\.name).joined(separator: ", ")
+        let advice = names.isEmpty ? "narrow it by a condition that an index can serve" : "declare indexes: [[\(names)]]"
+        return Self(status: .serviceUnavailable, detail: "the query took too long; \(advice)")
+    }
+}
+
+extension Operation {
+    static let collectionsTag = "collections"
+    /// The body of a write, or of a batch. It has room for a hundred values of the largest size.
+    static let maximumRecordBytes = 8 << 20
+
+    static let listCollections = Operation(
+        id: "list-collections", method: .get, path: "/api", tag: collectionsTag, summary: "List the declared collections",
+        answer: Answer(
+            status: .ok, note: "The collections of this node's configuration.",
+            schema: .array(
+                of: .object(
+                    named: "Collection",
+                    [
+                        .required("name", .string()), .required("count", .integer(0...Int64.max)),
+                        .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
+                    ])))
+    ).onRecords()
+
+    static let batch = Operation(
+        id: "write-batch", method: .post, path: "/api/_batch", tag: collectionsTag, summary: "Write many records at once",
+        note:
+            "One transaction on this node. The first request that fails gives the batch its status, `index` names it, and "
+            + "nothing is written. Other nodes may see a part for a moment.",
+        body: RecordBatch.schema,
+        answer: Answer(
+            status: .ok, note: "An answer for each request.",
+            schema: .object(
+                named: "BatchAnswer",
+                [
+                    .required(
+                        "responses",
+                        .array(of: .object(named: "BatchResponse", [.required("status", .integer(200...299)), .required("body", .any)])))
+                ])),
+        errors: [.noSuchRecord, .duplicateRecord, .preconditionFailed]
+    ).onRecords()
+
+    /// Such an operation takes large bodies, and no parameter that it does not know.
+    func onRecords(query: QueryRule = .closed) -> Self {
+        var operation = self
+        (operation.queryRule, operation.maximumBodyBytes) = (query, Self.maximumRecordBytes)
+        return operation
+    }
+}
+
+extension RecordResource {
+    /// The operations of the collection.
+    var operations: (list: Operation, get: Operation, writes: [Operation]) {
+        let name = declaration.name
+        let fields = declaration.fields.map { Schema.Property.optional($0.name, $0.type.schema.orNull) }
+        let record = Schema.object(named: name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
+        let tag = Operation.Header(name: .eTag, note: "The strong tag of this version, on every node that has it.")
+        let location = Operation.Header(name: .location, note: "The path of the new record.")
+        let shown = Operation.Answer(status: .ok, note: "The record as it is now.", schema: record, headers: [tag])
+        let created = Operation.Answer(status: .created, note: "The new record.", schema: record, headers: [location, tag])
+        func one(_ verb: String, _ method: HTTPRequest.Method, _ summary: String, _ body: Schema?, _ answer: Operation.Answer)
+            -> Operation
+        {
+            Operation(
+                id: "\(verb)-\(name)-record", method: method, path: "/api/\(name)/{id}", tag: "/api/\(name)", summary: summary,
+                parameters: [.init("id", in: .path, .recordID, "The record's id, percent-encoded."), .ifMatch, .ifNoneMatch],
+                body: body, answer: answer, errors: method == .put ? [] : [.noSuchRecord]
+            ).onRecords()
+        }
+        var put = one("put", .put, "Create a record, or replace its declared fields", replace, shown)
+        put.otherAnswer = created
+        let post = Operation(
+            id: "create-\(name)-record", method: .post, path: "/api/\(name)", tag: "/api/\(name)", summary: "Create a record",
+            body: create, answer: created, errors: [.duplicateRecord]
+        ).onRecords()
+        let list = Operation(
+            id: "list-\(name)-records", method: .get, path: "/api/\(name)", tag: "/api/\(name)", summary: "List records",
+            note: RecordList.note, parameters: RecordList.parameters + [.ifMatch, .ifNoneMatch],
+            answer: Operation.Answer(status: .ok, note: "The records.", schema: .array(of: record), headers: [.listTag, .nextPage])
+        ).onRecords(query: .free)
+        let writes = [
+            post, put, one("patch", .patch, "Write the named fields; null clears one", patch, shown),
+            one("delete", .delete, "Delete a record", nil, .init(status: .noContent, note: "The record was deleted.")),
+        ]
+        return (list, one("get", .get, "Get a record", nil, shown), writes)
+    }
+}

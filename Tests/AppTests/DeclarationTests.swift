@@ -1,0 +1,61 @@
+import Operations
+import Replication
+import Store
+import Testing
+
+@testable import AutoClusterSync
+
+@Suite("Declarations of collections")
+struct DeclarationTests {
+    private func text(_ field: String) -> String { "collections:\n  things:\n    fields:\n      \(field)\n" }
+
+    @Test("every rule is read")
+    func rules() throws {
+        let fields = """
+            order: {type: string, required: true, min_length: 1, max_length: 3, enum: [007, no], default: 007}
+                  size: {type: integer, minimum: -1, maximum: 9223372036854775807, stored_as: old}
+                  more: {type: json, default: {a: [1, "1", null]}}
+                indexes: [[order, created_at], size]
+            """
+        let declaration = try #require(readSettings(text(fields)).settings.collections.first)
+        let expected = """
+            {"fields": {"order": {"type": "string", "required": true, "default": "007", "min_length": 1, "max_length": 3,
+              "enum": ["007", "no"]},
+             "size": {"type": "integer", "required": false, "minimum": -1, "maximum": 9223372036854775807, "stored_as": "old"},
+             "more": {"type": "json", "required": false, "default": {"a": [1, "1", null]}}},
+             "indexes": [["order", "created_at"], ["size"]]}
+            """
+        #expect(try JSONValue.object(JSONObject(declaration.json)) == JSONValue(parsing: expected.utf8))
+    }
+
+    @Test(
+        "a fault names its key, its line and its cause",
+        arguments: [
+            ("a: text", "fields.a (line 4): expected a type, one of"),
+            ("a:", "fields.a (line 4): expected a type"),
+            ("a: counter", "use SUM"),
+            ("a: {type: string, unique: true}", "fields.a.unique (line 4): not possible without a leader"),
+            ("a: {type: string, maximum: 3}", "fields.a.maximum (line 4): does not apply to the type string"),
+            ("a: {type: integer, minimum: 2, maximum: 1}", "expected minimum <= maximum"),
+            ("a: {type: string, min_length: 2, max_length: 1}", "expected min_length <= max_length"),
+            ("a: {type: integer, minimum: 1, default: 0}", "fields.a.default (line 4): expected number >= 1"),
+            ("a: {type: timestamp, default: now}", "fields.a.default (line 4): expected a time"),
+            ("\"a b\": string", "expected a name"),
+            ("ID: string", "every record has this member"),
+            ("a: string\n      A: string", "fields.A (line 5): expected a name that differs from a"),
+            ("a: string\n      b: {type: string, stored_as: a}", "is stored under the same name as a"),
+            ("a: string\n    indexes: [[b]]", "indexes[0][0] (line 5): expected a declared field"),
+            ("a: string\n  todos: {}", "collections.todos (line 5): the node needs this name"),
+            ("a: string\n  things: {}", "collections.things (line 5): expected once"),
+        ])
+    func fault(field: String, message: String) {
+        let faults = settingsFaults(text(field)).map(\.description)
+        #expect(faults.count == 1 && faults.allSatisfy { $0.contains(message) }, "\(faults)")
+    }
+
+    @Test("a merge patch follows RFC 7396")
+    func mergePatch() {
+        let value: JSONValue = ["a": ["b": 1, "c": 2], "d": [1]]
+        #expect(value.patched(by: ["a": ["b": .null], "d": ["e": ["f": .null]], "g": 3]) == ["a": ["c": 2], "d": ["e": [:]], "g": 3])
+    }
+}

@@ -1,0 +1,101 @@
+import Foundation
+import TestSupport
+import Testing
+
+@Suite("Collections on real nodes", .serialized, .timeLimit(.minutes(2)))
+struct CollectionTests {
+    private static let fields = """
+        name: {type: string, required: true}, price: {type: integer, minimum: 0},
+                      status: {type: string, enum: [draft, live], default: draft}, details: json
+        """
+
+    private func cluster(_ count: Int, _ transport: String) throws -> TestCluster {
+        let cluster = try TestCluster(count, transport: transport)
+        for index in 0..<count {
+            try cluster.configure(
+                index, replacing: "cluster:", with: "collections: {products: {fields: {\(Self.fields)}}}\ncluster:")
+        }
+        return cluster
+    }
+
+    @Test("nodes with different declarations have the same records, and lose no field", arguments: Transports.all)
+    func declarations(transport: String) async throws {
+        let cluster = try cluster(3, transport)
+        try cluster.configure(1, replacing: "details: json", with: "weight: number")
+        try cluster.configure(2, replacing: "products:", with: "others:")
+        try await cluster.startAll()
+        let (first, second) = (cluster[0].client, cluster[1].client)
+        let created = try await first.send("POST", "/api/products", #"{"id": "tea", "name": "Tea", "details": [1]}"#)
+        #expect(created.status == 201 && created["location"] == "/api/products/tea")
+        try await cluster.converged(count: 0, within: .seconds(10))
+        let tag = try #require(created["etag"])
+        let put = try await second.send("PUT", "/api/products/tea", #"{"name": "Green", "weight": 0.5}"#, fields: ["If-Match: \(tag)"])
+        #expect(put.status == 200)
+        try cluster.database(1).run("UPDATE products SET price = 9007199254740993")
+        try await cluster.eventually("the edit has come", within: .seconds(10)) {
+            try cluster.database(0).rows("SELECT name, price, details FROM products") == ["Green|9007199254740993|[1]"]
+        }
+        #expect(try await cluster[2].client.get("/api/products").status == 404)
+
+        try await cluster.converged(count: 0, within: .seconds(10))
+        try cluster.stop(2)
+        try cluster.configure(2, replacing: "others:", with: "products:")
+        try cluster.start(2)
+        try await cluster.ready(2)
+        #expect(try await cluster[2].client.get("/api/products/tea").text == first.get("/api/products/tea").text)
+    }
+
+    @Test("requests get the answers of the manual")
+    func requests() async throws {
+        let cluster = try cluster(1, "udp")
+        try await cluster.startAll()
+        let client = cluster[0].client
+        func batch(_ requests: String...) async throws -> HTTPAnswer {
+            try await client.send("POST", "/api/_batch", #"{"requests": [\#(requests.joined(separator: ","))]}"#)
+        }
+        func post(_ id: Int) -> String { #"{"method": "POST", "url": "/api/products", "body": {"id": \#(id), "name": "n \#(id % 3)"}}"# }
+        let failed = try await batch(post(1), post(1), #"{"method": "POST", "url": "/api/products", "body": {}}"#)
+        #expect(failed.status == 409 && failed.json?["index"]?.integer == 1)
+        #expect(try await client.get("/api/products").text == "[]\n")
+        for range in [0..<1_000, 1_000..<1_200] { #expect(try await batch(range.map(post).joined(separator: ",")).status == 200) }
+        #expect(try await batch((0...1_000).map(post).joined(separator: ",")).locations == ["body.requests"])
+
+        var (path, ids) = (Optional("/api/products?name=n+1&sort=-status,name&fields=name&limit=150&count=true"), [String]())
+        while let page = path, ids.count < 1_000 {
+            let answer = try await client.get(page)
+            #expect(answer["x-total-count"] == "400")
+            ids += answer.json?.elements?.compactMap { $0["id"]?.text } ?? []
+            path = answer["link"].map { String($0.dropFirst().prefix { $0 != ">" }) }
+        }
+        #expect(ids == (0..<1_200).filter { $0 % 3 == 1 }.map(String.init).sorted())
+        #expect(try await client.get("/api/products").json?.elements?.count == 1_200)
+
+        let faults = try await client.send("PATCH", "/api/products/1?x=1", #"{"name": null, "price": -1, "other": 1}"#)
+        #expect(faults.locations == ["body.name", "body.other", "body.price", "query.x"])
+        #expect(try await client.get("/api/products?no=1&price:gt=x&sort=no").locations == ["query.no", "query.price:gt", "query.sort"])
+        let large = String(repeating: "x", count: 64 << 10)
+        #expect(try await client.send("PUT", "/api/products/large", #"{"name": "\#(large)"}"#).status == 201)
+        #expect(try await client.send("PUT", "/api/products/large", #"{"name": "\#(large)x"}"#).locations == ["body.name"])
+    }
+
+    @Test("a node that was killed ends with the last imported file", arguments: Transports.all)
+    func imports(transport: String) async throws {
+        let cluster = try cluster(2, transport)
+        try await cluster.startAll()
+        func run(_ rows: String, _ option: String, on index: Int, status: Int32 = 0) throws -> String {
+            try ("id,name,price\n" + rows).write(to: cluster.directory.appendingPathComponent("p.csv"), atomically: true, encoding: .utf8)
+            return try cluster.directory.command("import p.csv --collection products \(option) \(cluster[index].client.urlOption)", status: status)
+        }
+        #expect(try run("a,A,1\nb,B,2\nc,C,3\nd,D,-4\n", "", on: 0, status: 1).contains("line 5, price: expected number >= 0"))
+        try await cluster.converged(count: 0, within: .seconds(10))
+        cluster.crash(0)
+        #expect(try run("", "--replace", on: 1, status: 1).contains("would delete all"))
+        #expect(try run("a,A,1\nb,B,\ne,E,5\n", "--replace", on: 1) == "Created 1 record, updated 1, deleted 1, skipped 1 that were equal\n")
+        try cluster.start(0)
+        try await cluster.ready(0)
+        try await cluster.converged(count: 0, within: .seconds(10))
+        #expect(try cluster.database(0).rows("SELECT id, price, status FROM products") == ["a|1|draft", "b|NULL|draft", "e|5|draft"])
+        let exports = try (0...1).map { try cluster.directory.command("export --collection products \(cluster[$0].client.urlOption)") }
+        #expect(exports[0] == exports[1] && exports[0].split(separator: "\n").count == 3)
+    }
+}
