@@ -43,7 +43,9 @@ let compact: LinkerSetting = .unsafeFlags(
 
 let livePage: [Resource] = [
     "live.html", "live.css", "live-view.js", "live-node.js", "live-cluster.js", "live-rates.js", "live-range.js",
-    "live-writes.js", "live-editor.js", "live-list.js", "live-page.js",
+    "live-writes.js", "live-editor.js", "live-list.js", "live-record-pages.js", "live-record-form.js",
+    "live-records.js",
+    "live-page.js",
 ].map { .embedInCode("Page/\($0)") }
 
 let package = Package(

@@ -16,9 +16,11 @@ struct LivePage: Sendable {
     private let page = HTMLPage(
         title: "auto-cluster-sync", body: PackageResources.live_html, style: PackageResources.live_css,
         modules: [
-            PackageResources.live_view_js, PackageResources.live_node_js, PackageResources.live_cluster_js,
+            PackageResources.live_view_js, PackageResources.live_record_pages_js, PackageResources.live_node_js,
+            PackageResources.live_cluster_js,
             PackageResources.live_rates_js, PackageResources.live_range_js, PackageResources.live_writes_js,
-            PackageResources.live_editor_js, PackageResources.live_list_js, PackageResources.live_page_js,
+            PackageResources.live_editor_js, PackageResources.live_list_js, PackageResources.live_record_form_js,
+            PackageResources.live_records_js, PackageResources.live_page_js,
         ])
 
     /// - Parameter state: JSON for the first paint: `{"info":…,"rates":…,"todos":…}`, or `null` if the node wants a

@@ -1,5 +1,7 @@
 // Talks to the node of the page: requests, the polls of its health, and the stream of its events.
 
+import { parseExactly } from "./live-record-pages.js";
+
 /** The page is the root of the API, with a trailing slash or without. */
 export const apiRoot = location.origin + location.pathname.replace(/\/+$/, "");
 
@@ -25,6 +27,7 @@ class NodeFault extends Error {
         const reason = problem?.errors?.[0]?.message ?? problem?.detail ?? `status ${status}`;
         super(status ? `The node says: ${reason}.` : "The node did not answer.");
         this.status = status;
+        this.errors = problem?.errors;
     }
 }
 
@@ -175,7 +178,7 @@ export class NodeLink extends EventTarget {
                 // A page sends its waiting deletes while it closes.
                 keepalive: method === "DELETE",
             });
-            if (response.status !== 204) value = await response.json();
+            if (response.status !== 204) value = (path.startsWith("/api/") ? parseExactly : JSON.parse)(await response.text());
         } catch {
             throw new NodeFault();
         }

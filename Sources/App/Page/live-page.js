@@ -7,6 +7,7 @@ import { TodoList } from "./live-list.js";
 import { apiRoot, NodeLink } from "./live-node.js";
 import { TodoSource } from "./live-range.js";
 import { showRates } from "./live-rates.js";
+import { RecordTabs } from "./live-records.js";
 import { momentText, notice, patch, pill, showLength, speak } from "./live-view.js";
 import { TodoWrites } from "./live-writes.js";
 
@@ -90,6 +91,7 @@ function startPage(state) {
     byID("docs").hidden = !state;
     showHealth(node);
     connectTodos(node, state);
+    new RecordTabs(node);
     node.run();
 }
 
