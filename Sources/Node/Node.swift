@@ -63,7 +63,9 @@ package final class Node: Sendable {
 
     /// Asks each second until there is a record, since another program may write the first one.
     private func awaitFirstRecord(in store: Store) async {
-        while !settings.database.collections.isEmpty, !store.hasRecords, (try? await Task.sleep(for: .seconds(1))) != nil {
+        while !settings.database.collections.isEmpty, !store.hasRecords,
+            (try? await Task.sleep(for: .seconds(1))) != nil
+        {
             _ = await replicasWithoutRecords()
         }
     }

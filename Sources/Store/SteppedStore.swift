@@ -85,7 +85,9 @@ package final class SteppedStore {
         externID: String, text: String, arrival: Int64? = nil,
         then reply: @escaping (Result<CreateOutcome, StoreError>, [Attempt]) -> Void
     ) {
-        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { () throws(StoreError) in try .create(externID: externID, text: text) }
+        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { () throws(StoreError) in
+            try .create(externID: externID, text: text)
+        }
     }
 
     /// See `Store.update`. `reply` also gets the attempts, as for `create`.

@@ -33,7 +33,9 @@ extension Store {
     }
 
     /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.admitsRecords`.
-    package func write(_ writes: [RecordWrite], mode: RecordWrite.Mode = .atomic) async throws(StoreError) -> [RecordOutcome] {
+    package func write(_ writes: [RecordWrite], mode: RecordWrite.Mode = .atomic) async throws(StoreError)
+        -> [RecordOutcome]
+    {
         try await write(.records(writes, mode: mode))
     }
 

@@ -71,7 +71,8 @@ package enum StoreError: Error, Hashable, Sendable {
     /// Damage may concern a single request.
     var concernsAllRequests: Bool {
         switch self {
-        case .tooLarge, .refused, .unlike, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt, .recordsNotAdmitted:
+        case .tooLarge, .refused, .unlike, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt,
+            .recordsNotAdmitted:
             false
         case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .busy, .diskFull, .ioError, .overloaded,
             .closed, .cancelled, .diskHangs, .nameTaken:

@@ -14,8 +14,10 @@ struct CollectionFileTests {
     /// The records of a file, by the declaration that it gets.
     private func records(_ text: String, declaredBy sample: String? = nil, id: String? = nil) throws -> [JSONValue] {
         var sample = try reader(sample ?? text)
-        let declaration = try #require(readSettings(ProposedDeclaration(&sample).yaml(collection: "things")).settings.collections.first)
-        var file = CollectionFile(try reader(text), fields: declaration.fields.map { ($0.name, $0.type) }, idColumn: id, dateOrder: nil)
+        let declaration = try #require(
+            readSettings(ProposedDeclaration(&sample).yaml(collection: "things")).settings.collections.first)
+        var file = CollectionFile(
+            try reader(text), fields: declaration.fields.map { ($0.name, $0.type) }, idColumn: id, dateOrder: nil)
         var all: [JSONValue] = []
         while let record = try file.next() { all.append(record.json) }
         return all
@@ -49,7 +51,10 @@ struct CollectionFileTests {
     @Test("JSON keeps its types, and the column of the ids stays a field")
     func json() throws {
         let text = #"[{"key": 1, "code": "5", "mixed": 1}, {"key": 2, "mixed": "1"}]"#
-        #expect(try records(text, id: "key") == [["key": 1, "code": "5", "mixed": 1, "id": "1"], ["key": 2, "mixed": "1", "id": "2"]])
+        #expect(
+            try records(text, id: "key") == [
+                ["key": 1, "code": "5", "mixed": 1, "id": "1"], ["key": 2, "mixed": "1", "id": "2"],
+            ])
     }
 
     @Test(

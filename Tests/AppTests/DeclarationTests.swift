@@ -56,6 +56,9 @@ struct DeclarationTests {
     @Test("a merge patch follows RFC 7396")
     func mergePatch() {
         let value: JSONValue = ["a": ["b": 1, "c": 2], "d": [1]]
-        #expect(value.patched(by: ["a": ["b": .null], "d": ["e": ["f": .null]], "g": 3]) == ["a": ["c": 2], "d": ["e": [:]], "g": 3])
+        #expect(
+            value.patched(by: ["a": ["b": .null], "d": ["e": ["f": .null]], "g": 3]) == [
+                "a": ["c": 2], "d": ["e": [:]], "g": 3,
+            ])
     }
 }

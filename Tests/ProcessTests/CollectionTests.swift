@@ -29,7 +29,8 @@ struct CollectionTests {
         #expect(created.status == 201 && created["location"] == "/api/products/tea")
         try await cluster.converged(count: 0, within: .seconds(10))
         let tag = try #require(created["etag"])
-        let put = try await second.send("PUT", "/api/products/tea", #"{"name": "Green", "weight": 0.5}"#, fields: ["If-Match: \(tag)"])
+        let put = try await second.send(
+            "PUT", "/api/products/tea", #"{"name": "Green", "weight": 0.5}"#, fields: ["If-Match: \(tag)"])
         #expect(put.status == 200)
         try cluster.database(1).run("UPDATE products SET price = 9007199254740993")
         try await cluster.eventually("the edit has come", within: .seconds(10)) {
@@ -53,14 +54,20 @@ struct CollectionTests {
         func batch(_ requests: String...) async throws -> HTTPAnswer {
             try await client.send("POST", "/api/_batch", #"{"requests": [\#(requests.joined(separator: ","))]}"#)
         }
-        func post(_ id: Int) -> String { #"{"method": "POST", "url": "/api/products", "body": {"id": \#(id), "name": "n \#(id % 3)"}}"# }
+        func post(_ id: Int) -> String {
+            #"{"method": "POST", "url": "/api/products", "body": {"id": \#(id), "name": "n \#(id % 3)"}}"#
+        }
         let failed = try await batch(post(1), post(1), #"{"method": "POST", "url": "/api/products", "body": {}}"#)
         #expect(failed.status == 409 && failed.json?["index"]?.integer == 1)
         #expect(try await client.get("/api/products").text == "[]\n")
-        for range in [0..<1_000, 1_000..<1_200] { #expect(try await batch(range.map(post).joined(separator: ",")).status == 200) }
+        for range in [0..<1_000, 1_000..<1_200] {
+            #expect(try await batch(range.map(post).joined(separator: ",")).status == 200)
+        }
         #expect(try await batch((0...1_000).map(post).joined(separator: ",")).locations == ["body.requests"])
 
-        var (path, ids) = (Optional("/api/products?name=n+1&sort=-status,name&fields=name&limit=150&count=true"), [String]())
+        var (path, ids) = (
+            Optional("/api/products?name=n+1&sort=-status,name&fields=name&limit=150&count=true"), [String]()
+        )
         while let page = path, ids.count < 1_000 {
             let answer = try await client.get(page)
             #expect(answer["x-total-count"] == "400")
@@ -72,10 +79,14 @@ struct CollectionTests {
 
         let faults = try await client.send("PATCH", "/api/products/1?x=1", #"{"name": null, "price": -1, "other": 1}"#)
         #expect(faults.locations == ["body.name", "body.other", "body.price", "query.x"])
-        #expect(try await client.get("/api/products?no=1&price:gt=x&sort=no").locations == ["query.no", "query.price:gt", "query.sort"])
+        #expect(
+            try await client.get("/api/products?no=1&price:gt=x&sort=no").locations == [
+                "query.no", "query.price:gt", "query.sort",
+            ])
         let large = String(repeating: "x", count: 64 << 10)
         #expect(try await client.send("PUT", "/api/products/large", #"{"name": "\#(large)"}"#).status == 201)
-        #expect(try await client.send("PUT", "/api/products/large", #"{"name": "\#(large)x"}"#).locations == ["body.name"])
+        #expect(
+            try await client.send("PUT", "/api/products/large", #"{"name": "\#(large)x"}"#).locations == ["body.name"])
     }
 
     @Test("a node that was killed ends with the last imported file", arguments: Transports.all)
@@ -83,19 +94,30 @@ struct CollectionTests {
         let cluster = try cluster(2, transport)
         try await cluster.startAll()
         func run(_ rows: String, _ option: String, on index: Int, status: Int32 = 0) throws -> String {
-            try ("id,name,price\n" + rows).write(to: cluster.directory.appendingPathComponent("p.csv"), atomically: true, encoding: .utf8)
-            return try cluster.directory.command("import p.csv --collection products \(option) \(cluster[index].client.urlOption)", status: status)
+            try ("id,name,price\n" + rows).write(
+                to: cluster.directory.appendingPathComponent("p.csv"), atomically: true, encoding: .utf8)
+            return try cluster.directory.command(
+                "import p.csv --collection products \(option) \(cluster[index].client.urlOption)", status: status)
         }
-        #expect(try run("a,A,1\nb,B,2\nc,C,3\nd,D,-4\n", "", on: 0, status: 1).contains("line 5, price: expected number >= 0"))
+        #expect(
+            try run("a,A,1\nb,B,2\nc,C,3\nd,D,-4\n", "", on: 0, status: 1).contains(
+                "line 5, price: expected number >= 0"))
         try await cluster.converged(count: 0, within: .seconds(10))
         cluster.crash(0)
         #expect(try run("", "--replace", on: 1, status: 1).contains("would delete all"))
-        #expect(try run("a,A,1\nb,B,\ne,E,5\n", "--replace", on: 1) == "Created 1 record, updated 1, deleted 1, skipped 1 that were equal\n")
+        #expect(
+            try run("a,A,1\nb,B,\ne,E,5\n", "--replace", on: 1)
+                == "Created 1 record, updated 1, deleted 1, skipped 1 that were equal\n")
         try cluster.start(0)
         try await cluster.ready(0)
         try await cluster.converged(count: 0, within: .seconds(10))
-        #expect(try cluster.database(0).rows("SELECT id, price, status FROM products") == ["a|1|draft", "b|NULL|draft", "e|5|draft"])
-        let exports = try (0...1).map { try cluster.directory.command("export --collection products \(cluster[$0].client.urlOption)") }
+        #expect(
+            try cluster.database(0).rows("SELECT id, price, status FROM products") == [
+                "a|1|draft", "b|NULL|draft", "e|5|draft",
+            ])
+        let exports = try (0...1).map {
+            try cluster.directory.command("export --collection products \(cluster[$0].client.urlOption)")
+        }
         #expect(exports[0] == exports[1] && exports[0].split(separator: "\n").count == 3)
     }
 }

@@ -37,7 +37,9 @@ struct RecordTests {
 
     @Test("no field returns after a delete and a create that lacks it")
     func createBeginsAnew() {
-        let (first, again) = (record(.created(atMilliseconds: 1), 1, ["f": "old"]), record(.created(atMilliseconds: 3), 3))
+        let (first, again) = (
+            record(.created(atMilliseconds: 1), 1, ["f": "old"]), record(.created(atMilliseconds: 3), 3)
+        )
         #expect(first.merged(with: record(.deleted, 2).merged(with: again)) == again)
     }
 
@@ -59,8 +61,12 @@ struct RecordTests {
     @Test("each value is read as it was written")
     func values() {
         let integers: [Int64] = [0, 1, -1, 127, 128, -128, -129, 1 << 53 + 1, .max, .min]
-        let others: [FieldValue.Content] = [.null, .boolean(false), .number(-1e300), .number(.leastNonzeroMagnitude), .string("\0")]
-        for content in integers.map(FieldValue.Content.integer) + others { #expect(FieldValue(content).content == content) }
+        let others: [FieldValue.Content] = [
+            .null, .boolean(false), .number(-1e300), .number(.leastNonzeroMagnitude), .string("\0"),
+        ]
+        for content in integers.map(FieldValue.Content.integer) + others {
+            #expect(FieldValue(content).content == content)
+        }
         #expect(integers.map { FieldValue(.integer($0)).bytes.count } == [0, 1, 1, 1, 2, 1, 2, 7, 8, 8])
         #expect(FieldValue(.number(-0.0)) == FieldValue(.number(0)))
         #expect(FieldValue(.string("7")).content(as: .integer) == .null)
@@ -82,7 +88,8 @@ struct RecordTests {
     @Test("a record that is larger than a message arrives whole by a walk", arguments: [false, true])
     func largeRecord(isEmpty: Bool) throws {
         let text = String(repeating: "x", count: FieldValue.maxBytes)
-        let large = record(.created(atMilliseconds: 1), 1, .init(uniqueKeysWithValues: (0..<20).map { ("f\($0)", text) }))
+        let large = record(
+            .created(atMilliseconds: 1), 1, .init(uniqueKeysWithValues: (0..<20).map { ("f\($0)", text) }))
         var (left, right) = (MemoryReplica(nodeID: NodeID(1)), MemoryReplica(nodeID: NodeID(2)))
         let wall = WallReading(milliseconds: 9)
         _ = right.merge([EncodedRow(large), EncodedRow(row("todo"))], at: wall)
@@ -97,7 +104,8 @@ struct RecordTests {
         var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
         let messages = own.number([EncodedRow(row("a")), EncodedRow(record(.deleted, 1)), EncodedRow(row("b"))])
         #expect(messages.map(\.first) == [1, 3, 1])
-        #expect(messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...2)) != nil } == [true, false, true])
+        #expect(
+            messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...2)) != nil } == [true, false, true])
         #expect(throws: ReplicationMessage.Failure.unknownRecord) {
             try ReplicationMessage.decode([1] + messages[1].dropFirst())
         }

@@ -6,7 +6,8 @@ import Testing
 struct CollectionTableTests {
     private func filled() async throws -> Shop {
         let shop = try Shop()
-        try await shop.write(.create, "a", ["name": .string("A"), "order": .string("no integer"), "hidden": .integer(7)])
+        try await shop.write(
+            .create, "a", ["name": .string("A"), "order": .string("no integer"), "hidden": .integer(7)])
         try await shop.write(.create, "b", ["name": .string("B"), "order": .integer(2)])
         return shop
     }
@@ -17,9 +18,11 @@ struct CollectionTableTests {
         let summary = shop.store.summary
         let renamed = try #require(CollectionLayout.Column("title", .string, storedAs: "name"))
         let others = [CollectionLayout.Column("order", .string), .init("hidden", .integer)].compactMap { $0 }
-        let layout = try #require(CollectionLayout("products", fields: [renamed] + others, indexes: [["title", "hidden"]]))
+        let layout = try #require(
+            CollectionLayout("products", fields: [renamed] + others, indexes: [["title", "hidden"]]))
         try await shop.restart([layout], sql: "CREATE INDEX mine ON products (created_at)")
-        #expect(try shop.rows("SELECT id, title, \"order\", hidden FROM products") == ["a|A|no integer|7", "b|B|NULL|NULL"])
+        #expect(
+            try shop.rows("SELECT id, title, \"order\", hidden FROM products") == ["a|A|no integer|7", "b|B|NULL|NULL"])
         let indexes = "SELECT name FROM sqlite_schema WHERE type = 'index' AND tbl_name = 'products' ORDER BY name"
         #expect(try shop.rows(indexes) == ["acs:products:title,hidden", "mine"])
         try await shop.restart([])
@@ -37,8 +40,15 @@ struct CollectionTableTests {
             INSERT INTO products (id, created_at) VALUES (5, '2020-01-02');
             """
         // The edits are taken over before the table changes.
-        if whileClosed { try await shop.restart([Shop.layout(["order": .integer])], sql: sql) } else { try await shop.edit(sql) }
-        #expect(try await shop.values("a") == ["name": .string("edited"), "order": .string("no integer"), "hidden": .integer(7)])
+        if whileClosed {
+            try await shop.restart([Shop.layout(["order": .integer])], sql: sql)
+        } else {
+            try await shop.edit(sql)
+        }
+        #expect(
+            try await shop.values("a") == [
+                "name": .string("edited"), "order": .string("no integer"), "hidden": .integer(7),
+            ])
         #expect(try await shop.values("moved") == ["name": .string("B"), "order": .integer(2)])
         #expect(try await shop.values("b") == nil)
         #expect(try shop.rows("SELECT created_at FROM products WHERE id = '5'") == ["2020-01-02T00:00:00.000Z"])
@@ -47,14 +57,17 @@ struct CollectionTableTests {
 
     @Test("another program gets an error for a value that no record can hold")
     func refusedValues() async throws {
-        let shop = try Shop(Shop.layout(["s": .string, "i": .integer, "n": .number, "b": .boolean, "t": .timestamp, "j": .json]))
+        let shop = try Shop(
+            Shop.layout(["s": .string, "i": .integer, "n": .number, "b": .boolean, "t": .timestamp, "j": .json]))
         try await shop.edit("INSERT INTO products VALUES ('a', NULL, 7, '1', 2, TRUE, '2020-01-02 03:04', '[1]')")
         let expected: [String: FieldValue.Content?] = [
             "s": .string("7"), "i": .integer(1), "n": .number(2), "b": .boolean(true),
             "t": .timestamp(milliseconds: 1_577_934_240_000), "j": .json("[1]"),
         ]
         #expect(try await shop.values("a") == expected)
-        let wrong = ["id = ''", "s = x'00'", "s = hex(zeroblob(40000))", "i = 1.5", "n = 9e999", "b = 2", "t = 'now'", "j = '['"]
+        let wrong = [
+            "id = ''", "s = x'00'", "s = hex(zeroblob(40000))", "i = 1.5", "n = 9e999", "b = 2", "t = 'now'", "j = '['",
+        ]
         let summary = shop.store.summary
         for assignment in wrong {
             _ = try shop.rows("UPDATE products SET \(assignment)")
@@ -67,7 +80,8 @@ struct CollectionTableTests {
     @Test(
         "a table that was dropped or replaced is made anew, and deletes nothing",
         arguments: [
-            ("DROP TABLE products", 0), ("DROP TRIGGER \"acs:products:after delete\"; DELETE FROM products WHERE id = 'a'", 1),
+            ("DROP TABLE products", 0),
+            ("DROP TRIGGER \"acs:products:after delete\"; DELETE FROM products WHERE id = 'a'", 1),
             ("ALTER TABLE products RENAME TO mine; CREATE TABLE products AS SELECT 1 AS other", 1),
         ])
     func replaced(sql: String, asideCount: Int) async throws {
@@ -75,7 +89,8 @@ struct CollectionTableTests {
         let summary = shop.store.summary
         try await shop.edit(sql)
         #expect(try shop.rows("SELECT id FROM products") == ["a", "b"] && shop.store.summary == summary)
-        #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'products (replaced *)'").count == asideCount)
+        #expect(
+            try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'products (replaced *)'").count == asideCount)
         try await shop.edit("DELETE FROM products WHERE id = 'b'")
         #expect(shop.store.recordCount == 1)
     }

@@ -9,21 +9,28 @@ struct RecordQueryTests {
     func pages() async throws {
         let shop = try Shop(Shop.layout(indexes: [["name", "order"]]))
         var random = RandomRecords(seed: 1)
-        let names: [FieldValue.Content] = [.null, .string(""), .string("a%"), .string("ab"), .string("Ab"), .string("é")]
+        let names: [FieldValue.Content] = [
+            .null, .string(""), .string("a%"), .string("ab"), .string("Ab"), .string("é"),
+        ]
         let orders: [FieldValue.Content] = [.null, .integer(-1), .integer(2), .integer(.max)]
         _ = try await shop.store.write(
-            (0..<80).map { product(.create, "\($0)", ["name": names[random.pick(6)], "order": orders[random.pick(4)]]) })
+            (0..<80).map {
+                product(.create, "\($0)", ["name": names[random.pick(6)], "order": orders[random.pick(4)]])
+            })
         let (name, order) = (shop.layout.fields[0], shop.layout.fields[1])
         let conditions: [(RecordQuery.Condition, String)] = [
             ((name, .startsWith("a")), "substr(name, 1, 1) = 'a'"), ((name, .contains("%")), "name = 'a%'"),
             ((name, .compare(.notEqual, .string("ab"))), "name <> 'ab'"), ((name, .isNull(true)), "name ISNULL"),
-            ((order, .oneOf([.integer(2), .integer(-1)])), "\"order\" < 3"), ((.id, .compare(.less, .string("5"))), "id < '5'"),
+            ((order, .oneOf([.integer(2), .integer(-1)])), "\"order\" < 3"),
+            ((.id, .compare(.less, .string("5"))), "id < '5'"),
         ]
         for _ in 0..<150 {
             var query = RecordQuery(shop.layout)
             let chosen = (0..<random.pick(3)).map { _ in conditions[random.pick(conditions.count)] }
             (query.conditions, query.columns, query.limit) = (chosen.map(\.0), [.id], 1 + random.pick(9))
-            query.order = [name, order, .id].shuffled(using: &random.generator).prefix(random.pick(4)).map { ($0, random.pick(2) == 0) }
+            query.order = [name, order, .id].shuffled(using: &random.generator).prefix(random.pick(4)).map {
+                ($0, random.pick(2) == 0)
+            }
             var ids: [FieldValue.Content] = []
             repeat {
                 let page = try await shop.store.page(query, timeLimit: .seconds(60))

@@ -55,11 +55,15 @@ struct RecordStoreTests {
         #expect(try await !shop.write(.create, "a").isFailure)
     }
 
-    @Test("merges in any order give the tree and the pages of the model, also after a restart", arguments: 1...3 as ClosedRange<UInt64>)
+    @Test(
+        "merges in any order give the tree and the pages of the model, also after a restart",
+        arguments: 1...3 as ClosedRange<UInt64>)
     func merges(seed: UInt64) async throws {
         let shop = try Shop(Shop.layout(["a": .string, "b": .integer]))
         var random = RandomRecords(seed: seed)
-        var rows = (0..<300).map { EncodedRow(random.record("\($0 % 40)", in: $0 % 3 == 0 ? "products_2" : "products")) }
+        var rows = (0..<300).map {
+            EncodedRow(random.record("\($0 % 40)", in: $0 % 3 == 0 ? "products_2" : "products"))
+        }
         rows.append(EncodedRow(.created(key: "todo", text: "t", atMilliseconds: 1, stamp: random.stamp())))
         var model = MemoryReplica(nodeID: NodeID(9), cluster: .tested)
         _ = model.merge(rows, at: WallReading(milliseconds: 9))
@@ -68,7 +72,9 @@ struct RecordStoreTests {
         for _ in 0..<2 {
             #expect(shop.store.summary == model.summary && shop.store.recordCount == living.count)
             var (paged, isLast) = ([EncodedRow](), false)
-            while !isLast, case .page(let page) = try await shop.store.answer(.page(after: paged.last?.key, maxBytes: 700)) {
+            while !isLast,
+                case .page(let page) = try await shop.store.answer(.page(after: paged.last?.key, maxBytes: 700))
+            {
                 (paged, isLast) = (paged + page.rows, page.isLast)
             }
             #expect(paged == model.page(after: nil, maxBytes: .max).rows)
@@ -108,7 +114,9 @@ struct RecordStoreTests {
         #expect(try guest.rows("SELECT name FROM products") == ["A"] && guest.store.rescuedCount == 0)
     }
 
-    @Test("a damaged record loses against a sound copy", arguments: ["CAST(replace(bytes, 'Tea', 'Tee') AS BLOB)", "x'00'"])
+    @Test(
+        "a damaged record loses against a sound copy",
+        arguments: ["CAST(replace(bytes, 'Tea', 'Tee') AS BLOB)", "x'00'"])
     func damage(bytes: String) async throws {
         let shop = try Shop()
         guard case .created(let sound) = try await shop.write(.create, "a", ["name": .string("Tea")]) else {

@@ -60,7 +60,9 @@ struct SavedTreeTests {
             return store.gc.tombstoneCount == 0
         }
         #expect(try await store.shrink(isRepeated: false))
-        #expect(try #require(FileManager.default.attributesOfItem(atPath: path)[.size] as? UInt64) <= emptyFileBytes() + 8_192)
+        #expect(
+            try #require(FileManager.default.attributesOfItem(atPath: path)[.size] as? UInt64) <= emptyFileBytes()
+                + 8_192)
         try await expectTreeOfRows(store)
         await store.close()
     }

@@ -13,7 +13,8 @@ final class Shop {
     static func layout(
         _ fields: KeyValuePairs<String, FieldType> = ["name": .string, "order": .integer], indexes: [[String]] = []
     ) throws -> CollectionLayout {
-        try #require(CollectionLayout("products", fields: fields.compactMap { .init($0.key, $0.value) }, indexes: indexes))
+        try #require(
+            CollectionLayout("products", fields: fields.compactMap { .init($0.key, $0.value) }, indexes: indexes))
     }
 
     init(_ layout: CollectionLayout? = nil) throws {
@@ -56,7 +57,9 @@ final class Shop {
 
     func values(_ id: String) async throws -> [String: FieldValue.Content?]? {
         try await store.record(productKey(id))?.record.map { record in
-            .init(uniqueKeysWithValues: record.fields.map { (String(decoding: $0.name, as: UTF8.self), $0.value.content) })
+            .init(
+                uniqueKeysWithValues: record.fields.map { (String(decoding: $0.name, as: UTF8.self), $0.value.content) }
+            )
         }
     }
 }

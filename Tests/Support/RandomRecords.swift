@@ -25,7 +25,9 @@ package struct RandomRecords {
     package mutating func record(_ id: String = "one", in collection: String = "things") -> UserRecord {
         let presence = Register(pick(3) == 0 ? Presence.deleted : .created(atMilliseconds: Int64(pick(2))), stamp())
         var fields: [UserRecord.Field] = []
-        for name in names where pick(2) == 0 { fields.append(.init(name: ArraySlice(name.utf8), value: value(), stamp: stamp())) }
+        for name in names where pick(2) == 0 {
+            fields.append(.init(name: ArraySlice(name.utf8), value: value(), stamp: stamp()))
+        }
         return UserRecord(key: RowKey(.record, "\(collection)/\(id)"), presence: presence, fields: fields)
     }
 }

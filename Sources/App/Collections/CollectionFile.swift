@@ -28,7 +28,10 @@ struct CollectionFile {
     private var hasRecordWithoutID = false
 
     /// `idColumn`: `nil` for the column `id`, if there is one.
-    init(_ reader: RecordReader, fields: [(name: String, type: FieldType)], idColumn: String?, dateOrder: FieldTime.DateOrder?) {
+    init(
+        _ reader: RecordReader, fields: [(name: String, type: FieldType)], idColumn: String?,
+        dateOrder: FieldTime.DateOrder?
+    ) {
         (self.reader, self.fields) = (reader, fields + [("created_at", .timestamp)])
         (self.idColumn, self.dateOrder, needsIDs) = (idColumn ?? "id", dateOrder, idColumn != nil)
     }
@@ -37,7 +40,8 @@ struct CollectionFile {
     var notes: [String] {
         let columns = ignored.map(RecordFault.quote).joined(separator: ", ")
         return (ignored.isEmpty ? [] : ["Ignored what the collection does not declare: \(columns)."])
-            + (hasRecordWithoutID ? ["Records without an id got a new one, so a second import adds them again; see --id."] : [])
+            + (hasRecordWithoutID
+                ? ["Records without an id got a new one, so a second import adds them again; see --id."] : [])
             + reader.doubts
     }
 
@@ -64,8 +68,10 @@ struct CollectionFile {
         let name = ColumnNames.field(for: column)
         let field = fields.first { $0.name == name } ?? fields.first { FieldNames.key($0.name) == FieldNames.key(name) }
         let target = Target(isID: name.lowercased() == ColumnNames.field(for: idColumn).lowercased(), field: field)
-        if let other = targets.first(where: { $1.isID && target.isID || field != nil && $1.field?.name == field?.name }) {
-            throw RecordFault(record, "\(RecordFault.quote(other.key)) and \(RecordFault.quote(column)) are the same field")
+        if let other = targets.first(where: { $1.isID && target.isID || field != nil && $1.field?.name == field?.name })
+        {
+            throw RecordFault(
+                record, "\(RecordFault.quote(other.key)) and \(RecordFault.quote(column)) are the same field")
         }
         guard target.isID || field != nil else {
             if ignored.count < Self.maxIgnoredCount, !ignored.contains(column) { ignored.append(column) }
@@ -85,7 +91,9 @@ struct CollectionFile {
             hasRecordWithoutID = true
             return nil
         }
-        guard let text = id.recordID else { throw RecordFault(record, field: idColumn, "expected a text or a whole number") }
+        guard let text = id.recordID else {
+            throw RecordFault(record, field: idColumn, "expected a text or a whole number")
+        }
         guard ids.insert(ByteString(text)).inserted else {
             throw RecordFault(record, field: idColumn, "an earlier record has the id \(RecordFault.quote(text)) too")
         }
@@ -93,27 +101,35 @@ struct CollectionFile {
     }
 
     /// Converts what the file has no type for. The node judges the result.
-    private func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault) -> JSONValue {
+    private func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault) -> JSONValue
+    {
         func fault(_ expected: String, _ text: String) -> RecordFault {
             RecordFault(record, field: column.name, "expected \(expected), found \(RecordFault.quote(text))")
         }
         switch (type, column.value) {
         case (.string, .number(let text)): return .string(text)
         case (.boolean, .string(let text)), (.boolean, .number(let text)):
-            guard let truth = FieldBoolean.read(column.value) else { throw fault("true or false, 1 or 0, yes or no", text) }
+            guard let truth = FieldBoolean.read(column.value) else {
+                throw fault("true or false, 1 or 0, yes or no", text)
+            }
             return .boolean(truth)
         case (.integer, .string(let text)), (.integer, .number(let text)):
             // A column of integers with an empty cell is one of floats for many programs.
-            guard let integer = Int64(text.hasSuffix(".0") ? text.dropLast(2) : text[...]) else { throw fault("an integer", text) }
+            guard let integer = Int64(text.hasSuffix(".0") ? text.dropLast(2) : text[...]) else {
+                throw fault("an integer", text)
+            }
             return .integer(integer)
         case (.number, .string(let text)):
-            guard text.utf8.allSatisfy("0123456789+-.eE".utf8.contains), let number = Double(text), number.isFinite else {
+            guard text.utf8.allSatisfy("0123456789+-.eE".utf8.contains), let number = Double(text), number.isFinite
+            else {
                 throw fault("a number such as -1234.5", text)
             }
             return .number("\(number)")
         case (.timestamp, .string(let text)):
             do { return .string(try FieldTime(text, order: dateOrder).standard) } catch {
-                throw fault(error == .ambiguous ? "--date-order dmy or mdy for a date with its year last" : "a date or a time", text)
+                throw fault(
+                    error == .ambiguous ? "--date-order dmy or mdy for a date with its year last" : "a date or a time",
+                    text)
             }
         case (.json, .string(let text)) where reader.isTable:
             guard let value = try? JSONValue(parsing: text.utf8) else { throw fault("JSON", text) }

@@ -10,7 +10,8 @@ struct DeclarationReader {
     /// Keys that need a leader, and what works without one.
     private static let refusals = [
         "unique": "two nodes can take the same value before they hear of each other; make the value the record's id",
-        "references": "one node can delete a record while another refers to it; keep the id in a string, and join in SQL",
+        "references":
+            "one node can delete a record while another refers to it; keep the id in a string, and join in SQL",
         "counter": "of two writes at once only one stays; write a record for each event or each writer, and use SUM",
     ]
     private static let otherNames = ["relation": "references", "reference": "references", "foreign_key": "references"]
@@ -71,10 +72,13 @@ struct DeclarationReader {
     }
 
     private mutating func field(_ entry: Entry) -> FieldDeclaration? {
-        let keys = ["type", "required", "default", "min_length", "max_length", "enum", "minimum", "maximum", "stored_as"]
+        let keys = [
+            "type", "required", "default", "min_length", "max_length", "enum", "minimum", "maximum", "stored_as",
+        ]
         let faultCount = faults.count
         let parts =
-            entry.node.text == nil ? entries(of: entry.node, at: entry.path, keys: keys) : [("type", entry.node, entry.path)]
+            entry.node.text == nil
+            ? entries(of: entry.node, at: entry.path, keys: keys) : [("type", entry.node, entry.path)]
         func part(_ name: String) -> Entry? { parts.first { $0.name == name && !$0.node.isAbsent } }
         guard let type = type(part("type") ?? entry), faults.count == faultCount else { return nil }
         let stored = part("stored_as").flatMap { text($0) }
@@ -131,7 +135,9 @@ struct DeclarationReader {
             }
             return columns.compactMap { column in
                 guard let name = text(column) else { return nil }
-                if !names.contains(name) { fault(column, "expected a declared field, found \(ConfigurationFault.quoted(name))") }
+                if !names.contains(name) {
+                    fault(column, "expected a declared field, found \(ConfigurationFault.quoted(name))")
+                }
                 return name
             }
         }
@@ -140,7 +146,9 @@ struct DeclarationReader {
     // MARK: Values
 
     private mutating func length(_ entry: Entry) -> Int? {
-        guard case .number(let text) = value(entry, .integer, .integer(0...Int64(FieldValue.maxBytes))) else { return nil }
+        guard case .number(let text) = value(entry, .integer, .integer(0...Int64(FieldValue.maxBytes))) else {
+            return nil
+        }
         return Int(text)
     }
 
@@ -164,7 +172,9 @@ struct DeclarationReader {
     }
 
     private mutating func elements(_ entry: Entry) -> [Entry] {
-        if case .list(let nodes) = entry.node.content { return nodes.enumerated().map { ("", $1, "\(entry.path)[\($0)]") } }
+        if case .list(let nodes) = entry.node.content {
+            return nodes.enumerated().map { ("", $1, "\(entry.path)[\($0)]") }
+        }
         if !entry.node.isAbsent { fault(entry, "expected a list, found \(entry.node.kind)") }
         return []
     }
@@ -208,7 +218,10 @@ extension YAMLNode {
         case .scalar(let text, let isPlain): isAbsent ? .null : (isPlain ? FieldType.json : .string).json(ofText: text)
         case .list(let elements): .array(elements.map(\.json))
         case .mapping(let entries):
-            .object(JSONObject(Dictionary(entries.map { ($0.key.text ?? "", $0.value.json) }) { $1 }.sorted { $0.key < $1.key }.map { ($0, $1) }))
+            .object(
+                JSONObject(
+                    Dictionary(entries.map { ($0.key.text ?? "", $0.value.json) }) { $1 }.sorted { $0.key < $1.key }.map
+                    { ($0, $1) }))
         }
     }
 }

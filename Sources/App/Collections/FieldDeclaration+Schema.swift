@@ -18,7 +18,8 @@ extension FieldDeclaration {
         case .boolean: return .boolean
         case .timestamp: return .timestamp
         case .json:
-            return .any.checked { $0 == .null ? "expected a value" : checkSize($0) }.example(JSONValue.object(JSONObject()))
+            return .any.checked { $0 == .null ? "expected a value" : checkSize($0) }.example(
+                JSONValue.object(JSONObject()))
         }
     }
 

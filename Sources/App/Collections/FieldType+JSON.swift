@@ -37,7 +37,8 @@ extension FieldValue.Content {
         case .null: .null
         case .boolean(let value): .boolean(value)
         case .integer(let value): .integer(value)
-        case .number(let value): abs(value) < 1e15 && value == value.rounded() ? .integer(Int64(value)) : .number("\(value)")
+        case .number(let value):
+            abs(value) < 1e15 && value == value.rounded() ? .integer(Int64(value)) : .number("\(value)")
         case .string(let text): .string(text)
         case .timestamp(let milliseconds): .string(Timestamp.format(milliseconds))
         // SQLite takes some texts for JSON that clients may not read, such as an object that repeats a name.

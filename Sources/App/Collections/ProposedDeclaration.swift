@@ -24,7 +24,8 @@ struct ProposedDeclaration {
         let field = ColumnNames.field(for: name)
         if let other = columns.first(where: { $0.field.lowercased() == field.lowercased() }) {
             throw RecordFault(
-                line: line, "\(RecordFault.quote(other.name)) and \(RecordFault.quote(name)) would be the same field; rename one")
+                line: line,
+                "\(RecordFault.quote(other.name)) and \(RecordFault.quote(name)) would be the same field; rename one")
         }
         guard Self.isBuiltIn(field) || fields.count < CollectionLayout.maxFieldCount else {
             throw RecordFault(line: line, "a collection has at most \(CollectionLayout.maxFieldCount) fields")
@@ -47,7 +48,8 @@ struct ProposedDeclaration {
     func yaml(collection: String) -> String {
         // Other readers of YAML take these words for no strings.
         func key(_ name: String) -> String {
-            ["null", "true", "false", "yes", "no", "on", "off", "y", "n"].contains(name.lowercased()) ? "\"\(name)\"" : name
+            ["null", "true", "false", "yes", "no", "on", "off", "y", "n"].contains(name.lowercased())
+                ? "\"\(name)\"" : name
         }
         return "collections:\n  \(key(collection)):\n    fields:\(fields.isEmpty ? " {}" : "")\n"
             + fields.map { "      \(key($0.name)): \($0.type)\n" }.joined()

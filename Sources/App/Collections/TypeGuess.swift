@@ -23,10 +23,14 @@ struct TypeGuess {
         case (.json, _), (.string, .string), (.boolean, .boolean): true
         case (.timestamp, .string(let text)): isUTCTime(text)
         case (.boolean, .string(let text)): isCell && ["true", "false"].contains(text.lowercased())
-        case (.integer, .string(let text)) where isCell, (.integer, .number(let text)): Int64(text).map { String($0) } == text
+        case (.integer, .string(let text)) where isCell, (.integer, .number(let text)):
+            Int64(text).map { String($0) } == text
         // Codes such as 1E5 look like numbers. Programs write an exponent with its sign.
         case (.number, .string(let text)):
-            isCell && !zip(text.utf8, text.utf8.dropFirst()).contains { $0 | 0x20 == UInt8(ascii: "e") && $1 >= UInt8(ascii: "0") }
+            isCell
+                && !zip(text.utf8, text.utf8.dropFirst()).contains {
+                    $0 | 0x20 == UInt8(ascii: "e") && $1 >= UInt8(ascii: "0")
+                }
                 && text != "-0" && (try? JSONValue(parsing: text.utf8)) == .number(text) && isExact(text)
         case (.number, .number(let text)): isExact(text)
         default: false
@@ -43,12 +47,15 @@ struct TypeGuess {
         guard let number = Double(text), number.isNormal || written.isEmpty else { return false }
         // A long whole number is mostly an id, and would be shown with an exponent.
         guard abs(number) < 1e15 || text.utf8.contains(where: { $0 | 0x20 == UInt8(ascii: "e") }) else { return false }
-        return written.count <= 15 || written.count <= 17 && digits(String(format: "%.\(written.count - 1)e", number)) == written
+        return written.count <= 15
+            || written.count <= 17 && digits(String(format: "%.\(written.count - 1)e", number)) == written
     }
 
     /// A timestamp keeps neither an offset nor digits beyond the millisecond, and it would add a zone.
     private static func isUTCTime(_ text: String) -> Bool {
-        guard let zone = ["Z", "+00:00"].first(where: text.hasSuffix), text.dropFirst(10).first == "T" else { return false }
+        guard let zone = ["Z", "+00:00"].first(where: text.hasSuffix), text.dropFirst(10).first == "T" else {
+            return false
+        }
         return FieldType.timestamp.content(of: .string(text)) != nil
             && text.dropLast(zone.count).dropFirst(23).allSatisfy { $0 == "0" }
     }

@@ -26,7 +26,9 @@ extension API {
         api.problem = { Problem(failure: $0) }
         api.commonProblems = [.storageFailed, .notReady, .unavailable, .storageFull]
         api.browserSettings = Settings.browserSettings
-        api.problemMembers = [.optional("todo", .todo), .optional("record", .any), .optional("index", .integer(0...Int64.max))]
+        api.problemMembers = [
+            .optional("todo", .todo), .optional("record", .any), .optional("index", .integer(0...Int64.max)),
+        ]
         return api
     }
 }

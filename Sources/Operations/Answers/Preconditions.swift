@@ -22,7 +22,8 @@ package struct Preconditions: Sendable {
     package init(headers: JSONObject) throws(Problem) {
         var arguments = Arguments()
         for parameter in [Operation.Parameter.ifMatch, .ifNoneMatch] {
-            guard let header = headers.pairs.first(where: { $0.name.lowercased() == parameter.name.lowercased() }) else {
+            guard let header = headers.pairs.first(where: { $0.name.lowercased() == parameter.name.lowercased() })
+            else {
                 continue
             }
             // A value of another type names no tag.

@@ -94,8 +94,11 @@ extension API {
                 .unsupportedMediaType,
             ]
         }
-        if let fault = operation.sampleFault { problems.append(.invalid(RequestFaults(list: [fault]))) } else if operation.queryRule != .ignored {
-            problems.append(.invalid(RequestFaults(list: [RequestFault(message: "unknown parameter", location: "query.x")])))
+        if let fault = operation.sampleFault {
+            problems.append(.invalid(RequestFaults(list: [fault])))
+        } else if operation.queryRule != .ignored {
+            problems.append(
+                .invalid(RequestFaults(list: [RequestFault(message: "unknown parameter", location: "query.x")])))
         }
         if !operation.isAlwaysServed { problems += [.unexpected] + commonProblems }
         return problems
@@ -105,7 +108,9 @@ extension API {
     package func statuses(of operation: Operation, wantsToken: Bool) -> Set<Int> {
         let problems = problems(of: operation, limits: HTTPLimits(), wantsToken: wantsToken)
         let unchanged = operation.isConditional && operation.isRead ? [304] : []
-        return Set([operation.answer, operation.otherAnswer].compactMap { $0?.status.code } + problems.map(\.status.code) + unchanged)
+        return Set(
+            [operation.answer, operation.otherAnswer].compactMap { $0?.status.code } + problems.map(\.status.code)
+                + unchanged)
     }
 }
 

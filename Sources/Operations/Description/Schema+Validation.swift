@@ -5,7 +5,11 @@ extension Schema {
     /// Adds every fault of `value` to `faults`. `location` is read only if there is one: most requests have none.
     package func check(_ value: JSONValue, at location: @autoclosure () -> String, _ faults: inout RequestFaults) {
         let faultCount = faults.list.count
-        defer { if faults.list.count == faultCount, let message = rule?(value) { faults.add(message, at: location(), value) } }
+        defer {
+            if faults.list.count == faultCount, let message = rule?(value) {
+                faults.add(message, at: location(), value)
+            }
+        }
         switch (kind, value) {
         case (.object(let properties), .object(let object)):
             check(object, properties, isClosed: isClosed, at: location(), &faults)

@@ -56,10 +56,14 @@ package struct Schema: Sendable {
         }
 
         /// A member that must be present.
-        package static func required(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: true, takesNull: false) }
+        package static func required(_ name: String, _ schema: Schema) -> Self {
+            Self(name, schema, isRequired: true, takesNull: false)
+        }
 
         /// A member that may be missing.
-        package static func optional(_ name: String, _ schema: Schema) -> Self { Self(name, schema, isRequired: false, takesNull: true) }
+        package static func optional(_ name: String, _ schema: Schema) -> Self {
+            Self(name, schema, isRequired: false, takesNull: true)
+        }
 
         /// A member of a request that may be missing, and must not be `null`.
         package static func notNull(_ name: String, _ schema: Schema) -> Self {

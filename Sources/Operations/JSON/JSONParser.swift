@@ -30,7 +30,9 @@ struct JSONParser {
     private var position = 0
     private var valueCount = 0
 
-    static func parse(_ bytes: some Collection<UInt8>, maximumValueCount: Int = maximumValueCount) throws(JSONSyntaxError) -> JSONValue {
+    static func parse(_ bytes: some Collection<UInt8>, maximumValueCount: Int = maximumValueCount)
+        throws(JSONSyntaxError) -> JSONValue
+    {
         func read(_ buffer: UnsafeBufferPointer<UInt8>) -> Result<JSONValue, JSONSyntaxError> {
             var parser = JSONParser(bytes: buffer, valueLimit: maximumValueCount)
             return Result { () throws(JSONSyntaxError) in try parser.document() }
@@ -38,7 +40,9 @@ struct JSONParser {
         return try (bytes.withContiguousStorageIfAvailable(read) ?? Array(bytes).withUnsafeBufferPointer(read)).get()
     }
 
-    private init(bytes: UnsafeBufferPointer<UInt8>, valueLimit: Int) { (self.bytes, self.valueLimit) = (bytes, valueLimit) }
+    private init(bytes: UnsafeBufferPointer<UInt8>, valueLimit: Int) {
+        (self.bytes, self.valueLimit) = (bytes, valueLimit)
+    }
 
     private mutating func document() throws(JSONSyntaxError) -> JSONValue {
         let value = try value(depth: 1)

@@ -19,7 +19,9 @@ struct SchemaCatalog {
 
     private mutating func description(of schema: Schema, isNullable: Bool = false) -> JSONObject {
         var object = JSONObject()
-        func type(_ name: String) -> JSONValue { isNullable || schema.isNullable ? [.string(name), "null"] : .string(name) }
+        func type(_ name: String) -> JSONValue {
+            isNullable || schema.isNullable ? [.string(name), "null"] : .string(name)
+        }
         switch schema.kind {
         case .object(let properties):
             object.append("type", "object")
@@ -67,7 +69,9 @@ struct SchemaCatalog {
             object.append("maxLength", .number(String(length.upperBound)))
         }
         object.append("format", ifAny: text.format)
-        if !text.values.isEmpty { object.append("enum", .array(text.values.map { .string($0) } + (isNullable ? [.null] : []))) }
+        if !text.values.isEmpty {
+            object.append("enum", .array(text.values.map { .string($0) } + (isNullable ? [.null] : [])))
+        }
         object.append("pattern", ifAny: text.pattern?.expression)
     }
 }

@@ -36,7 +36,8 @@ struct ParameterReader {
     func formItems(for operation: Operation, _ faults: inout RequestFaults) -> [(name: String, value: String)] {
         Self.items(request.queryBytes).compactMap { item in
             let texts = [item.name, item.value].compactMap {
-                PercentEncoding.decode(String(decoding: $0.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }, as: UTF8.self)[...].utf8)
+                PercentEncoding.decode(
+                    String(decoding: $0.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }, as: UTF8.self)[...].utf8)
             }
             let location = "query.\(String(Substring(item.name)).prefix(100))"
             guard texts.count == 2 else {

@@ -4,7 +4,9 @@ package enum PercentEncoding {
     package static func encode(_ text: String, keeping kept: String = "") -> String {
         text.utf8.map { byte in
             let character = Character(Unicode.Scalar(byte))
-            guard !character.isASCII || !(character.isLetter || character.isNumber || kept.utf8.contains(byte)) else { return String(character) }
+            guard !character.isASCII || !(character.isLetter || character.isNumber || kept.utf8.contains(byte)) else {
+                return String(character)
+            }
             return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
         }.joined()
     }

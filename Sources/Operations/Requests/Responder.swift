@@ -113,7 +113,9 @@ final class Responder: Sendable {
         var reader = ParameterReader(request: call.request, pathSegments: segments)
         arguments.parameters = endpoint.operation.parameters.map { ($0.name, reader.read($0, &faults)) }
         reader.refuse(endpoint.operation.unsupportedParameters, &faults)
-        if endpoint.operation.queryRule != .ignored { arguments.query = reader.formItems(for: endpoint.operation, &faults) }
+        if endpoint.operation.queryRule != .ignored {
+            arguments.query = reader.formItems(for: endpoint.operation, &faults)
+        }
         if let schema = endpoint.operation.body {
             let limit = endpoint.operation.bodyLimit(limits)
             try call.request.checkBodyMayBeJSON(maximumBytes: limit)

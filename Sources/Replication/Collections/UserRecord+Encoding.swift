@@ -83,6 +83,7 @@ extension UserRecord {
         let short = try reader.integer(UInt8.self)
         let length = short == longValue ? Int(try reader.integer(UInt32.self)) : Int(short)
         guard tag & stampFlag == 0 || stamp > presence, length >= short else { throw RowCodec.Failure.invalid }
-        return Field(name: name, value: FieldValue(tag: tag & ~stampFlag, bytes: try reader.slice(length)), stamp: stamp)
+        return Field(
+            name: name, value: FieldValue(tag: tag & ~stampFlag, bytes: try reader.slice(length)), stamp: stamp)
     }
 }

@@ -100,7 +100,9 @@ package struct UserRecord: Hashable, Sendable {
     }
 
     /// This record with some fields written. All others stay, known or not.
-    package func writing(_ written: [Field]) -> Self { merged(with: Self(key: key, presence: presence, fields: written)) }
+    package func writing(_ written: [Field]) -> Self {
+        merged(with: Self(key: key, presence: presence, fields: written))
+    }
 
     /// The record with other stamps. `move` must keep the order of times; no field ends before presence.
     package func restamped(_ move: (Stamp) -> Stamp) -> Self {

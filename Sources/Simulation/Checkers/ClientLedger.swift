@@ -130,7 +130,8 @@ extension ClientLedger {
                 continue
             }
             // A collected delete that stands has taken the later registers of its row along.
-            if rows[key]?.todo.isDeleted != false, graveyard.hasEnded(key, Self.latest(todo.presence)?.stamp ?? .least) {
+            if rows[key]?.todo.isDeleted != false, graveyard.hasEnded(key, Self.latest(todo.presence)?.stamp ?? .least)
+            {
                 continue
             }
             if let fault = Self.loss(todo, rows[key]?.todo) { report(fault, "\(key)") }

@@ -56,7 +56,8 @@ struct NodeView {
     private func fault(_ key: ByteString, _ encoded: EncodedRow?, _ graveyard: Graveyard) -> Fault? {
         guard let last = shown[key], last != encoded else { return nil }
         // A collected row may be gone. The todo that it ended must not take its place.
-        let isOlderTodo = encoded.map { !$0.todo.isDeleted && $0.todo.presence.stamp < last.todo.presence.stamp } ?? false
+        let isOlderTodo =
+            encoded.map { !$0.todo.isDeleted && $0.todo.presence.stamp < last.todo.presence.stamp } ?? false
         if isOlderTodo ? graveyard.isContested(key, last.todo.presence.stamp) : graveyard.excuses(last.todo) {
             return nil
         }

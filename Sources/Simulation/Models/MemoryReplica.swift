@@ -94,7 +94,9 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Writes fields of a record, and gives its row. `presence`: that of a create or a delete; `nil` for an update. Gives
     /// `nil` where a create meets a record, or another write meets none.
-    mutating func write(_ key: RowKey, _ presence: Presence?, _ values: [RecordWrite.Value], at wall: WallReading) -> EncodedRow? {
+    mutating func write(_ key: RowKey, _ presence: Presence?, _ values: [RecordWrite.Value], at wall: WallReading)
+        -> EncodedRow?
+    {
         let (old, isCreate) = (self[key]?.record, presence != nil && presence != .deleted)
         guard isCreate == (old?.isDeleted ?? true) else { return nil }
         let floor = isCreate ? fence.timeBeforeCreate(by: nodeID, at: wall) : .zero

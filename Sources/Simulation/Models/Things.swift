@@ -42,8 +42,11 @@ enum Things {
             case .update(let text, let completed): (text, completed)
             case .delete: (nil, nil)
             }
-        return [text.map { (Self.text, FieldValue(.string($0))) }, completed.map { (Self.completed, FieldValue(.boolean($0))) }]
-            .compactMap { $0 }
+        return [
+            text.map { (Self.text, FieldValue(.string($0))) },
+            completed.map { (Self.completed, FieldValue(.boolean($0))) },
+        ]
+        .compactMap { $0 }
     }
 }
 
@@ -55,7 +58,9 @@ extension EncodedRow {
         func stamp(_ name: ArraySlice<UInt8>) -> Stamp? { record.fields.first { $0.name == name }?.stamp ?? created }
         return Row(
             key: record.key.text, presence: record.presence,
-            text: stamp(Things.text).map { Register(ByteString(String(decoding: record[Things.text].bytes, as: UTF8.self)), $0) },
+            text: stamp(Things.text).map {
+                Register(ByteString(String(decoding: record[Things.text].bytes, as: UTF8.self)), $0)
+            },
             completed: stamp(Things.completed).map { Register(record[Things.completed].content == .boolean(true), $0) })
     }
 }

@@ -134,7 +134,8 @@ struct Workload {
         guard world.now + wait < end else { return }
         world.perform(in: wait) { world in
             write(in: world)
-            world.checkRead(ByteString(key("shared", world.pick(0..<plan.sharedKeys))), on: world.pick(0..<world.nodes.count))
+            world.checkRead(
+                ByteString(key("shared", world.pick(0..<plan.sharedKeys))), on: world.pick(0..<world.nodes.count))
             schedule(in: world)
         }
     }

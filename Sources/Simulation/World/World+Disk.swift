@@ -9,7 +9,9 @@ extension World {
     /// A client writes. `false` when the node does not take the write.
     @discardableResult
     package func write(_ kind: WriteKind, key: String, on index: Int) -> Bool {
-        guard isServing(index), Things.key(ByteString(key)).kind == .todo || takesRecord(kind, on: nodes[index]) else { return false }
+        guard isServing(index), Things.key(ByteString(key)).kind == .todo || takesRecord(kind, on: nodes[index]) else {
+            return false
+        }
         checkFirstService(of: nodes[index])
         let isConditional = options.store == .sqlite && diskChance(0.2)
         let arrival = reading(nodes[index]).milliseconds
@@ -232,7 +234,8 @@ extension World {
             if let fault = node.files?.integrityFault() { violate(.store, "\(node.name): \(fault)") }
             guard let shown = node.files?.tableTexts() else { continue }
             let records = node.replica.rows.values.filter { $0.record?.isDeleted == false }
-            if shown != Dictionary(uniqueKeysWithValues: records.map { ($0.key.id, $0.todo.text?.value.string ?? "") }) {
+            if shown != Dictionary(uniqueKeysWithValues: records.map { ($0.key.id, $0.todo.text?.value.string ?? "") })
+            {
                 violate(.store, "the table of \(node.name) differs from its records")
             }
         }

@@ -31,9 +31,16 @@ extension World {
         guard record.kind == .todo || column != nil else { return }
         let (sql, kinds): (String, [(String, WriteKind)]) =
             switch record.kind == .todo ? pick(row.isDeleted ? 3 : 7) : row.isDeleted ? 7 : 8 + pick(2) {
-            case 7: ("INSERT INTO things (id, \(column ?? "")) VALUES ('\(record.id)', '\(text)')", [(key, .create(text: text))])
+            case 7:
+                (
+                    "INSERT INTO things (id, \(column ?? "")) VALUES ('\(record.id)', '\(text)')",
+                    [(key, .create(text: text))]
+                )
             case 8:
-                ("UPDATE things SET \(column ?? "") = '\(text)' WHERE id = '\(record.id)'", [(key, .update(text: text, completed: nil))])
+                (
+                    "UPDATE things SET \(column ?? "") = '\(text)' WHERE id = '\(record.id)'",
+                    [(key, .update(text: text, completed: nil))]
+                )
             case 9: ("DELETE FROM things WHERE id = '\(record.id)'", [(key, .delete)])
             case 0: ("CREATE TABLE IF NOT EXISTS notes (text); INSERT INTO notes VALUES ('\(text)')", [])
             case 1: ("PRAGMA wal_checkpoint(TRUNCATE)", [])

@@ -34,7 +34,8 @@ extension CollectionLayout {
             return ("\(ownPrefix)after \(write)", head + checks + "  INSERT INTO acs_edits VALUES \(values);\nEND")
         }
         return Dictionary(uniqueKeysWithValues: [
-            trigger("insert", checks, ["NEW"]), trigger("update", checks, ["OLD", "NEW"]), trigger("delete", "", ["OLD"]),
+            trigger("insert", checks, ["NEW"]), trigger("update", checks, ["OLD", "NEW"]),
+            trigger("delete", "", ["OLD"]),
         ])
     }
 }

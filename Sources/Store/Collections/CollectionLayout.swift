@@ -44,7 +44,8 @@ package struct CollectionLayout: Hashable, Sendable {
         (self.name, self.fields) = (name, fields)
         self.indexes = indexes.map { $0.compactMap { name in all.first { $0.name == name } } }
         guard RowKey.isCollectionName(name.utf8), fields.count <= Self.maxFieldCount,
-            Set(all.map { $0.name.lowercased() }).count == all.count, Set(fields.map(\.storedName)).count == fields.count,
+            Set(all.map { $0.name.lowercased() }).count == all.count,
+            Set(fields.map(\.storedName)).count == fields.count,
             zip(indexes, self.indexes).allSatisfy({ !$0.isEmpty && $0.count == $1.count })
         else { return nil }
     }

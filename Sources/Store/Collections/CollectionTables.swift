@@ -27,7 +27,9 @@ final class CollectionTables {
     func open(_ connection: borrowing Connection) throws(StoreError) {
         let select = try Statement("SELECT name, layout, is_stale FROM acs_tables", on: connection)
         made = []
-        while try select.step() { made.append(Made(name: select.text(0), text: select.text(1), isStale: select.isTrue(2))) }
+        while try select.step() {
+            made.append(Made(name: select.text(0), text: select.text(1), isStale: select.isTrue(2)))
+        }
         guard !made.isEmpty else { return tables = [:] }
         let triggers = Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE name GLOB 'acs:*:after *'"))
         var intact: [String: CollectionTable] = [:]

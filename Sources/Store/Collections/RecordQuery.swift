@@ -80,7 +80,9 @@ package struct RecordQuery: Sendable {
         guard let cursor else { return [[]] }
         let keys = Array(zip(sortKeys, cursor))
         return keys.indices.reversed().flatMap { index -> [[Condition]] in
-            let equal: [Condition] = keys[..<index].map { ($0.column, $1 == .null ? .isNull(true) : .compare(.equal, $1)) }
+            let equal: [Condition] = keys[..<index].map {
+                ($0.column, $1 == .null ? .isNull(true) : .compare(.equal, $1))
+            }
             let (key, value) = keys[index]
             let later: [Test] =
                 switch (key.isDescending, value == .null) {

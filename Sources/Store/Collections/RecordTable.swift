@@ -73,7 +73,9 @@ final class RecordTable {
         try statement.bind(RowChecksum.of(row), at: 4)
     }
 
-    func remove(_ row: RowReference) throws(StoreError) { try (row.space.isDeleted ? deleted : living).delete.run(row.id) }
+    func remove(_ row: RowReference) throws(StoreError) {
+        try (row.space.isDeleted ? deleted : living).delete.run(row.id)
+    }
 
     /// Moves a living record to `acs_rescued`, in place of an earlier one with its key.
     func rescue(_ row: RowReference) throws(StoreError) {

@@ -105,7 +105,9 @@ extension Restamping {
         for space in [RowSpace.records, .recordTombstones] {
             let rows = try RowScanner(space, .all, on: connection)
             while try rows.next() {
-                if let row = rows.verifiedRow(), moves(row.header.latestStamp.time) { references.append(rows.reference) }
+                if let row = rows.verifiedRow(), moves(row.header.latestStamp.time) {
+                    references.append(rows.reference)
+                }
             }
         }
         for reference in references {

@@ -97,7 +97,8 @@ package struct StampSurvey: Sendable {
                 guard let record = records.verifiedRow()?.record else { continue }
                 let presence: (Kind, Stamp) = (record.isDeleted ? .delete : .presence, record.presence.stamp)
                 for (kind, stamp) in [presence] + record.fields.map({ (.field, $0.stamp) }) {
-                    groups[kind, default: [:]][stamp.origin, default: Group(kind: kind, origin: stamp.origin)].note(stamp.time)
+                    groups[kind, default: [:]][stamp.origin, default: Group(kind: kind, origin: stamp.origin)].note(
+                        stamp.time)
                 }
                 latest = max(latest, record.latestStamp.time)
                 rowCount += 1

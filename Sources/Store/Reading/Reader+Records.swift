@@ -12,7 +12,8 @@ extension Reader {
         let (records, prefix) = (try RowScanner(.records, .fromKey, on: connection), collection + "/")
         try records.statement.bind(prefix + (id.map { $0 + "\0" } ?? ""), at: 1)
         var (rows, bytes) = ([EncodedRow](), 0)
-        while bytes < maxBytes, try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) }) {
+        while bytes < maxBytes, try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) })
+        {
             guard let row = records.verifiedRow() else { continue }
             rows.append(row)
             bytes += row.bytes.count
@@ -22,7 +23,8 @@ extension Reader {
 
     /// The rescued records after this key, until they take about `maxBytes`.
     func rescuedRecords(after key: RowKey?, maxBytes: Int) throws(StoreError) -> [EncodedRow] {
-        let select = try Statement("SELECT bytes FROM acs_rescued WHERE extern_id > ?1 ORDER BY extern_id", on: connection)
+        let select = try Statement(
+            "SELECT bytes FROM acs_rescued WHERE extern_id > ?1 ORDER BY extern_id", on: connection)
         try select.bind(key?.text.string ?? "", at: 1)
         var (rows, bytes) = ([EncodedRow](), 0)
         while bytes < maxBytes, try select.step() {
@@ -38,7 +40,8 @@ extension Reader {
         let keys = query.sortKeys
         let columns = query.columns + keys.map(\.column)
         let select = "SELECT \(columns.map(\.quoted).joined(separator: ", "))"
-        let order = " ORDER BY " + keys.map { $0.column.quoted + ($0.isDescending ? " DESC" : "") }.joined(separator: ", ")
+        let order =
+            " ORDER BY " + keys.map { $0.column.quoted + ($0.isDescending ? " DESC" : "") }.joined(separator: ", ")
         return try limited(to: timeLimit) { () throws(StoreError) in
             var (page, last, bytes) = (RecordQuery.Page(), [FieldValue.Content](), 0)
             for range in query.ranges {
@@ -72,7 +75,8 @@ extension Reader {
         }
     }
 
-    private func limited<Value>(to limit: Duration, _ body: () throws(StoreError) -> Value) throws(StoreError) -> Value {
+    private func limited<Value>(to limit: Duration, _ body: () throws(StoreError) -> Value) throws(StoreError) -> Value
+    {
         let deadline = ContinuousClock.now + limit
         let cancellation = Cancellation { ContinuousClock.now > deadline }
         return try snapshot { () throws(StoreError) in

@@ -217,7 +217,9 @@ final class ChangedRows {
         counts.damaged += 1
         try table.records.noteRepair()
         let salvaged = try lookup.read(reference) { rows in
-            rows.statement.decodedRecord(2)?.record.flatMap { $0.key.text == ByteString(rows.statement.text(1)) ? $0 : nil }
+            rows.statement.decodedRecord(2)?.record.flatMap {
+                $0.key.text == ByteString(rows.statement.text(1)) ? $0 : nil
+            }
         }
         guard let salvaged, salvaged.isDeleted == reference.space.isDeleted else {
             try table.remove(reference)

@@ -63,7 +63,9 @@ extension Reader {
         do throws(StoreError) {
             for reference in bucket.references {
                 guard let row = try lookup.verifiedRow(reference) else { return false }
-                if reference.space == .todos, try todo(externID: row.key.text.string)?.id != reference.id { return false }
+                if reference.space == .todos, try todo(externID: row.key.text.string)?.id != reference.id {
+                    return false
+                }
                 if reference.space == .records, try record(row.key) == nil { return false }
                 sum &+= bucket.hasher.digest(row).rowHash
             }

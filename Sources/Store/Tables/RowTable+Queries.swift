@@ -50,7 +50,8 @@ extension RowTable {
     // MARK: Stamps and deletes
 
     /// Has a row unless the file has neither todos, records nor deletes.
-    static let anyRow = RowSpace.allCases.map { "SELECT 1 FROM \($0.rawValue) UNION ALL " }.joined() + "SELECT 1 FROM removals"
+    static let anyRow =
+        RowSpace.allCases.map { "SELECT 1 FROM \($0.rawValue) UNION ALL " }.joined() + "SELECT 1 FROM removals"
     /// The latest time of each row that another program has removed.
     static let removalTimes =
         "SELECT max(presence_time, coalesce(text_time, 0), coalesce(completed_time, 0)) FROM removals"

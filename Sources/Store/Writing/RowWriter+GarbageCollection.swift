@@ -45,7 +45,8 @@ extension RowWriter: FencedRows {
     }
 
     /// The same for records.
-    func releaseRescued(_ keys: [RowKey], restores: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int {
+    func releaseRescued(_ keys: [RowKey], restores: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int
+    {
         let select = try Statement("SELECT bytes FROM acs_rescued WHERE extern_id = ?1", on: connection)
         let delete = try Statement("DELETE FROM acs_rescued WHERE extern_id = ?1", on: connection)
         var count = 0
@@ -66,5 +67,7 @@ extension RowWriter: FencedRows {
 }
 
 extension Connection {
-    func rescuedCount() throws(StoreError) -> Int { Int(try integer(RowTable.rescuedCount) + integer(RecordTable.rescuedCount)) }
+    func rescuedCount() throws(StoreError) -> Int {
+        Int(try integer(RowTable.rescuedCount) + integer(RecordTable.rescuedCount))
+    }
 }

@@ -47,7 +47,9 @@ extension TodoWrite<Bool> {
 
 extension TodoWrite<[RecordOutcome]> {
     static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode) -> Self {
-        Self(bytes: writes.reduce(0) { $0 + $1.bytes }) { (core) throws(StoreError) in try core.rows.write(writes, mode: mode) }
+        Self(bytes: writes.reduce(0) { $0 + $1.bytes }) { (core) throws(StoreError) in
+            try core.rows.write(writes, mode: mode)
+        }
     }
 }
 

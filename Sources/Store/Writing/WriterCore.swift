@@ -270,7 +270,9 @@ final class WriterCore {
     }
 
     /// Reading all rows may rebuild an index. SQLite chooses the place of temporary data when a transaction begins.
-    private func transactionWithTemporaryFiles(_ work: [WriteQueue.Work], _ upkeep: Upkeep) throws(StoreError) -> CommitNews.Item {
+    private func transactionWithTemporaryFiles(_ work: [WriteQueue.Work], _ upkeep: Upkeep) throws(StoreError)
+        -> CommitNews.Item
+    {
         database.connection.rollBack()
         hasTemporaryFiles = true
         defer { hasTemporaryFiles = false }

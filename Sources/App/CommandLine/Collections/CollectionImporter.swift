@@ -21,12 +21,14 @@ struct CollectionImporter {
 
     var summary: String {
         let changes = updates ? ", updated \(counts.updated), deleted \(counts.deleted)" : ""
-        return "Created \(counts.created.counted("record"))\(changes), skipped \(counts.skipped) that \(updates ? "were equal" : "existed")"
+        return
+            "Created \(counts.created.counted("record"))\(changes), skipped \(counts.skipped) that \(updates ? "were equal" : "existed")"
     }
 
     var json: JSONValue {
         [
-            "created": .integer(counts.created), "updated": .integer(counts.updated), "deleted": .integer(counts.deleted),
+            "created": .integer(counts.created), "updated": .integer(counts.updated),
+            "deleted": .integer(counts.deleted),
             "skipped": .integer(counts.skipped),
         ]
     }
@@ -57,7 +59,9 @@ struct CollectionImporter {
         try await client.eachPage(of: collection, query: "fields=id") { records in
             let gone = records.compactMap { $0.string("id") }.filter { !ids.contains(ByteString($0)) }
             guard !gone.isEmpty else { return }
-            note(try await client.call(.importRecords(into: collection), ["delete": .array(gone.map { .string($0) })]), sent: 0)
+            note(
+                try await client.call(.importRecords(into: collection), ["delete": .array(gone.map { .string($0) })]),
+                sent: 0)
         }
     }
 
@@ -67,12 +71,14 @@ struct CollectionImporter {
             let body: JSONValue = ["records": .array(records.map(\.json)), "update": .boolean(updates)]
             note(try await client.call(.importRecords(into: collection), body), sent: records.count)
         } catch let refusal as NodeClient.Refusal {
-            guard let location = refusal.fault?.string("location"), let place = location.wholeMatch(of: /body\.records\[(\d+)\]\.?(.*)/),
+            guard let location = refusal.fault?.string("location"),
+                let place = location.wholeMatch(of: /body\.records\[(\d+)\]\.?(.*)/),
                 let index = Int(place.1), index < records.count
             else { throw refusal }
             try await send(records.prefix(index))
             let field = place.2.isEmpty ? nil : String(place.2)
-            throw RecordFault(records[records.startIndex + index].source, field: field, refusal.fault?.string("message") ?? "")
+            throw RecordFault(
+                records[records.startIndex + index].source, field: field, refusal.fault?.string("message") ?? "")
         }
     }
 

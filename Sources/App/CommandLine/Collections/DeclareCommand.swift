@@ -31,10 +31,12 @@ struct DeclareCommand: ParsableCommand {
 
     func validate() throws {
         guard RowKey.isCollectionName(name.utf8) else {
-            throw ValidationError("--collection takes at most \(RowKey.maxNameBytes) of a-z, 0-9 and _, with a letter first")
+            throw ValidationError(
+                "--collection takes at most \(RowKey.maxNameBytes) of a-z, 0-9 and _, with a letter first")
         }
         guard !CollectionLayout.isReserved(name) else {
-            throw ValidationError("a node needs the name \(name) for a table of its own; choose another with --collection")
+            throw ValidationError(
+                "a node needs the name \(name) for a table of its own; choose another with --collection")
         }
     }
 
@@ -43,7 +45,9 @@ struct DeclareCommand: ParsableCommand {
         let proposal = try ProposedDeclaration(&reader)
         if let id, !proposal.has(id) { throw CommandFailure("the file has no column \(RecordFault.quote(id))") }
         reader.doubts.forEach(TerminalProgress.warn)
-        if !proposal.has(id ?? "id") { TerminalProgress.warn("The file has no column id. 'import --id' takes the ids from another one.") }
+        if !proposal.has(id ?? "id") {
+            TerminalProgress.warn("The file has no column id. 'import --id' takes the ids from another one.")
+        }
         try ByteBuffer(string: proposal.yaml(collection: name)).write(to: STDOUT_FILENO, named: "the standard output")
     }
 }

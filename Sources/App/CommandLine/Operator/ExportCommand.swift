@@ -27,13 +27,16 @@ struct ExportCommand: AsyncParsableCommand {
     var from: String?
     @Option(
         name: CommandLineNames.both("collection"),
-        help: ArgumentHelp("Write the records of this declared collection, ordered by id, not todos.", valueName: "name"))
+        help: ArgumentHelp(
+            "Write the records of this declared collection, ordered by id, not todos.", valueName: "name"))
     var collection: String?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
     func validate() throws {
-        guard from == nil || collection == nil else { throw ValidationError("--from and --collection exclude each other") }
+        guard from == nil || collection == nil else {
+            throw ValidationError("--from and --collection exclude each other")
+        }
         guard from == nil || !node.namesAnotherNode else {
             throw ValidationError("--from and --url exclude each other")
         }

@@ -25,7 +25,9 @@ struct ImportCommand: AsyncParsableCommand {
         name: CommandLineNames.both("collection"),
         help: ArgumentHelp("Import records into this declared collection, not todos.", valueName: "name"))
     var collection: String?
-    @Option(name: CommandLineNames.both("id"), help: ArgumentHelp("The column with the records' ids, if not id.", valueName: "column"))
+    @Option(
+        name: CommandLineNames.both("id"),
+        help: ArgumentHelp("The column with the records' ids, if not id.", valueName: "column"))
     var id: String?
     @Flag(name: CommandLineNames.both("update"), help: "Where a record exists, write the fields that differ.")
     var updates = false
@@ -41,7 +43,9 @@ struct ImportCommand: AsyncParsableCommand {
     @OptionGroup var result: ResultOptions
 
     func validate() throws {
-        if collection == nil, id != nil || updates || replaces { throw ValidationError("--id, --update and --replace need --collection") }
+        if collection == nil, id != nil || updates || replaces {
+            throw ValidationError("--id, --update and --replace need --collection")
+        }
     }
 
     func run() async throws {
@@ -71,12 +75,15 @@ struct ImportCommand: AsyncParsableCommand {
         let fields = try await client.fields(of: collection)
         var importer = CollectionImporter(client, collection: collection, updates: updates || replaces)
         do {
-            var records = CollectionFile(try text.reader(of: input, list: collection), fields: fields, idColumn: id, dateOrder: dateOrder)
+            var records = CollectionFile(
+                try text.reader(of: input, list: collection), fields: fields, idColumn: id, dateOrder: dateOrder)
             (records.needsIDs, records.clearsMissingFields) = (id != nil || updates || replaces, replaces)
             defer { records.notes.forEach(TerminalProgress.warn) }
             try await importer.run(&records)
             // A failed command leaves such a file.
-            if replaces, records.ids.isEmpty { throw RecordFault("the input has no records, and --replace would delete all") }
+            if replaces, records.ids.isEmpty {
+                throw RecordFault("the input has no records, and --replace would delete all")
+            }
             if replaces { try await importer.deleteAll(but: records.ids) }
         } catch { throw CommandFailure("\(error)\nThe import is incomplete. \(importer.summary).") }
         try result.show(importer.summary, importer.json)

@@ -100,7 +100,8 @@ struct NodeClient {
             let problem = await Self.problem(in: response)
             let detail = problem?.text ?? response.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" : ""
-            throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault)
+            throw Refusal(
+                status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault)
         }
         let type = operation.answer.mediaType ?? "application/json"
         guard status == 204 || response.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
@@ -110,7 +111,8 @@ struct NodeClient {
     }
 
     private static func value(in response: HTTPClientResponse) async -> JSONValue? {
-        try? JSONValue(parsing: await response.body.collect(upTo: maxAnswerBytes).readableBytesView, maximumValueCount: .max)
+        try? JSONValue(
+            parsing: await response.body.collect(upTo: maxAnswerBytes).readableBytesView, maximumValueCount: .max)
     }
 
     /// The detail of a problem, and its first fault.

@@ -6,14 +6,18 @@ internal import Store
 struct RecordBatch {
     static let maximumCount = 1_000
 
-    static let schema = Schema.closedObject(named: "Batch", [.required("requests", .array(of: request, upTo: maximumCount))])
+    static let schema = Schema.closedObject(
+        named: "Batch", [.required("requests", .array(of: request, upTo: maximumCount))])
 
     private static let request = Schema.closedObject(
         named: "BatchRequest",
         [
             .required("method", .string(values: ["POST", "PUT", "PATCH", "DELETE"])),
             .required("url", .string().example("/api/products")), .optional("body", .any),
-            .optional("headers", .object(named: "BatchHeaders", [.optional("If-Match", .string()), .optional("If-None-Match", .string())])),
+            .optional(
+                "headers",
+                .object(
+                    named: "BatchHeaders", [.optional("If-Match", .string()), .optional("If-None-Match", .string())])),
         ])
 
     /// The writes up to the first request with a fault.
@@ -28,24 +32,34 @@ struct RecordBatch {
         } catch { problem = Self.placed(error, at: writes.count) }
     }
 
-    private mutating func add(_ request: JSONObject, _ all: [String: RecordResource], _ basePath: String) throws(Problem) {
+    private mutating func add(_ request: JSONObject, _ all: [String: RecordResource], _ basePath: String)
+        throws(Problem)
+    {
         var url = (request.string("url") ?? "")[...].utf8
         if url.starts(with: "\(basePath)/api/".utf8) { url = url.dropFirst(basePath.utf8.count) }
-        let parts = url.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).map(PercentEncoding.decode)
+        let parts = url.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).map(
+            PercentEncoding.decode)
         guard (3...4).contains(parts.count), parts[..<2] == ["", "api"], !url.contains(UInt8(ascii: "?")),
             let resource = parts[2].flatMap({ all[$0] }), !parts.contains(nil)
         else { throw Problem(status: .notFound, detail: "the url is not that of a collection or a record") }
         let id = parts.count == 4 && parts[3] != "" ? parts[3] : nil
-        guard let method = request.string("method").flatMap({ HTTPRequest.Method($0) }), (method == .post) == (id == nil) else {
-            throw Problem(status: .methodNotAllowed, detail: "POST is for a collection, and the other methods for a record")
+        guard let method = request.string("method").flatMap({ HTTPRequest.Method($0) }),
+            (method == .post) == (id == nil)
+        else {
+            throw Problem(
+                status: .methodNotAllowed, detail: "POST is for a collection, and the other methods for a record")
         }
         var faults = RequestFaults()
         if let id { Schema.recordID.check(.string(id), at: "path.id", &faults) }
-        let schemas: [HTTPRequest.Method: Schema] = [.post: resource.create, .put: resource.replace, .patch: resource.patch]
+        let schemas: [HTTPRequest.Method: Schema] = [
+            .post: resource.create, .put: resource.replace, .patch: resource.patch,
+        ]
         schemas[method]?.check(request["body"] ?? .null, at: "body", &faults)
         guard faults.list.isEmpty else { throw .invalid(faults) }
         let conditions = try Preconditions(headers: request.object("headers"))
-        writes.append(try resource.write(method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions))
+        writes.append(
+            try resource.write(
+                method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions))
         resources.append(resource)
     }
 
@@ -64,7 +78,9 @@ struct RecordBatch {
     private static func placed(_ problem: Problem, at index: Int) -> Problem {
         Problem(
             status: problem.status, detail: "request \(index): \(problem.detail)",
-            faults: problem.faults.map { .init(message: $0.message, location: "body.requests[\(index)].\($0.location)", value: $0.value) },
+            faults: problem.faults.map {
+                .init(message: $0.message, location: "body.requests[\(index)].\($0.location)", value: $0.value)
+            },
             members: JSONObject([("index", .integer(index))] + problem.members.pairs.map { ($0.name, $0.value) }))
     }
 }

@@ -43,7 +43,9 @@ struct RecordEndpoints: Sendable {
                     Endpoint(operations.get, isBrief: true) { try await get(resource, $0) },
                 ]
                     + operations.writes.map { operation in
-                        Endpoint(operation, isBrief: true) { [method = operation.method] in try await write(method, resource, $0) }
+                        Endpoint(operation, isBrief: true) { [method = operation.method] in
+                            try await write(method, resource, $0)
+                        }
                     }
             }
     }
@@ -52,7 +54,9 @@ struct RecordEndpoints: Sendable {
         var all: [JSONValue] = []
         for declaration in resources.map(\.declaration) {
             let count = try await count(RecordQuery(declaration.layout))
-            all.append(.object(JSONObject([("name", .string(declaration.name)), ("count", .integer(count))] + declaration.json)))
+            all.append(
+                .object(
+                    JSONObject([("name", .string(declaration.name)), ("count", .integer(count))] + declaration.json)))
         }
         return .json(.ok, .array(all))
     }
@@ -69,7 +73,9 @@ struct RecordEndpoints: Sendable {
         let tag = EntityTag(isWeak: true, opaque: store.summary.fingerprint)
         var headers = HTTPFields.json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
-        if list.wantsCount, let name = HTTPField.Name("X-Total-Count") { headers[name] = String(try await count(list.query)) }
+        if list.wantsCount, let name = HTTPField.Name("X-Total-Count") {
+            headers[name] = String(try await count(list.query))
+        }
         let (body, next) = try await RecordListText(list, store, unsent, for: arguments.client).begin()
         if let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
         return Response(status: .ok, headers: headers, body: body)
@@ -83,7 +89,9 @@ struct RecordEndpoints: Sendable {
         return try Preconditions(arguments).answer(for: tag, .json(tag)) ?? response(.ok, row, resource)
     }
 
-    private func write(_ method: HTTPRequest.Method, _ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
+    private func write(_ method: HTTPRequest.Method, _ resource: RecordResource, _ arguments: Arguments) async throws
+        -> Response
+    {
         let write = try resource.write(method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments))
         guard let outcome = try await run([write], .atomic).first else { throw Problem.unexpected }
         let answer = try resource.answer(to: outcome)
@@ -103,7 +111,10 @@ struct RecordEndpoints: Sendable {
             return try await store.write(writes, mode: mode)
         } catch {
             guard case .tooLarge(_, let limit) = error else { throw error }
-            throw Problem.invalid(RequestFaults(list: [.init(message: "expected at most \(limit) bytes in a patched value", location: "body")]))
+            throw Problem.invalid(
+                RequestFaults(list: [
+                    .init(message: "expected at most \(limit) bytes in a patched value", location: "body")
+                ]))
         }
     }
 

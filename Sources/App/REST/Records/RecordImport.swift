@@ -31,7 +31,10 @@ struct RecordImport {
             case .unchanged, .exists, .missing, .refused: break
             }
         }
-        return ["created": .integer(counts.created), "updated": .integer(counts.updated), "deleted": .integer(counts.deleted)]
+        return [
+            "created": .integer(counts.created), "updated": .integer(counts.updated),
+            "deleted": .integer(counts.deleted),
+        ]
     }
 }
 
@@ -40,19 +43,24 @@ extension Operation {
     static func importRecords(into collection: String = "{collection}") -> Self {
         let count = Schema.integer(0...Int64(RecordImport.maximumCount))
         return Operation(
-            id: "admin-import-records", method: .post, path: "/admin/import/\(collection)", tag: AdminEndpoints.tag.name,
+            id: "admin-import-records", method: .post, path: "/admin/import/\(collection)",
+            tag: AdminEndpoints.tag.name,
             summary: "Import records",
-            note: "One transaction. A record whose id exists stays as it is; with `update` the named fields that differ are written.",
+            note:
+                "One transaction. A record whose id exists stays as it is; with `update` the named fields that differ are written.",
             parameters: [.init("collection", in: .path, .string().example("products"), "A declared collection.")],
             body: .closedObject(
                 named: "RecordImport",
                 [
-                    .optional("records", .array(of: .object(named: "ImportedRecord", []), upTo: RecordImport.maximumCount)),
-                    .optional("delete", .array(of: .recordID, upTo: RecordImport.maximumCount)), .optional("update", .boolean),
+                    .optional(
+                        "records", .array(of: .object(named: "ImportedRecord", []), upTo: RecordImport.maximumCount)),
+                    .optional("delete", .array(of: .recordID, upTo: RecordImport.maximumCount)),
+                    .optional("update", .boolean),
                 ]),
             answer: Answer(
                 status: .ok, note: "The writes are on the disk.",
-                schema: .object(named: "RecordImportResult", ["created", "updated", "deleted"].map { .required($0, count) })),
+                schema: .object(
+                    named: "RecordImportResult", ["created", "updated", "deleted"].map { .required($0, count) })),
             errors: [.noSuchCollection], isAdmin: true
         ).onRecords()
     }

@@ -73,7 +73,9 @@ struct RecordList: Sendable {
         if let data = Data(base64Encoded: text), case .array(let values)? = try? JSONValue(parsing: data),
             values.count == keys.count
         {
-            let cursor = zip(keys, values).compactMap { ($0.column.type == .json ? .string : $0.column.type).content(of: $1) }
+            let cursor = zip(keys, values).compactMap {
+                ($0.column.type == .json ? .string : $0.column.type).content(of: $1)
+            }
             if cursor.count == keys.count { return query.cursor = cursor }
         }
         faults.add("expected the cursor of a page with the same order", at: "query.cursor", nil)
@@ -86,7 +88,9 @@ struct RecordList: Sendable {
         }
         // A plus sign in a query is a blank.
         query.order = keys.compactMap { key in
-            column(String(key.dropFirst("-+ ".contains(key.prefix(1)) ? 1 : 0)), at: "sort").map { ($0, key.first == "-") }
+            column(String(key.dropFirst("-+ ".contains(key.prefix(1)) ? 1 : 0)), at: "sort").map {
+                ($0, key.first == "-")
+            }
         }
     }
 
@@ -126,7 +130,8 @@ struct RecordList: Sendable {
         }
         let content = type.content(of: json) ?? (type == .integer ? FieldType.number.content(of: json) : nil)
         if let content, content != .null { return content }
-        faults.add("expected \(type)\(content == nil ? "" : "; ask with :null=true")", at: Self.location(name), .string(text))
+        faults.add(
+            "expected \(type)\(content == nil ? "" : "; ask with :null=true")", at: Self.location(name), .string(text))
         return nil
     }
 

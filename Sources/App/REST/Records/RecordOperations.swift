@@ -18,15 +18,19 @@ extension Schema {
         }
     ).noted("The same on every node.").example("tea")
 
-    static let newRecordID = any.noted("A text, or an integer that counts as its digits. By default a UUIDv7.").example("tea")
-        .checked(
-            documentedAs: [("type", ["string", "integer", "null"]), ("minLength", 1), ("maxLength", .integer(RowKey.maxIDLength))]
-        ) { value in
-            guard let id = value.recordID else { return "expected string or integer" }
-            var faults = RequestFaults()
-            recordID.check(.string(id), at: "", &faults)
-            return faults.list.first?.message
-        }
+    static let newRecordID = any.noted("A text, or an integer that counts as its digits. By default a UUIDv7.").example(
+        "tea"
+    )
+    .checked(
+        documentedAs: [
+            ("type", ["string", "integer", "null"]), ("minLength", 1), ("maxLength", .integer(RowKey.maxIDLength)),
+        ]
+    ) { value in
+        guard let id = value.recordID else { return "expected string or integer" }
+        var faults = RequestFaults()
+        recordID.check(.string(id), at: "", &faults)
+        return faults.list.first?.message
+    }
 }
 
 extension Problem {
@@ -42,7 +46,8 @@ extension Problem {
 
     static func slowQuery(_ query: RecordQuery) -> Self {
         let names = query.helpfulIndex.map(\.name).joined(separator: ", ")
-        let advice = names.isEmpty ? "narrow it by a condition that an index can serve" : "declare indexes: [[\(names)]]"
+        let advice =
+            names.isEmpty ? "narrow it by a condition that an index can serve" : "declare indexes: [[\(names)]]"
         return Self(status: .serviceUnavailable, detail: "the query took too long; \(advice)")
     }
 }
@@ -53,7 +58,8 @@ extension Operation {
     static let maximumRecordBytes = 8 << 20
 
     static let listCollections = Operation(
-        id: "list-collections", method: .get, path: "/api", tag: collectionsTag, summary: "List the declared collections",
+        id: "list-collections", method: .get, path: "/api", tag: collectionsTag,
+        summary: "List the declared collections",
         answer: Answer(
             status: .ok, note: "The collections of this node's configuration.",
             schema: .array(
@@ -66,7 +72,8 @@ extension Operation {
     ).onRecords()
 
     static let batch = Operation(
-        id: "write-batch", method: .post, path: "/api/_batch", tag: collectionsTag, summary: "Write many records at once",
+        id: "write-batch", method: .post, path: "/api/_batch", tag: collectionsTag,
+        summary: "Write many records at once",
         note:
             "One transaction on this node. The first request that fails gives the batch its status, `index` names it, and "
             + "nothing is written. Other nodes may see a part for a moment.",
@@ -78,7 +85,10 @@ extension Operation {
                 [
                     .required(
                         "responses",
-                        .array(of: .object(named: "BatchResponse", [.required("status", .integer(200...299)), .required("body", .any)])))
+                        .array(
+                            of: .object(
+                                named: "BatchResponse",
+                                [.required("status", .integer(200...299)), .required("body", .any)])))
                 ])),
         errors: [.noSuchRecord, .duplicateRecord, .preconditionFailed]
     ).onRecords()
@@ -96,30 +106,40 @@ extension RecordResource {
     var operations: (list: Operation, get: Operation, writes: [Operation]) {
         let name = declaration.name
         let fields = declaration.fields.map { Schema.Property.optional($0.name, $0.type.schema.orNull) }
-        let record = Schema.object(named: name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
+        let record = Schema.object(
+            named: name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
         let tag = Operation.Header(name: .eTag, note: "The strong tag of this version, on every node that has it.")
         let location = Operation.Header(name: .location, note: "The path of the new record.")
         let shown = Operation.Answer(status: .ok, note: "The record as it is now.", schema: record, headers: [tag])
-        let created = Operation.Answer(status: .created, note: "The new record.", schema: record, headers: [location, tag])
-        func one(_ verb: String, _ method: HTTPRequest.Method, _ summary: String, _ body: Schema?, _ answer: Operation.Answer)
+        let created = Operation.Answer(
+            status: .created, note: "The new record.", schema: record, headers: [location, tag])
+        func one(
+            _ verb: String, _ method: HTTPRequest.Method, _ summary: String, _ body: Schema?, _ answer: Operation.Answer
+        )
             -> Operation
         {
             Operation(
-                id: "\(verb)-\(name)-record", method: method, path: "/api/\(name)/{id}", tag: "/api/\(name)", summary: summary,
-                parameters: [.init("id", in: .path, .recordID, "The record's id, percent-encoded."), .ifMatch, .ifNoneMatch],
+                id: "\(verb)-\(name)-record", method: method, path: "/api/\(name)/{id}", tag: "/api/\(name)",
+                summary: summary,
+                parameters: [
+                    .init("id", in: .path, .recordID, "The record's id, percent-encoded."), .ifMatch, .ifNoneMatch,
+                ],
                 body: body, answer: answer, errors: method == .put ? [] : [.noSuchRecord]
             ).onRecords()
         }
         var put = one("put", .put, "Create a record, or replace its declared fields", replace, shown)
         put.otherAnswer = created
         let post = Operation(
-            id: "create-\(name)-record", method: .post, path: "/api/\(name)", tag: "/api/\(name)", summary: "Create a record",
+            id: "create-\(name)-record", method: .post, path: "/api/\(name)", tag: "/api/\(name)",
+            summary: "Create a record",
             body: create, answer: created, errors: [.duplicateRecord]
         ).onRecords()
         let list = Operation(
-            id: "list-\(name)-records", method: .get, path: "/api/\(name)", tag: "/api/\(name)", summary: "List records",
+            id: "list-\(name)-records", method: .get, path: "/api/\(name)", tag: "/api/\(name)",
+            summary: "List records",
             note: RecordList.note, parameters: RecordList.parameters + [.ifMatch, .ifNoneMatch],
-            answer: Operation.Answer(status: .ok, note: "The records.", schema: .array(of: record), headers: [.listTag, .nextPage])
+            answer: Operation.Answer(
+                status: .ok, note: "The records.", schema: .array(of: record), headers: [.listTag, .nextPage])
         ).onRecords(query: .free)
         let writes = [
             post, put, one("patch", .patch, "Write the named fields; null clears one", patch, shown),

@@ -30,7 +30,9 @@ final class RecordResource: Sendable {
         let changes = fields.map { field -> Schema.Property in
             field.isRequired ? .notNull(field.name, field.schema) : .optional(field.name, field.schema)
         }
-        let repeated: [Schema.Property] = [.optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly)]
+        let repeated: [Schema.Property] = [
+            .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
+        ]
         create = .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
         replace = .closedObject(named: "\(declaration.name).replace", repeated + whole)
         patch = .closedObject(named: "\(declaration.name).patch", repeated + changes)
@@ -51,7 +53,10 @@ final class RecordResource: Sendable {
     {
         let given = body["id"]?.recordID
         if let id, let given, ByteString(id) != ByteString(given) {
-            throw .invalid(RequestFaults(list: [.init(message: "expected the id in the path", location: "body.id", value: body["id"])]))
+            throw .invalid(
+                RequestFaults(list: [
+                    .init(message: "expected the id in the path", location: "body.id", value: body["id"])
+                ]))
         }
         let key = try key(id ?? given ?? Self.newID())
         var write =
@@ -93,7 +98,9 @@ final class RecordResource: Sendable {
         guard body.pairs.contains(where: { if case .object = $0.value { true } else { false } }) else { return write }
         write.valuesForRecord = { [self] record in
             let patched = declaration.fields.compactMap { field in
-                body[field.name].map { (field.name, record[field.column.storedName].content(as: field.type).json.patched(by: $0)) }
+                body[field.name].map {
+                    (field.name, record[field.column.storedName].content(as: field.type).json.patched(by: $0))
+                }
             }
             return values(in: JSONObject(patched), isWhole: false)
         }
@@ -127,7 +134,8 @@ final class RecordResource: Sendable {
     func json(_ row: EncodedRow) -> JSONValue {
         guard let record = row.record, let created = record.createdAtMilliseconds else { return .null }
         let fields = declaration.fields.map { ($0.name, record[$0.column.storedName].content(as: $0.type).json) }
-        return .object(JSONObject([("id", .string(record.key.id)), ("created_at", .string(Timestamp.format(created)))] + fields))
+        return .object(
+            JSONObject([("id", .string(record.key.id)), ("created_at", .string(Timestamp.format(created)))] + fields))
     }
 }
 
@@ -141,7 +149,8 @@ extension JSONValue {
     var recordID: String? {
         switch self {
         case .string(let text): text
-        case .number(let text): text.utf8.allSatisfy { $0 == UInt8(ascii: "-") || $0 &- UInt8(ascii: "0") < 10 } ? text : nil
+        case .number(let text):
+            text.utf8.allSatisfy { $0 == UInt8(ascii: "-") || $0 &- UInt8(ascii: "0") < 10 } ? text : nil
         default: nil
         }
     }
