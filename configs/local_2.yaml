@@ -8,6 +8,8 @@
 
 log_level: info # debug, info, warn, error
 
+collections_file: collections.yaml # your own data; the file lies beside this one
+
 node:
   name: node-2 # different on every node
   transport:

@@ -6,6 +6,9 @@
 # How much is logged: debug, info, warn or error.
 log_level: info
 
+# A file with the one key collections, which all nodes can share. That key may also stand in this file.
+collections_file:
+
 node:
   # Name of this node, unique in the cluster: 1 to 128 printable ASCII characters. Default: the host name.
   name:
@@ -90,7 +93,7 @@ node:
       header_field_bytes: 16384
       # Header fields: 16 to 1000.
       header_count: 100
-      # The body of a request: 1024 to 16777216 bytes. A todo takes 7 KiB at most.
+      # The body of a request: 1024 to 16777216 bytes. A todo takes 7 KiB at most. Below /api at least 8 MiB are taken.
       body_bytes: 65536
       # Seconds until the body of a request is complete.
       body_timeout: 30

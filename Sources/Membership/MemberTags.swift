@@ -26,6 +26,8 @@ package struct MemberTags: Hashable, Sendable {
         package static let transport = "transport"
         /// Present if the member serves Serf's RPC. All members then send their coordinates.
         package static let rpc = "rpc"
+        /// A digest of the collections that it declares. Missing if it declares none.
+        package static let declaration = "declaration"
     }
 
     /// The tags by key.

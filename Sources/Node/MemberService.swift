@@ -49,7 +49,7 @@ final class MemberService: Sendable {
         if cluster.keyring.acceptsClear, !transport.boundAddress.isLoopback {
             logger.log(
                 .warning,
-                "No cluster.encrypt_key, or clear among the keys: any host that reaches this address can read and change all todos",
+                "No cluster.encrypt_key, or clear among the keys: any host that reaches this address can read and change all data",
                 [.bindAddress: transport.boundAddress])
         }
     }

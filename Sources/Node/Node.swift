@@ -159,11 +159,17 @@ extension Logger {
     fileprivate func note(_ changes: OutsideChanges) {
         if changes.takenOver + changes.edited + changes.removed > 0 {
             log(
-                .info, "Took over todos written by another program",
+                .info, "Took over rows written by another program",
                 [.takenOver: changes.takenOver, .edited: changes.edited, .removed: changes.removed])
         }
         if changes.recoveredFiles > 0 {
-            warning("A file of the database was removed: the node has written the database anew, with all todos")
+            warning("A file of the database was removed: the node has written the database anew, with all data")
+        }
+        if changes.alteredTables > 0 {
+            log(
+                .warning,
+                "Another program has dropped or altered the table of a collection: its rows are kept as 'NAME (replaced N)', and the node makes the table anew once the name is free",
+                [.count: changes.alteredTables])
         }
         if changes.damaged > 0 {
             log(

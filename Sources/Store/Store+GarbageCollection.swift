@@ -22,7 +22,7 @@ extension Store {
 
     // MARK: Rescued todos
 
-    /// Number of todos that this node has set aside as a guest. Read from memory.
+    /// Number of todos and records that this node has set aside as a guest. Read from memory.
     package var rescuedCount: Int { rows.shared.rescuedCount }
 
     /// The rescued todos after `externID`, in the order of their keys' bytes: about `maxBytes` of them. Empty at the end.

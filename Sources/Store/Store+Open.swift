@@ -8,7 +8,9 @@ extension Store {
     /// Without a saved tree it blocks for about a second per million rows. Call it from a thread of your own, not from the cooperative pool. If
     /// it throws, the todos are as they were: see `OpenedStore.init`.
     package static func open(_ configuration: StoreConfiguration) throws(StoreError) -> Store {
-        let opened = try OpenedStore(configuration, readerCount: readerCount)
+        // A query of records may take seconds, and walks must not wait for it.
+        let opened = try OpenedStore(
+            configuration, readerCount: readerCount + (configuration.collections.isEmpty ? 0 : 1))
         let (writer, pool): (Writer, ReaderPool)
         do throws(SystemThread.Refused) {
             pool = try ReaderPool(opened.readers.map { Handover($0) }, maxJobs: configuration.maxWaitingRequests)

@@ -8,6 +8,12 @@ extension Store {
     /// Number of records in all collections, declared or not, without tombstones. Read from memory.
     package var recordCount: Int { rows.shared.read { index, _ in index.recordCount } }
 
+    /// Grows with each commit, before its writes are acknowledged. Read from memory.
+    package var commitCount: Int { rows.shared.commitCount }
+
+    /// For each declared collection, the values that have another type than their field. Read from memory.
+    package var mistypedCounts: [String: Int] { rows.shared.mistypedCounts }
+
     /// `nil`: there is no such record.
     package func record(_ key: RowKey) async throws(StoreError) -> EncodedRow? {
         try await readers.read(.short) { (reader) throws(StoreError) in try reader.record(key) }
@@ -18,7 +24,7 @@ extension Store {
         -> [EncodedRow]
     {
         try await readers.read(.list) { (reader) throws(StoreError) in
-            try reader.records(in: collection, afterID: id, maxBytes: maxBytes)
+            try reader.connection.records(in: collection, afterID: id, maxBytes: maxBytes)
         }
     }
 
@@ -46,11 +52,20 @@ extension Store {
         }
     }
 
-    /// Takes records out of the rescued ones, and returns their number. With `restores` each is created again, as a new
-    /// write of this node; one whose key exists stays.
-    package func releaseRescued(_ keys: [RowKey], restores: Bool) async throws(StoreError) -> Int {
-        try await write(arrival: wallClock().milliseconds) { (core) throws(StoreError) in
-            try core.rows.releaseRescued(keys, restores: restores, core.database.connection)
+    /// Takes records out of the rescued ones, and returns their number: the named ones, or all for `nil`. With `restores`
+    /// each is created again, as a new write of this node; one whose key exists stays. After an error some may be done.
+    package func releaseRescuedRecords(_ keys: [RowKey]?, restores: Bool) async throws(StoreError) -> Int {
+        if let keys {
+            return try await write(arrival: wallClock().milliseconds) { (core) throws(StoreError) in
+                try core.rows.releaseRescued(keys, restores: restores, core.database.connection)
+            }
+        }
+        var (count, last) = (0, RowKey?.none)
+        while true {
+            let page = try await rescuedRecords(after: last, maxBytes: 64 << 10).map(\.key)
+            guard let next = page.last else { return count }
+            count += try await releaseRescuedRecords(page, restores: restores)
+            last = next
         }
     }
 }

@@ -41,7 +41,7 @@ struct ConfigurationFaultTests {
                 "cluster.seeds[1] (line 8): expected host:port or [address]:port with a port from 1 to 65535, found \"a:0\"",
                 "cluster.join_timeout (line 9): expected a duration above 0 and up to 1h, "
                     + "in seconds or with a unit (ms, s, m, h, d, w), found \"-1\"",
-                "extra (line 10): unknown key; expected one of log_level, node, cluster",
+                "extra (line 10): unknown key; expected one of log_level, collections_file, node, cluster, collections",
             ])
     }
 

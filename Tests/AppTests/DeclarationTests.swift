@@ -26,6 +26,8 @@ struct DeclarationTests {
              "indexes": [["order", "created_at"], ["size"]]}
             """
         #expect(try JSONValue.object(JSONObject(declaration.json)) == JSONValue(parsing: expected.utf8))
+        #expect(
+            CollectionDeclaration(JSONObject([("name", "things")] + declaration.json))?.fields == declaration.fields)
     }
 
     @Test(
@@ -51,6 +53,23 @@ struct DeclarationTests {
     func fault(field: String, message: String) {
         let faults = settingsFaults(text(field)).map(\.description)
         #expect(faults.count == 1 && faults.allSatisfy { $0.contains(message) }, "\(faults)")
+    }
+
+    @Test("the digest follows the rules, and not the order of the fields")
+    func digest() throws {
+        let digests = try [
+            "a: json\n      b: json", "b: json\n      a: json", "a: json\n      b: {type: json, required: true}",
+        ]
+        .map { try readSettings(text($0)).settings.collections.digest }
+        #expect(digests[0] != nil && digests[0] == digests[1] && digests[0] != digests[2])
+    }
+
+    @Test("an integer may have any spelling of JSON, and is never rounded")
+    func integers() {
+        let whole = ["5.0", "-0.0", "1.5e3", "100e-2", "0e99", "-9223372036854775808.0"]
+        #expect(whole.map { Int64(jsonNumber: $0) } == [5, 0, 1_500, 1, 0, .min])
+        let others = ["0.5", "1.0000000000000000001", "9223372036854775808", "1e19", "1e-99999"]
+        #expect(others.compactMap { Int64(jsonNumber: $0) } == [])
     }
 
     @Test("a merge patch follows RFC 7396")

@@ -227,7 +227,7 @@ struct HTTPApplicationTests {
 
     @Test("A shutdown finishes the request that has begun, and takes no more")
     func gracefulShutdown() async throws {
-        try await withServer { port, group in
+        try await withServer(drainLimit: .seconds(30)) { port, group in
             try await RawConnection.with(port: port) { connection in
                 try await connection.send(
                     "POST /todos HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 28\r\n\r\n")

@@ -41,8 +41,8 @@ struct MemoryDocumentTests {
             Bound("`StoreConfiguration.maxWaitingBytes`", StoreConfiguration(path: "").maxWaitingBytes),
             Bound("`OpenedStore.maxCommittedBytes`", OpenedStore.maxCommittedBytes),
             Bound(
-                "`OpenedStore.cacheBytes` + 2 × (`Reader.cacheBytes` + `Reader.maxKeptBytes`)",
-                OpenedStore.cacheBytes + Store.readerCount * (Reader.cacheBytes + Reader.maxKeptBytes)),
+                "`OpenedStore.cacheBytes` + 3 × (`Reader.cacheBytes` + `Reader.maxKeptBytes`)",
+                OpenedStore.cacheBytes + (Store.readerCount + 1) * (Reader.cacheBytes + Reader.maxKeptBytes)),
             Bound("`MembershipConfiguration.maxMembers` × 4 KiB", MembershipConfiguration().maxMembers * 4 * kibibyte),
             Bound(
                 "`ReplicationConfiguration.maxStreams` × `StreamWindow.maxPending` × 16",

@@ -31,10 +31,11 @@ struct ShippedConfigurationTests {
         let names = try FileManager.default.contentsOfDirectory(atPath: configs.path).filter { $0.hasSuffix(".yaml") }
         let others = transports.kinds.dropFirst().map { "local_\($0)" }
         let locals = (["local"] + others).flatMap { name in (1...3).map { "\(name)_\($0).yaml" } }
-        #expect(Set(names) == Set(locals + ["reference.yaml"]))
+        #expect(Set(names) == Set(locals + ["reference.yaml", "collections.yaml"]))
         for name in names {
             let settings = try Settings.resolve(flagValues(config: configs.appending(path: name).path))
             guard let cluster = settings.cluster else { continue }
+            #expect(settings.collections.map(\.name) == ["products"])
             // `make run` finds its files by what they say.
             let prefix = cluster.transport == transports.standard ? "local_" : "local_\(cluster.transport.kind)_"
             #expect(name.hasPrefix(prefix))
@@ -81,7 +82,9 @@ struct ShippedConfigurationTests {
             let lines = try content(path).split(separator: "\n").drop { !$0.hasSuffix(header) }.dropFirst()
             return lines.prefix { $0.hasPrefix("    ") }.joined(separator: "\n")
         }
-        var texts = try FileManager.default.contentsOfDirectory(atPath: configs.path).map(content)
+        var texts = try FileManager.default.contentsOfDirectory(atPath: configs.path).filter {
+            $0 != "collections.yaml"
+        }.map(content)
         texts += [try block("../deploy/compose.yaml", "content: |"), try block("../deploy/kubernetes.yaml", "yaml: |")]
         texts.append(
             try content("../deploy/debian/config.yaml").replacing("\n#cluster:", with: "\ncluster:\n  seeds: []"))

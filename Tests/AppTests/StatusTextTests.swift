@@ -48,6 +48,21 @@ struct StatusTextTests {
         #expect(StatusText(info: info, terminal: Terminal()).lines.joined(separator: "\n") == expected)
     }
 
+    @Test("Nodes with other declarations are named, and values of another type are counted")
+    func declarations() {
+        let members: JSONValue = [
+            ["name": "a", "fingerprint": "1", "declaration": "x"],
+            ["name": "b", "fingerprint": "1", "declaration": "x"],
+            ["name": "c", "fingerprint": "1", "declaration": "y"], ["name": "d", "fingerprint": "1"], ["name": "agent"],
+        ]
+        let fields: [(String, JSONValue)] = [
+            ("node_name", "a"), ("record_count", 5), ("mistyped", ["products": 2]), ("members", members),
+        ]
+        let lines = StatusText(info: JSONObject(fields), terminal: Terminal()).lines
+        #expect(lines[0].hasSuffix("5 records") && lines.contains("Other declarations of collections: c, d"))
+        #expect(lines.contains("products: 2 values of another type, shown as null"))
+    }
+
     @Test("Rates follow the time that has really passed, and the history has a bound")
     func rates() {
         var history = RateHistory()

@@ -129,7 +129,9 @@ struct ImportTests {
 
     @Test("Replication knows a row by its header and its bytes", arguments: ["Replication", "Cluster"])
     func rowHeaders(module: String) throws {
-        let exempt = ["Todo/", "Record/RowCodec.swift", "Record/EncodedRow.swift"].map { "Replication/" + $0 }
+        let exempt = ["Todo/", "Collections/", "Record/RowCodec.swift", "Record/EncodedRow.swift"].map {
+            "Replication/" + $0
+        }
         for line in try Sources.lines(of: module) where !exempt.contains(where: line.file.hasPrefix) {
             let words = line.code.split { !$0.isLetter && !$0.isNumber }
             let namesType = words.contains { ["Row", "Register", "Presence"].contains($0) }

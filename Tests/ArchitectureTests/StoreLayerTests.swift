@@ -10,7 +10,7 @@ struct StoreLayerTests {
     func sql() throws {
         let owners = [
             "Tables/RowTable", "Tables/RowColumns", "Tables/Schema", "Opening/Seed", "Tables/ChangeLog",
-            "Repair/ChangedRows",
+            "Repair/ChangedRows", "Collections/RecordTable",
         ]
         let tables = ["todos", "stamps", "tombstones", "removals", "rescued"]
         let columns = ["extern_id", "created_at", "presence_time", "text_time", "completed_time"]

@@ -27,7 +27,7 @@ struct GuestTests {
         donor.collectAll()
         let outcome = try WalkPair.run(&guest, &donor).initiator
         #expect(outcome.isProof && outcome.rescuedCount == 1)
-        #expect(guest.sortedRows.map(\.key) == ["kept", "old"] && guest.summary == donor.summary)
+        #expect(guest.sortedRows.map(\.key.text) == ["kept", "old"] && guest.summary == donor.summary)
         #expect(guest.fence.state.floor == donor.fence.state.floor)
     }
 
@@ -36,14 +36,14 @@ struct GuestTests {
         donor.collectAll()
         #expect(try WalkPair.run(&donor, &guest).initiator.isPeerBehind)
         #expect(try !WalkPair.run(&guest, &donor, errand: nil).initiator.isProof)
-        #expect(donor.sortedRows.map(\.key) == ["kept"] && guest.fence.state.floor.isEmpty)
+        #expect(donor.sortedRows.map(\.key.text) == ["kept"] && guest.fence.state.floor.isEmpty)
     }
 
     @Test("between equal floors a missing row is a loss, and is repaired")
     mutating func repairs() throws {
         donor.collectAll()
         _ = try WalkPair.run(&guest, &donor)
-        _ = donor.remove("kept") { _ in true }
+        _ = donor.remove(RowKey(.todo, "kept")) { _ in true }
         _ = try WalkPair.run(&guest, &donor)
         #expect(donor.visible("kept") != nil && guest.summary == donor.summary)
     }

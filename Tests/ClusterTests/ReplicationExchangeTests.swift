@@ -136,7 +136,7 @@ struct ReplicationExchangeTests {
             node.feed(.accepted(id, from: peerAddress))
             node.feed(.exchange(id, .received(push([row("k\(number)")], sequence: number))))
             let (token, rows) = try #require(node.effects.merges.first)
-            #expect(rows.map(\.key) == [ByteString("k\(number)")] && node.effects.steps.isEmpty)
+            #expect(rows.map(\.key.text) == [ByteString("k\(number)")] && node.effects.steps.isEmpty)
             #expect(node.core.wantedArrivals(on: .replication) > 0, "arrivals do not wait for it")
             if isDone {
                 let answer = node.feed(.merged(token, MergeOutcome(isNews: [true]))).steps.first?.1
@@ -153,7 +153,7 @@ struct ReplicationExchangeTests {
         "An exchange ends if its first message opens neither a walk nor a push",
         arguments: [
             ([0xff, 1], WalkError.malformed), ([1, 0xff], .malformed), (WalkMessage.finish.encoded(), .malformed),
-            ([], .malformed), ([3, 9, 1], .refused(.otherVersion)),
+            ([], .malformed), ([4, 9, 1], .refused(.otherVersion)),
         ] as [([UInt8], WalkError)])
     func hostile(message: [UInt8], error: WalkError) throws {
         var node = try open()
@@ -197,14 +197,14 @@ struct ReplicationExchangeTests {
         #expect(node.core.replication.stats.malformedMessages == 1)
     }
 
-    @Test("A refused walk does not count as served", arguments: [(3, NodeID(2)), (1, NodeID(1))] as [(UInt8, NodeID)])
+    @Test("A refused walk does not count as served", arguments: [(4, NodeID(2)), (1, NodeID(1))] as [(UInt8, NodeID)])
     func refusedWalk(version: UInt8, sender: NodeID) throws {
         var node = try open()
         let id = ExchangeID.accepted(1, on: .replication)
         node.feed(.accepted(id, from: peerAddress))
         let open = WalkMessage.Open(
-            lowestVersion: version, highestVersion: 3, node: sender, cluster: .tested, summary: .empty, topSums: [])
-        let refusal = version == 3 ? WalkMessage.Refusal.otherVersion : .sameNode
+            lowestVersion: version, highestVersion: 4, node: sender, cluster: .tested, summary: .empty, topSums: [])
+        let refusal = version == 4 ? WalkMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
         #expect(
             effects.steps.first?.1 == ExchangeStep(messages: [WalkMessage.refusal(refusal).encoded()], next: .close))
@@ -226,7 +226,7 @@ struct ReplicationExchangeTests {
             guard case .push(let push)? = try? WalkMessage.decode(message),
                 case .changes(let changes)? = try? ReplicationMessage.decode(push.changes[...])
             else { break }
-            keys += changes.rows.map(\.key)
+            keys += changes.rows.map(\.key.text)
             node.feed(.exchange(id, .sent(byteCount: message.count)))
             node.feed(.exchange(id, .received(WalkMessage.done(isSynced: true).encoded())))
         }

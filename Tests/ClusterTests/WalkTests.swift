@@ -36,7 +36,7 @@ struct WalkTests {
         var keys: [ByteString] = []
         for number in 0..<400_000 where keys.count < maxCount {
             let key = ByteString("key \(number)")
-            if hasher.keyHash(key) >> 48 < buckets { keys.append(key) }
+            if hasher.keyHash(RowKey(.todo, key)) >> 48 < buckets { keys.append(key) }
         }
         return keys
     }
@@ -78,7 +78,9 @@ struct WalkTests {
     @Test("Large rows of one bucket are sent one by one, whichever side opens the walk", arguments: [true, false])
     func largeRows(isMine: Bool) throws {
         let hasher = ClusterIdentity.tested.hasher
-        let keys = (0..<3_000_000).lazy.map { ByteString("key \($0)") }.filter { hasher.keyHash($0) >> 48 == 7 }.prefix(
+        let keys = (0..<3_000_000).lazy.map { ByteString("key \($0)") }.filter {
+            hasher.keyHash(RowKey(.todo, $0)) >> 48 == 7
+        }.prefix(
             12)
         let text = String(repeating: "x", count: 200 * 1024)
         var large = MemoryReplica(nodeID: NodeID(1))
@@ -258,7 +260,7 @@ struct WalkTests {
         #expect(result.initiator.mergedCount == 5_000)
         let keys = try result.toInitiator.flatMap { message -> [ByteString] in
             guard case .rows(let rows) = try WalkMessage.decode(message) else { return [] }
-            return rows.map(\.key)
+            return rows.map(\.key.text)
         }
         #expect(keys.count == 5_000)
         #expect(keys == keys.sorted())

@@ -14,7 +14,7 @@ struct FuzzTarget: Sendable, CustomTestStringConvertible {
     static let all: [FuzzTarget] =
         [
             transport, membership, serf, udp, foreign, zmq, replication, walks, rest, configuration, store, keyring,
-            rpc, recordFiles,
+            rpc, recordFiles, collections,
         ]
         .flatMap { $0 }
 

@@ -67,6 +67,24 @@ struct RandomValues {
 
     mutating func rows(upTo count: Int) -> [Row] { (0..<int(count + 1)).map { _ in row() } }
 
+    /// A valid record of a collection.
+    mutating func record() -> UserRecord {
+        let values: [FieldValue.Content] = [
+            .null, .boolean(bool()), .integer(number()), .number(Double(int(99)) / 8), .string(text(upTo: 8)),
+            .string(text(upTo: 300)), .timestamp(milliseconds: 0), .json("[1]"),
+        ]
+        let presence = Register(bool() ? Presence.deleted : .created(atMilliseconds: Int64(int(9))), stamp())
+        let fields = ["a", "B", "b_2", "order"].filter { _ in bool() }.map { name in
+            UserRecord.Field(
+                name: ArraySlice(name.utf8), value: FieldValue(pick(values)),
+                stamp: bool() ? presence.stamp : stamp(atLeast: presence.stamp))
+        }
+        return UserRecord(
+            key: RowKey(.record, ByteString("things/x" + text(upTo: 6))), presence: presence, fields: fields)
+    }
+
+    mutating func records(upTo count: Int) -> [EncodedRow] { (0..<int(count + 1)).map { _ in EncodedRow(record()) } }
+
     mutating func tags() -> MemberTags {
         MemberTags(
             (0..<int(4)).reduce(into: [:]) { values, _ in

@@ -21,11 +21,14 @@ struct CollectionTests {
     @Test("nodes with different declarations have the same records, and lose no field", arguments: Transports.all)
     func declarations(transport: String) async throws {
         let cluster = try cluster(3, transport)
-        try cluster.configure(1, replacing: "details: json", with: "weight: number")
+        try cluster.configure(1, replacing: "details: json", with: "weight: number, size: string")
+        try cluster.configure(0, replacing: "details: json", with: "details: json, size: integer")
+        try cluster.configure(2, replacing: "details: json", with: "details: json, size: integer")
         try cluster.configure(2, replacing: "products:", with: "others:")
         try await cluster.startAll()
         let (first, second) = (cluster[0].client, cluster[1].client)
-        let created = try await first.send("POST", "/api/products", #"{"id": "tea", "name": "Tea", "details": [1]}"#)
+        let created = try await first.send(
+            "POST", "/api/products", #"{"id": "tea", "name": "Tea", "details": [1], "size": 3}"#)
         #expect(created.status == 201 && created["location"] == "/api/products/tea")
         try await cluster.converged(count: 0, within: .seconds(10))
         let tag = try #require(created["etag"])
@@ -34,9 +37,13 @@ struct CollectionTests {
         #expect(put.status == 200)
         try cluster.database(1).run("UPDATE products SET price = 9007199254740993")
         try await cluster.eventually("the edit has come", within: .seconds(10)) {
-            try cluster.database(0).rows("SELECT name, price, details FROM products") == ["Green|9007199254740993|[1]"]
+            try cluster.database(0).rows("SELECT name, price, details, size FROM products") == [
+                "Green|9007199254740993|[1]|3"
+            ]
         }
         #expect(try await cluster[2].client.get("/api/products").status == 404)
+        let status = try cluster.directory.command("status \(first.urlOption)")
+        #expect(status.contains("1 record") && status.contains("Other declarations of collections: node-2, node-3"))
 
         try await cluster.converged(count: 0, within: .seconds(10))
         try cluster.stop(2)
@@ -60,6 +67,9 @@ struct CollectionTests {
         let failed = try await batch(post(1), post(1), #"{"method": "POST", "url": "/api/products", "body": {}}"#)
         #expect(failed.status == 409 && failed.json?["index"]?.integer == 1)
         #expect(try await client.get("/api/products").text == "[]\n")
+        let wrong = try await batch(
+            #"{"method": "PUT", "url": "/api/products/1", "body": {}, "headers": {"IfMatch": "*"}}"#)
+        #expect(wrong.locations == ["body.requests[0].body.name", "body.requests[0].headers.IfMatch"])
         for range in [0..<1_000, 1_000..<1_200] {
             #expect(try await batch(range.map(post).joined(separator: ",")).status == 200)
         }
@@ -71,11 +81,11 @@ struct CollectionTests {
         while let page = path, ids.count < 1_000 {
             let answer = try await client.get(page)
             #expect(answer["x-total-count"] == "400")
-            ids += answer.json?.elements?.compactMap { $0["id"]?.text } ?? []
+            ids += answer.json?.elements.compactMap { $0["id"]?.text } ?? []
             path = answer["link"].map { String($0.dropFirst().prefix { $0 != ">" }) }
         }
         #expect(ids == (0..<1_200).filter { $0 % 3 == 1 }.map(String.init).sorted())
-        #expect(try await client.get("/api/products").json?.elements?.count == 1_200)
+        #expect(try await client.get("/api/products").json?.elements.count == 1_200)
 
         let faults = try await client.send("PATCH", "/api/products/1?x=1", #"{"name": null, "price": -1, "other": 1}"#)
         #expect(faults.locations == ["body.name", "body.other", "body.price", "query.x"])
@@ -87,6 +97,12 @@ struct CollectionTests {
         #expect(try await client.send("PUT", "/api/products/large", #"{"name": "\#(large)"}"#).status == 201)
         #expect(
             try await client.send("PUT", "/api/products/large", #"{"name": "\#(large)x"}"#).locations == ["body.name"])
+        _ = try await client.send("PUT", "/api/products/larger", #"{"name": "\#(large)"}"#)
+        let link = try #require(await client.get("/api/products?sort=-name&limit=1&fields=price")["link"])
+        let next = String(link.dropFirst().prefix { $0 != ">" })
+        #expect(try await client.get(next).text == #"[{"id":"larger","price":null}]"# + "\n")
+        _ = try await client.send("PATCH", "/api/products/large", #"{"name": "short"}"#)
+        #expect(try await client.get(next).locations == ["query.cursor"])
     }
 
     @Test("a node that was killed ends with the last imported file", arguments: Transports.all)
@@ -119,5 +135,40 @@ struct CollectionTests {
             try cluster.directory.command("export --collection products \(cluster[$0].client.urlOption)")
         }
         #expect(exports[0] == exports[1] && exports[0].split(separator: "\n").count == 3)
+        let saved = try cluster.directory.command("backup saved.db \(cluster[0].client.urlOption)")
+        #expect(saved.contains("0 todos, 3 records"))
+        try cluster.directory.command("restore saved.db restored.db")
+        #expect(try cluster.directory.command("check restored.db").contains("3 records"))
+        #expect(try cluster.directory.command("export --from restored.db --collection products") == exports[0])
+        try cluster.directory.command("export --from saved.db --collection others", status: 1)
+    }
+
+    @Test("a node that comes back after its eviction sets deleted records aside")
+    func rescue() async throws {
+        let cluster = try cluster(2, "udp")
+        for index in 0..<2 {
+            try cluster.configure(index, replacing: "database: {", with: "database: { collection_interval: 1,")
+        }
+        try await cluster.startAll()
+        let (first, second) = (cluster[0].client, cluster[1].client.urlOption)
+        for id in ["a", "b"] { _ = try await first.send("PUT", "/api/products/\(id)", #"{"name": "N"}"#) }
+        try await cluster.converged(count: 0, within: .seconds(10))
+        try cluster.stop(1)
+        for id in ["a", "b"] { #expect(try await first.send("DELETE", "/api/products/\(id)").status == 204) }
+        try cluster.directory.command("evict node-2 --force \(first.urlOption)")
+        try await cluster.eventually("the tombstones are gone", within: .seconds(20)) {
+            try await cluster[0].info().collection.tombstones == 0
+        }
+        try cluster.start(1)
+        try await cluster.eventually("both are set aside", within: .seconds(30)) {
+            try await cluster.ready(1)
+            return try await cluster[1].info().collection.rescued == 2
+        }
+        #expect(
+            try cluster.directory.command("rescued list \(second)").hasPrefix(#"{"_collection":"products","id":"a","#))
+        try cluster.directory.command("rescued restore b --collection products \(second)")
+        #expect(try cluster.directory.command("rescued drop --all \(second)") == "Dropped: 1. Still rescued: 0.\n")
+        try await cluster.converged(count: 0, within: .seconds(10))
+        #expect(try cluster.database(0).rows("SELECT id, name FROM products") == ["b|N"])
     }
 }

@@ -4,10 +4,31 @@ import Testing
 /// Programs that share no code with the nodes read a node's description of its API, and check the node against it.
 @Suite("OpenAPI", .serialized, .enabled(if: Checkers.areInstalled, "needs scripts/install-checkers"))
 struct OpenAPITests {
+    /// Has every type and every rule.
+    private static let declaration = """
+        collections:
+          products:
+            fields:
+              name: {type: string, required: true, min_length: 1, max_length: 20}
+              status: {type: string, enum: [draft, live], default: draft}
+              price: {type: integer, minimum: 0, maximum: 1000}
+              weight: {type: number, minimum: 0.5}
+              on_sale: boolean
+              added: timestamp
+              details: json
+        """
+
+    /// The first node has the declaration.
+    private func start(_ count: Int) async throws -> TestCluster {
+        let cluster = try TestCluster(count, transport: "udp")
+        try cluster.configure(0, replacing: "cluster:", with: Self.declaration + "\ncluster:")
+        try await cluster.startAll()
+        return cluster
+    }
+
     @Test("The description is valid OpenAPI 3.1")
     func valid() async throws {
-        let cluster = try TestCluster(1, transport: "udp")
-        try await cluster.startAll()
+        let cluster = try await start(1)
         let description = try await cluster[0].client.get("/openapi.json")
         try Data(description.body).write(to: cluster.directory.appendingPathComponent("openapi.json"))
         try Checkers.run("openapi-spec-validator", ["--schema", "3.1", "openapi.json"], in: cluster.directory)
@@ -15,8 +36,7 @@ struct OpenAPITests {
 
     @Test("A node answers hundreds of valid and invalid requests as its description says")
     func conforms() async throws {
-        let cluster = try TestCluster(3, transport: "udp")
-        try await cluster.startAll()
+        let cluster = try await start(3)
         try Checkers.run(
             "schemathesis",
             [

@@ -70,6 +70,8 @@ struct RecordTests {
         #expect(integers.map { FieldValue(.integer($0)).bytes.count } == [0, 1, 1, 1, 2, 1, 2, 7, 8, 8])
         #expect(FieldValue(.number(-0.0)) == FieldValue(.number(0)))
         #expect(FieldValue(.string("7")).content(as: .integer) == .null)
+        #expect([6, .max].map { FieldValue(.integer($0)).content(as: .number) } == [.number(6), .null])
+        #expect([2, 2.5].map { FieldValue(.number($0)).content(as: .integer) } == [.integer(2), .null])
         #expect(FieldValue(tag: 99, bytes: [1]).content == nil)
     }
 

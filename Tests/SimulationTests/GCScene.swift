@@ -32,7 +32,7 @@ struct GCScene {
         for key in ["kept", "deleted"] { try write(.create(text: "x"), key, on: 0) }
     }
 
-    func keys(_ index: Int) -> [String] { world.nodes[index].replica.sortedRows.map(\.key.string) }
+    func keys(_ index: Int) -> [String] { world.nodes[index].replica.sortedRows.map(\.key.text.string) }
     func floor(_ index: Int) -> Floor { world.nodes[index].replica.gc.state.floor }
     func roster(_ index: Int) -> [String] {
         world.nodes[index].replica.gc.state.roster.replicas.map(\.name).sorted()

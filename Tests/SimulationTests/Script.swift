@@ -33,7 +33,45 @@ struct Script: Sendable, CustomStringConvertible {
         return World(options, seed: seed)
     }
 
-    static let all: [Script] = bridges + duplicates + foundings + oldFiles + outsideWrites
+    static let all: [Script] = bridges + duplicates + foundings + oldFiles + outsideWrites + records
+
+    private static let records: [Script] = [
+        Script(.recordGate, nodes: 3, "a replica of an old release stays synced until its upgrade") { world in
+            world.nodes[2].versions = 1...2
+            world.found(0..<3)
+            world.write(.create(text: "x"), key: "things/early", on: 0)
+            guard world.holds(seconds: 15, { $0.areSynced && $0.areEqual }) else { return false }
+            world.restart(2, speaking: ReplicationMessage.versions)
+            return world.reach(within: .seconds(10)) { $0.write(.create(text: "x"), key: "things/late", on: 0) }
+                && world.reach(within: .seconds(5)) { $0.haveAll("things/late") }
+        },
+        Script(.fieldDrop, nodes: 2, "a node that has missed a delete and a create brings no old field back") { world in
+            world.found(0..<2)
+            for kind in [WriteKind.create(text: "old"), .update(text: nil, completed: true)] {
+                world.write(kind, key: "things/one", on: 0)
+                world.run(seconds: 1)
+            }
+            world.kill(0)
+            world.nodes[1].declaration = .textOnly
+            for kind in [WriteKind.delete, .create(text: "new")] {
+                world.write(kind, key: "things/one", on: 1)
+                world.run(seconds: 5)
+            }
+            world.start(0)
+            world.run(seconds: 10)
+            world.checkData()
+            return world.violations.isEmpty && world.nodes[0].replica.visible("things/one")?.completed?.value == false
+        },
+        Script(.parts, nodes: 2, "a record of 2 MiB reaches the other node") { world in
+            let (key, text) = (RowKey(.record, "things/large"), String(repeating: "x", count: FieldValue.maxBytes))
+            var file = MemoryReplica(nodeID: world.nodes[0].nodeID, cluster: world.nodes[0].replica.cluster)
+            let values = (0..<32).map { (ArraySlice("f\($0)".utf8), FieldValue(.string(text))) }
+            let row = file.write(key, .created(atMilliseconds: 0), values, at: world.reading(world.nodes[0]))
+            world.nodes[0].replica = MemoryDatabase(file)
+            for index in 0..<2 { world.start(index) }
+            return world.reach(within: .seconds(20)) { $0.nodes[1].replica.rows[key.text] == row }
+        },
+    ]
 
     private static let outsideWrites: [Script] = [
         Script(.audit, nodes: 2, store: .sqlite, "a todo that no trigger has logged reaches the other node") { world in

@@ -44,6 +44,15 @@ struct Study: Sendable, CustomStringConvertible {
             _ = world.reach(within: .seconds(30)) { $0.isWhole }
             return (world.now - start) / .seconds(1)
         },
+        Study(mechanism: .recordVersion, cost: "failed walks in 30 s with an old node beside records", nodes: 4) {
+            world in
+            world.found(0..<3)
+            world.write(.create(text: "x"), key: "things/one", on: 0)
+            world.run(seconds: 3)
+            world.restart(3, speaking: 1...2)
+            world.run(seconds: 30)
+            return Double(world.stats.failedWalks)
+        },
         Study(mechanism: .emptyStart, cost: "round trips of a first sync under writes", nodes: 3) { world in
             world.removedSeeds = [2]
             for index in 0..<2 { world.start(index) }

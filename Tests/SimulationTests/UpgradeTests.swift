@@ -35,7 +35,7 @@ struct UpgradeTests {
     }
 
     private func keys(_ index: Int, in world: World) -> [String] {
-        world.nodes[index].replica.sortedRows.map(\.key.string)
+        world.nodes[index].replica.sortedRows.map(\.key.text.string)
     }
 
     @Test(
@@ -87,6 +87,46 @@ struct UpgradeTests {
         #expect(world.reach(within: .seconds(60)) { $0.areEqual && $0.areSynced && keys(2, in: $0) == ["late"] })
         world.checkData()
         #expect(world.violations == [])
+    }
+
+    @Test(
+        "an old node that comes after the first record is the only unsynced one, and loses no write",
+        arguments: TransportKind.allCases)
+    func lateOldNode(transport: TransportKind) throws {
+        var options = WorldOptions()
+        (options.transport, options.nodeCount, options.faults.duplication) = (transport, 4, 0.01)
+        let world = World(options, seed: 1)
+        world.found(0..<3)
+        try write(.create(text: "x"), "things/one", on: 0, in: world)
+        world.restart(3, speaking: 1...2)
+        try write(.create(text: "x"), "of the old node", on: 3, in: world)
+        for restarts in [0..<0, 1..<2, 0..<3] {
+            for index in restarts { world.crash(index, downTime: .seconds(1)) }
+            world.run(seconds: 20)
+            #expect(world.nodes.map { $0.process?.core.replication.isSynced } == [true, true, true, false])
+        }
+        world.restart(3, speaking: present)
+        try settle(world)
+        world.checkData()
+        #expect(world.violations == [] && keys(0, in: world).count == 3)
+    }
+
+    @Test("a new node that has taken a record alone is not synced beside an old cluster")
+    func loneRecord() throws {
+        var options = WorldOptions()
+        options.faults.duplication = 0.01
+        let world = World(options, seed: 1)
+        for index in 0..<2 { world.nodes[index].versions = 1...2 }
+        world.removedSeeds = [2]
+        world.found(0..<2)
+        world.cut([2])
+        world.start(2)
+        try write(.create(text: "x"), "things/one", on: 2, in: world)
+        world.mend([2])
+        #expect(!world.reach(within: .seconds(60)) { $0.isSynced(2) })
+        world.upgradeAll()
+        try settle(world)
+        #expect(keys(0, in: world) == ["todo", "things/one"])
     }
 
     @Test(

@@ -32,7 +32,7 @@ struct VirtualDiskTests {
 
     private func keys(of store: SteppedStore) throws -> Set<String> {
         guard case .page(let page) = try store.answer(.page(after: nil, maxBytes: .max)) else { return [] }
-        return Set(page.rows.map(\.key.string))
+        return Set(page.rows.map(\.key.text.string))
     }
 
     // MARK: - Files

@@ -1,5 +1,6 @@
 import Replication
 @testable import Store
+import TestSupport
 import Testing
 
 @Suite("The table of a collection")
@@ -93,6 +94,40 @@ struct CollectionTableTests {
             try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'products (replaced *)'").count == asideCount)
         try await shop.edit("DELETE FROM products WHERE id = 'b'")
         #expect(shop.store.recordCount == 1)
+    }
+
+    @Test("values of another type are counted, through writes and restarts")
+    func mistyped() async throws {
+        let shop = try await filled()
+        #expect(shop.store.mistypedCounts == ["products": 1])
+        try await shop.restart([Shop.layout(["name": .boolean, "order": .string])])
+        #expect(shop.store.mistypedCounts == ["products": 3])
+        try await shop.write(.patch, "a", ["name": .boolean(true)])
+        try await shop.restart()
+        #expect(shop.store.mistypedCounts == ["products": 2])
+        try await shop.write(.delete, "b")
+        #expect(shop.store.mistypedCounts == ["products": 0])
+    }
+
+    @Test(
+        "the scrub finds a table that differs from its records, and nothing in one that does not",
+        arguments: [
+            "", "UPDATE products SET name = 'flipped' WHERE id = 'b'", "UPDATE products SET id = 'c' WHERE id = 'b'",
+        ])
+    func scrub(damage: String) async throws {
+        let shop = try await filled()
+        var random = RandomRecords(seed: 3)
+        random.names = ["name", "order"]
+        _ = try await shop.store.merge((0..<100).map { EncodedRow(random.record("r\($0)", in: "products")) })
+        let (summary, rows) = (shop.store.summary, try shop.rows("SELECT * FROM products"))
+        try await shop.edit(damage + "; DELETE FROM acs_edits")
+        var scrub = Scrub()
+        while scrub.passCount == 0 {
+            _ = try await shop.store.advance(&scrub)
+            try await shop.store.repair(after: scrub)
+        }
+        #expect(try shop.rows("SELECT * FROM products") == rows && shop.store.summary == summary)
+        #expect(shop.store.outsideChanges.mismatchedBuckets == (damage.isEmpty ? 0 : 1))
     }
 
     @Test("a name that another table has is refused", arguments: ["notes", "members", "acs_records"])

@@ -151,16 +151,31 @@ struct ReadingTests {
     @Test("Walks and lists take turns, so neither kind waits for more than one of the other")
     func turns() {
         var jobs = LongJobs<String>()
+        func next() -> String? {
+            guard let (job, isList) = jobs.begin() else { return nil }
+            jobs.end(isList: isList)
+            return job
+        }
         for number in 0..<4 { jobs.append("list \(number)", isList: true) }
-        let first = jobs.popFirst()
+        let first = next()
         #expect(first == "list 0")
         for number in 0..<2 { jobs.append("walk \(number)", isList: false) }
-        let order = (0..<6).map { _ in jobs.popFirst() }
+        let order = (0..<6).map { _ in next() }
         #expect(order == ["walk 0", "list 1", "walk 1", "list 2", "list 3", nil])
         #expect(jobs.count == 0)
         jobs.append("walk", isList: false)
-        let last = jobs.popFirst()
+        let last = next()
         #expect(last == "walk")
+    }
+
+    @Test("A list that runs holds up other lists, and no walk")
+    func oneOfEachKind() {
+        var jobs = LongJobs<String>()
+        for name in ["slow", "list"] { jobs.append(name, isList: true) }
+        let before = (0..<2).map { _ in jobs.begin()?.job }
+        jobs.append("walk", isList: false)
+        let walk = jobs.begin()?.job
+        #expect(before == ["slow", nil] && walk == "walk" && jobs.runningCount == 2)
     }
 
     @Test("A row with an id below 1 is hidden from every read", arguments: [-5, 0, Int64.min])

@@ -7,7 +7,7 @@ import TestSupport
 struct RecordQueryTests {
     @Test("random queries, read in small pages, give what one SQL statement gives")
     func pages() async throws {
-        let shop = try Shop(Shop.layout(indexes: [["name", "order"]]))
+        let shop = try Shop(Shop.layout(indexes: [["name", "order"], ["order"], ["name"]]))
         var random = RandomRecords(seed: 1)
         let names: [FieldValue.Content] = [
             .null, .string(""), .string("a%"), .string("ab"), .string("Ab"), .string("é"),
@@ -24,7 +24,7 @@ struct RecordQueryTests {
             ((order, .oneOf([.integer(2), .integer(-1)])), "\"order\" < 3"),
             ((.id, .compare(.less, .string("5"))), "id < '5'"),
         ]
-        for _ in 0..<150 {
+        for _ in 0..<400 {
             var query = RecordQuery(shop.layout)
             let chosen = (0..<random.pick(3)).map { _ in conditions[random.pick(conditions.count)] }
             (query.conditions, query.columns, query.limit) = (chosen.map(\.0), [.id], 1 + random.pick(9))
@@ -42,6 +42,16 @@ struct RecordQueryTests {
             #expect(try ids == shop.rows(sql).map { .string($0) }, "\(sql)")
             #expect(try await shop.store.count(query, timeLimit: .seconds(60)) == ids.count)
         }
+    }
+
+    @Test("a descending page by an index does not sort all records with its last value")
+    func descending() async throws {
+        let shop = try Shop(Shop.layout(indexes: [["order"]]))
+        _ = try await shop.store.write((0..<30_000).map { product(.create, "\($0)", ["order": .integer($0 % 2)]) })
+        var query = RecordQuery(shop.layout)
+        (query.order, query.columns, query.limit) = ([(shop.layout.fields[1], true)], [.id], 2)
+        // SQLite looks at the time after a fixed number of steps, so this limit allows only that many.
+        #expect(try await shop.store.page(query, timeLimit: .zero).rows == [[.string("1")], [.string("10001")]])
     }
 
     @Test("a query ends at its time limit, and the reader goes on")

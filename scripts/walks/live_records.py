@@ -55,10 +55,18 @@ def records(walk: Any) -> None:
     page.press("Enter")
     expect("the form writes exact values", lambda: [node.ask("GET", "/api/products/00002")[name] for name in FIELDS],
            ["Tea 2", 2**53 + 1, "draft", {"new": 2}])
+    expect("the form closes", lambda: page.run("document.getElementById('page-record').open"), False)
     page.fill('[aria-label="Filter by order"]', ">= 49990")
     page.expect("the table shows exact values", "#page-grid-rows .integer", str(2**53 + 1))
     look(walk, page, "records")
-    page.check_quiet("422")
+    page.click("#page-record-new")
+    page.fill("#page-field-id", "00000")
+    page.press("Enter")
+    page.expect("a missing field is named", "#page-fault-name", "expected required")
+    page.fill("#page-field-name", "Again")
+    page.press("Enter")
+    page.expect("a taken id is named", "#page-fault-id", "already exists")
+    page.check_quiet("422", "409")
     page.close()
 
 

@@ -1,6 +1,8 @@
+internal import NIOCore
 internal import Operations
 internal import Replication
 internal import Store
+internal import Transport
 
 /// A collection as the configuration declares it. Its rules judge the writes of clients, and never a merge.
 struct CollectionDeclaration: Sendable, Equatable {
@@ -19,6 +21,19 @@ struct CollectionDeclaration: Sendable, Equatable {
             ("fields", .object(JSONObject(fields.map { ($0.name, $0.json) }))),
             ("indexes", .array(layout.indexes.map { .array($0.map { .string($0.name) }) })),
         ]
+    }
+}
+
+extension [CollectionDeclaration] {
+    /// Equal for equal declarations, in whatever order they name collections and fields; `nil`: there are none.
+    var digest: String? {
+        guard !isEmpty else { return nil }
+        var text = ByteBuffer()
+        for each in sorted(by: { $0.name < $1.name }) {
+            let ordered = CollectionDeclaration(layout: each.layout, fields: each.fields.sorted { $0.name < $1.name })
+            text.writeJSON([each.name: .object(JSONObject(ordered.json))])
+        }
+        return String(SipHash(key0: 0, key1: 0).hash([UInt8](text.readableBytesView)) >> 80, radix: 16)
     }
 }
 
@@ -50,5 +65,31 @@ struct FieldDeclaration: Sendable, Equatable {
             ("stored_as", stored == name ? nil : .string(stored)),
         ]
         return .object(JSONObject(members.compactMap { name, value in value.map { (name, $0) } }))
+    }
+}
+
+extension CollectionDeclaration {
+    /// A collection as `GET /api` shows it, without its indexes.
+    init?(_ shown: JSONObject) {
+        let all = shown.object("fields")
+        let fields = all.pairs.compactMap { FieldDeclaration($0.name, all.object($0.name)) }
+        guard fields.count == all.pairs.count,
+            let layout = CollectionLayout(shown.string("name") ?? "", fields: fields.map(\.column))
+        else { return nil }
+        self.init(layout: layout, fields: fields)
+    }
+}
+
+extension FieldDeclaration {
+    fileprivate init?(_ name: String, _ shown: JSONObject) {
+        func number(_ key: String) -> String? { if case .number(let text) = shown[key] { text } else { nil } }
+        guard let type = FieldType.allCases.first(where: { "\($0)" == shown.string("type") }),
+            let column = CollectionLayout.Column(name, type, storedAs: shown.string("stored_as"))
+        else { return nil }
+        self.init(
+            column: column, isRequired: shown.boolean("required") == true, defaultValue: shown["default"],
+            minimumLength: number("min_length").flatMap { Int($0) },
+            maximumLength: number("max_length").flatMap { Int($0) },
+            choices: shown.strings("enum"), minimum: number("minimum"), maximum: number("maximum"))
     }
 }

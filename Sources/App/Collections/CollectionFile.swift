@@ -16,6 +16,10 @@ struct CollectionFile {
     var clearsMissingFields = false
     /// Whether each record must have an id.
     var needsIDs = false
+    /// The name of the collection.
+    var collection: String?
+    /// `nil`: a point, unless the file leaves a doubt.
+    var decimalMark: DecimalMark?
     /// The ids of the records so far.
     private(set) var ids: Set<ByteString> = []
 
@@ -26,6 +30,9 @@ struct CollectionFile {
     private var targets: [String: Target] = [:]
     private var ignored: [String] = []
     private var hasRecordWithoutID = false
+    private var skippedCount = 0
+    /// Whether a number has shown that its point separates no thousands.
+    private var hasDecimalPoint = false
 
     /// `idColumn`: `nil` for the column `id`, if there is one.
     init(
@@ -36,24 +43,41 @@ struct CollectionFile {
         (self.idColumn, self.dateOrder, needsIDs) = (idColumn ?? "id", dateOrder, idColumn != nil)
     }
 
+    /// What a reader of the file has to look for.
+    static func names(of collection: String, fields: [String], idColumn: String?) -> FieldNames {
+        let keys = Set((fields + [ColumnNames.field(for: idColumn ?? "id")]).map(FieldNames.key))
+        var names = FieldNames(list: collection)
+        names.isWanted = { keys.contains(FieldNames.key(ColumnNames.field(for: $0))) }
+        return names
+    }
+
     /// What was left out or assumed so far, as sentences.
     var notes: [String] {
         let columns = ignored.map(RecordFault.quote).joined(separator: ", ")
         return (ignored.isEmpty ? [] : ["Ignored what the collection does not declare: \(columns)."])
             + (hasRecordWithoutID
                 ? ["Records without an id got a new one, so a second import adds them again; see --id."] : [])
-            + reader.doubts
+            + (skippedCount > 0 ? ["Ignored \(skippedCount.counted("line")) of todos or other collections."] : [])
+            + reader.titleNotes + reader.doubts
     }
 
     /// The next record as JSON, and as the file has it; `nil` at the end.
     mutating func next() throws -> (json: JSONValue, source: Record)? {
-        guard let record = try reader.next() else { return nil }
+        var next = try reader.next()
+        while let record = next, isOfAnother(record) {
+            skippedCount += 1
+            next = try reader.next()
+        }
+        guard let record = next else { return nil }
         let lacking = reader.columns.dropFirst(record.fields.count).map { Record.Field(name: $0, value: .null) }
         var (members, id) = ([(String, JSONValue)](), JSONValue.null)
-        for column in record.fields + lacking {
+        for column in record.fields + lacking where column.name != ColumnNames.collection {
             let target = try target(of: column.name, in: record)
             if target.isID { id = column.value }
             if let (name, type) = target.field { members.append((name, try value(of: column, as: type, in: record))) }
+        }
+        guard id != .null || !members.isEmpty || record.fields.isEmpty else {
+            throw RecordFault(record, "the record has no field of the collection")
         }
         if clearsMissingFields, !reader.isTable {
             let given = Set(members.map(\.0))
@@ -61,6 +85,14 @@ struct CollectionFile {
         }
         if let id = try checked(id: id, of: record) { members.append(("id", .string(id))) }
         return (.object(JSONObject(members)), record)
+    }
+
+    /// Whether the record is a line of `rescued list` with a todo, or with a record of another collection.
+    private func isOfAnother(_ record: Record) -> Bool {
+        guard let collection, !reader.isTable else { return false }
+        if case .string(let name) = record[ColumnNames.collection] { return name != collection }
+        return record.fields.map(\.name) == ["extern_id", "todo", "completed", "created_at"]
+            && !fields.contains { $0.name == "extern_id" || $0.name == "todo" }
     }
 
     private mutating func target(of column: String, in record: Record) throws(RecordFault) -> Target {
@@ -101,7 +133,8 @@ struct CollectionFile {
     }
 
     /// Converts what the file has no type for. The node judges the result.
-    private func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault) -> JSONValue
+    private mutating func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault)
+        -> JSONValue
     {
         func fault(_ expected: String, _ text: String) -> RecordFault {
             RecordFault(record, field: column.name, "expected \(expected), found \(RecordFault.quote(text))")
@@ -115,14 +148,22 @@ struct CollectionFile {
             return .boolean(truth)
         case (.integer, .string(let text)), (.integer, .number(let text)):
             // A column of integers with an empty cell is one of floats for many programs.
-            guard let integer = Int64(text.hasSuffix(".0") ? text.dropLast(2) : text[...]) else {
+            let plain = reader.isTable ? decimalMark?.plain(text) ?? text : text
+            guard let integer = Int64(plain.hasSuffix(".0") ? plain.dropLast(2) : plain[...]) else {
                 throw fault("an integer", text)
             }
             return .integer(integer)
-        case (.number, .string(let text)):
+        case (.number, .string(let written)):
+            if decimalMark == nil, reader.hasSemicolons, !hasDecimalPoint, written.contains(".") {
+                guard !DecimalMark.comma.separatesThousands(in: written) else {
+                    throw fault("--decimal-mark point or comma for a number that can be read in two ways", written)
+                }
+                hasDecimalPoint = true
+            }
+            let text = decimalMark?.plain(written) ?? written
             guard text.utf8.allSatisfy("0123456789+-.eE".utf8.contains), let number = Double(text), number.isFinite
             else {
-                throw fault("a number such as -1234.5", text)
+                throw fault("a number such as -1234.5, or --decimal-mark for other forms", written)
             }
             return .number("\(number)")
         case (.timestamp, .string(let text)):
@@ -132,7 +173,9 @@ struct CollectionFile {
                     text)
             }
         case (.json, .string(let text)) where reader.isTable:
-            guard let value = try? JSONValue(parsing: text.utf8) else { throw fault("JSON", text) }
+            guard let value = try? JSONValue(parsing: text.utf8, maximumValueCount: FieldValue.maxBytes) else {
+                throw fault("JSON", text)
+            }
             return value
         default: return column.value
         }

@@ -149,11 +149,12 @@ struct DeclarationReader {
         guard case .number(let text) = value(entry, .integer, .integer(0...Int64(FieldValue.maxBytes))) else {
             return nil
         }
-        return Int(text)
+        return Int64(jsonNumber: text).map { Int($0) }
     }
 
     private mutating func number(_ entry: Entry, _ type: FieldType) -> String? {
-        if case .number(let text) = value(entry, type, type.schema) { text } else { nil }
+        guard case .number(let text) = value(entry, type, type.schema) else { return nil }
+        return type == .integer ? Int64(jsonNumber: text).map(String.init) : text
     }
 
     private mutating func value(_ entry: Entry, _ type: FieldType, _ schema: Schema) -> JSONValue? {

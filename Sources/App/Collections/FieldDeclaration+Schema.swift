@@ -32,7 +32,7 @@ extension FieldDeclaration {
     }
 
     private func checkBounds(_ value: JSONValue) -> String? {
-        guard case .number(let number) = type.content(of: value) else { return nil }
+        guard minimum != nil || maximum != nil, case .number(let number) = type.content(of: value) else { return nil }
         if let minimum, let least = Double(minimum), number < least { return "expected number >= \(minimum)" }
         if let maximum, let most = Double(maximum), number > most { return "expected number <= \(maximum)" }
         return nil

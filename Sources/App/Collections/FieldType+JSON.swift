@@ -10,7 +10,7 @@ extension FieldType {
         switch (self, value) {
         case (_, .null): return .null
         case (.boolean, .boolean(let value)): return .boolean(value)
-        case (.integer, .number(let text)): return Int64(text).map { .integer($0) }
+        case (.integer, .number(let text)): return Int64(jsonNumber: text).map { .integer($0) }
         case (.number, .number(let text)): return Double(text).flatMap { $0.isFinite ? .number($0) : nil }
         case (.string, .string(let text)): return .string(text)
         case (.timestamp, .string(let text)):

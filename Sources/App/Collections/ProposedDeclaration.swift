@@ -7,10 +7,13 @@ struct ProposedDeclaration {
     private var columns: [(name: String, field: String, guess: TypeGuess)] = []
     private var places: [String: Int] = [:]
 
-    /// Reads the whole file. Throws a `RecordFault`, or the error of its source.
-    init(_ reader: inout RecordReader) throws {
+    /// Reads the whole file. Throws a `RecordFault`, or the error of its source. `progress` gets a line now and then.
+    init(_ reader: inout RecordReader, progress: (_ line: Int) -> Void = { _ in }) throws {
+        var count = 0
         for name in reader.columns { _ = try place(of: name, line: 1) }
         while let record = try reader.next() {
+            count += 1
+            if count.isMultiple(of: 10_000) { progress(record.line) }
             for field in record.fields {
                 let place = try place(of: field.name, line: record.line)
                 columns[place].guess.note(field.value, isCell: reader.isTable)
@@ -37,7 +40,7 @@ struct ProposedDeclaration {
 
     private static func isBuiltIn(_ field: String) -> Bool { ["id", "created_at"].contains(field.lowercased()) }
 
-    private var fields: [(name: String, type: FieldType)] {
+    var fields: [(name: String, type: FieldType)] {
         columns.filter { !Self.isBuiltIn($0.field) }.map { ($0.field, $0.guess.type) }
     }
 

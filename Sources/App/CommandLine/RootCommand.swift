@@ -7,7 +7,7 @@ internal import Runtime
 struct RootCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "auto-cluster-sync",
-        abstract: "A todo service whose instances keep the same data, each in its own SQLite file.",
+        abstract: "A service whose instances keep the same records, each in its own SQLite file.",
         version: BuildInfo.version,
         subcommands: [ServeCommand.self],
         groupedSubcommands: [

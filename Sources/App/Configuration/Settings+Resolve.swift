@@ -1,3 +1,4 @@
+internal import Glibc
 internal import Runtime
 
 extension Settings {
@@ -25,7 +26,7 @@ extension Settings {
         do throws(ConfigurationFault) {
             exposedKeyFile = try draft.readKeyFile()
         } catch { throw ConfigurationError(path: path, faults: [error]) }
-        try draft.readCollectionsFile()
+        try draft.readCollectionsFile(beside: path)
         var settings = draft.finished(hostName: hostName)
         if let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
@@ -69,9 +70,15 @@ extension SettingsDraft {
         guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
     }
 
-    /// The errors have the path of that file.
-    fileprivate mutating func readCollectionsFile() throws(ConfigurationError) {
-        guard let path = collectionsFile else { return }
+    /// A relative path leads from the folder of the configuration if there is such a file, and otherwise from the working
+    /// directory. The errors have the path of that file.
+    fileprivate mutating func readCollectionsFile(beside configuration: String?) throws(ConfigurationError) {
+        guard var path = collectionsFile else { return }
+        if let folder = configuration.flatMap({ $0.lastIndex(of: "/").map($0.prefix(through:)) }), path.first != "/",
+            access(folder + path, F_OK) == 0
+        {
+            path = folder + path
+        }
         let text = try ConfigurationFile.read(path).text
         var reader = DeclarationReader()
         do throws(ConfigurationFault) {

@@ -123,6 +123,6 @@ extension NodeSettings.Cluster {
             location: encryptKeys == nil ? "cluster.encrypt_key" : "cluster.encrypt_keys",
             message:
                 "expected \(wanted), or cluster.allow_clear: true, with which any host that reaches "
-                + "\(open) can read and change all todos and stop the node; found neither")
+                + "\(open) can read and change all data and stop the node; found neither")
     }
 }

@@ -10,6 +10,8 @@ struct NodeFigures: Sendable {
     /// Figures that the store has in memory; zero until the database is read.
     struct OfStore: Sendable {
         var todos = 0
+        var records = 0
+        var mistyped: [String: Int] = [:]
         /// `nil` until the database is read.
         var summary: TreeSummary?
         var waitingWrites = 0
@@ -49,7 +51,8 @@ extension NodeFigures {
         figures.scrubPasses = node.scrubPassCount
         if let store {
             figures.store = OfStore(
-                todos: store.todoCount, summary: store.summary, waitingWrites: store.waitingWriteCount,
+                todos: store.todoCount, records: store.recordCount, mistyped: store.mistypedCounts,
+                summary: store.summary, waitingWrites: store.waitingWriteCount,
                 outsideChanges: store.outsideChanges, tombstones: store.gc.tombstoneCount,
                 rescued: store.rescuedCount, isFounded: store.cluster.isFounded, diskFault: store.diskFault)
         }

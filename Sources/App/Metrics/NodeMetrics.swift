@@ -71,7 +71,12 @@ enum NodeMetrics {
 
     private static let store: [Metric<NodeFigures>] = [
         .gauge("acs_store_todos", "Todos that this node shows.") { $0.store.todos },
-        .gauge("acs_store_rows", "Rows in this node's hash tree: todos, and tombstones of deleted todos.") {
+        .gauge("acs_store_records", "Records of all collections, declared on this node or not.") { $0.store.records },
+        .gauge(
+            "acs_store_mistyped_values",
+            "Values in declared collections that show as null, since they have another type than their field."
+        ) { $0.store.mistyped.values.reduce(0, +) },
+        .gauge("acs_store_rows", "Rows in this node's hash tree: todos, records, and tombstones of deleted ones.") {
             Int(clamping: $0.store.summary?.count ?? 0)
         },
         .gauge(
@@ -82,12 +87,12 @@ enum NodeMetrics {
             "acs_store_cluster_founded",
             "1 once two or more nodes have formed this cluster and none was missing. Until then the node may become part of another cluster with the same name. 0 is normal for a single node."
         ) { $0.store.isFounded ? 1 : 0 },
-        .gauge("acs_store_tombstones", "Tombstones of deleted todos that are not collected yet.") {
+        .gauge("acs_store_tombstones", "Tombstones of deleted todos and records that are not collected yet.") {
             $0.store.tombstones
         },
         .gauge(
             "acs_store_rescued_todos",
-            "Todos that this node has set aside as a guest. An operator restores or drops them."
+            "Todos and records that this node has set aside as a guest. An operator restores or drops them."
         ) { $0.store.rescued },
         .metric(
             "acs_store_commit_rows", .histogram,

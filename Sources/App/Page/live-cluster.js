@@ -46,7 +46,8 @@ function overview(info) {
         make("dl", {},
             fact("Transport", info.transport ?? "none"),
             fact("Members alive", `${info.members.filter(isAlive).length} of ${info.members.length}`),
-            fact("Todos", info.todo_count === undefined ? "–" : numberText(info.todo_count))),
+            fact("Todos", info.todo_count === undefined ? "–" : numberText(info.todo_count)),
+            ...(info.record_count ? [fact("Records", numberText(info.record_count))] : [])),
     ];
 }
 

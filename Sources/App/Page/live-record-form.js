@@ -83,7 +83,10 @@ export class RecordForm {
     }
 
     async #delete() {
-        if (byID("record-delete").textContent === "Delete") return patch(byID("record-delete"), "Delete for good?");
+        if (byID("record-delete").textContent === "Delete") {
+            patch(byID("record-delete"), "Delete for good?");
+            return byID("record-delete").scrollIntoView({ block: "nearest" });
+        }
         await this.#send("DELETE", this.#path);
     }
 
@@ -93,12 +96,13 @@ export class RecordForm {
             byID("record").close();
             this.onWritten();
         } catch (fault) {
-            this.#showFaults(fault.errors, fault.message);
+            const isTaken = !this.#record && fault.status === 409;
+            this.#showFaults(isTaken ? [{ location: "body.id", message: fault.message }] : fault.errors, fault.message);
         }
     }
 
     #showFaults(errors = [], message = "") {
-        const nameOf = (error) => /required property (\w+)/.exec(error.message)?.[1] ?? error.location.split(".").at(-1);
+        const nameOf = (error) => error.location.split(".").at(-1);
         for (const { name, element } of this.#fields) {
             const messages = errors.filter((error) => nameOf(error) === name).map((error) => error.message);
             element.ariaInvalid = messages.length > 0 ? "true" : null;
@@ -107,5 +111,6 @@ export class RecordForm {
         const first = this.#fields.find(({ element }) => element.ariaInvalid);
         patch(byID("record-fault"), !first && message);
         first?.element.focus();
+        byID(first ? `fault-${first.name}` : "record-fault").scrollIntoView({ block: "nearest" });
     }
 }

@@ -12,7 +12,9 @@ const signs = { "<=": "lte", ">=": "gte", "!=": "ne", "<": "lt", ">": "gt", "=":
 
 /** The parameter for what the reader has typed above a column: a value, a comparison such as `>= 5`, or `null`. */
 function condition(name, type, text) {
-    const [, sign, rest] = /^(<=|>=|!=|<|>|=)?\s*(.*)$/s.exec(text.trim());
+    // A text may begin with `<`, so a comparison of texts needs a blank after its sign.
+    const pattern = ["string", "json"].includes(type) ? /^(?:(<=|>=|!=|<|>|=)\s+)?(.*)$/s : /^(<=|>=|!=|<|>|=)?\s*(.*)$/s;
+    const [, sign, rest] = pattern.exec(text.trim());
     if (rest === "") return undefined;
     if (rest === "null" && (!sign || sign === "!=")) return [`${name}:null`, !sign];
     return [`${name}:${signs[sign] ?? (["string", "json"].includes(type) ? "contains" : "eq")}`, rest];
@@ -106,7 +108,8 @@ export class RecordTabs {
         patch(byID("grid-rows"), Array.from({ length: end - first }, (_, offset) => this.#row(first + offset)));
         const rest = count < pages.count ? "; filter to see the last ones" : "";
         patch(byID("records-count"), pages.count !== undefined && counted(pages.count, "record") + rest);
-        patch(byID("records-fault"), pages.fault && notice("bad", pages.fault.message));
+        const column = /^query\.(\w+):/.exec(pages.fault?.errors?.[0]?.location)?.[1];
+        patch(byID("records-fault"), pages.fault && notice("bad", (column ? `Filter by ${column}: ` : "") + pages.fault.message));
         pages.want(first, Math.max(first, end - 1));
     }
 

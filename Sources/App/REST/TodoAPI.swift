@@ -13,7 +13,7 @@ extension API {
         var api = API(
             title: "auto-cluster-sync", version: BuildInfo.version,
             note:
-                "Todos on many nodes, each with its own database. Every node accepts writes, and all end with the same "
+                "Records and todos on many nodes, each with its own database. Every node accepts writes, and all end with the same "
                 + "data. Errors are problem details (RFC 9457).",
             license: "MIT",
             tags: [

@@ -6,9 +6,13 @@ struct FieldNames: Sendable {
     let known: [String]
     /// The member in which a JSON object may hold the array of all records: `todos` in `{"todos": [...]}`.
     let list: String?
+    /// Whether that object may have other arrays too, and may spell the name in another way.
+    var choosesList: Bool { list != nil && known.isEmpty }
+    /// For a collection: tells whether a column is one of its own. The header of a table is the line with the most.
+    var isWanted: (@Sendable (String) -> Bool)?
     private let byKey: [String: String]
 
-    /// Without required names, the header of a table is its first line with text. See the properties.
+    /// Without required names, the header of a table is its first line with text, unless `choosesList`. See the properties.
     init(required: [String] = [], optional: [String] = [], list: String? = nil) {
         (self.required, self.known, self.list) = (required, required + optional, list)
         byKey = Dictionary(known.map { (Self.key($0), $0) }) { first, _ in first }

@@ -4,12 +4,16 @@ internal import Operations
 /// object; the API's strict parser reads it.
 struct JSONReader {
     private static let wrapperHint = "If it holds the records in an array, pick that with jq '.NAME'"
+    private static let maxListCount = 20
 
     private let input: TextInput
     private let names: FieldNames
     /// The brackets that must still come, the last one first, and the line of the array that they close.
     private var closers: [UInt8] = []
     private var arrayLine = 0
+    /// The names of the arrays so far in an object that has several, and whether the present one is passed over.
+    private var lists: [String] = []
+    private var isSkipping = false
 
     init(_ input: TextInput, names: FieldNames) { (self.input, self.names) = (input, names) }
 
@@ -33,14 +37,23 @@ struct JSONReader {
             } else if first == closers.last {
                 closers.removeLast()
                 input.advance(to: window.startIndex + 1)
+                if closers.isEmpty, !lists.isEmpty { try endLists() }
             } else if closers.isEmpty, let (end, brackets) = opening(window) {
                 (closers, arrayLine) = (Array(brackets.utf8), input.line)
+                input.advance(to: end)
+            } else if closers.isEmpty, beginsLists(window) {
+                (closers, arrayLine) = ([UInt8(ascii: "}")], input.line)
+                input.advance(to: window.startIndex + 1)
+            } else if closers.last == UInt8(ascii: "}"), names.choosesList, let (name, end) = Self.list(window) {
+                if lists.count < Self.maxListCount || isChosen(name) { lists.append(name) }
+                (closers, arrayLine, isSkipping) = (Array("}]".utf8), input.line, !isChosen(name))
                 input.advance(to: end)
             } else if closers.last == UInt8(ascii: "}") {
                 throw RecordFault(
                     line: input.line, "expected '}' after the array, found \(RecordFault.quote(lineOf: window))")
             } else if first == UInt8(ascii: "{") {
-                return try record(window)
+                let record = try record(window)
+                if !isSkipping { return record }
             } else {
                 throw RecordFault(
                     line: input.line, "expected a JSON object, found \(RecordFault.quote(lineOf: window))")
@@ -51,7 +64,7 @@ struct JSONReader {
     /// The end of `[` or of `{"todos": [`, and the brackets that close it.
     private func opening(_ text: ArraySlice<UInt8>) -> (end: Int, closers: String)? {
         if text.first == UInt8(ascii: "[") { return (text.startIndex + 1, "]") }
-        guard let list = names.list else { return nil }
+        guard let list = names.list, !names.choosesList else { return nil }
         var rest = text
         for token in ["{", "\"", list, "\"", ":", "["] {
             rest = rest.drop { $0.isBlank || $0.isLineBreak }
@@ -61,11 +74,50 @@ struct JSONReader {
         return (rest.startIndex, "}]")
     }
 
+    /// Whether `text` begins with an object of arrays of records, such as `{"albums": [{...}], "tracks": [{...}]}`.
+    private func beginsLists(_ text: ArraySlice<UInt8>) -> Bool {
+        guard names.choosesList, text.first == UInt8(ascii: "{"), let (name, _) = Self.list(text.dropFirst()) else {
+            return false
+        }
+        // An object that is longer than a record cannot be one.
+        guard let end = Self.endOfObject(text) else { return input.hasMore || isChosen(name) }
+        guard case .object(let object)? = try? JSONValue(parsing: text[..<end], maximumValueCount: .max) else {
+            return isChosen(name)
+        }
+        return object.pairs.allSatisfy { name, value in
+            if case .array(let all) = value { all.count == object.objects(name).count } else { false }
+        }
+    }
+
+    /// The name in `"name": [`, and the end of the bracket.
+    private static func list(_ text: ArraySlice<UInt8>) -> (name: String, end: Int)? {
+        var rest = text.drop { $0.isBlank || $0.isLineBreak }
+        guard rest.popFirst() == .quote else { return nil }
+        let name = rest.prefix { $0 != .quote }
+        rest = rest.dropFirst(name.count + 1)
+        for token in ":[".utf8 {
+            rest = rest.drop { $0.isBlank || $0.isLineBreak }
+            guard rest.popFirst() == token else { return nil }
+        }
+        return (String(decoding: name, as: UTF8.self), rest.startIndex)
+    }
+
+    private func isChosen(_ name: String) -> Bool { FieldNames.key(name) == names.list.map(FieldNames.key) }
+
+    private mutating func endLists() throws(RecordFault) {
+        defer { (lists, isSkipping) = ([], false) }
+        guard !lists.contains(where: isChosen) else { return }
+        throw RecordFault(
+            "the file has the arrays \(lists.map(RecordFault.quote).joined(separator: ", ")). Name the collection like "
+                + "one of them, or pick one with jq '.NAME'")
+    }
+
     private func record(_ window: ArraySlice<UInt8>) throws(RecordFault) -> Record {
         let (line, end) = (input.line, Self.endOfObject(window))
         let text = window[..<(end ?? window.endIndex)]
         let value: JSONValue
-        do { value = try JSONValue(parsing: text) } catch {
+        let maximumValueCount = input.size > RecordReader.maxRecordBytes ? input.size / 32 : nil
+        do { value = try JSONValue(parsing: text, maximumValueCount: maximumValueCount) } catch {
             guard let error = error as? JSONSyntaxError else { throw RecordFault(line: line, "\(error)") }
             throw try fault(error, in: text, isWhole: end != nil)
         }
@@ -87,7 +139,7 @@ struct JSONReader {
             return RecordFault(
                 line: input.line,
                 input.hasMore
-                    ? "the object is longer than \(RecordReader.maxRecordSize). \(Self.wrapperHint)"
+                    ? "the object is longer than \(input.sizeText). \(Self.wrapperHint)"
                     : "the file is cut off: the object that begins here has no end")
         }
         if isWhole { try input.checkEncoding(upTo: text.endIndex) }

@@ -1,9 +1,7 @@
 /// Reads the records of a CSV, TSV, JSON or JSON Lines file as a stream. The content decides the format.
 struct RecordReader {
-    /// The longest record, in bytes of UTF-8. The reader holds about twice as much of a file.
+    /// The longest record by default, in bytes of UTF-8. The reader holds about twice as much of a file.
     static let maxRecordBytes = 1 << 20
-    /// The same for messages.
-    static let maxRecordSize = "\(maxRecordBytes >> 20) MiB"
 
     private enum Format {
         case table(TableReader)
@@ -20,8 +18,11 @@ struct RecordReader {
     /// - Parameters:
     ///   - encoding: of a file that shows no signs of Unicode.
     ///   - source: returns the next piece of the file, of any size, and `nil` at the end.
-    init(names: FieldNames, encoding: TextEncoding = .utf8, source: @escaping () throws -> [UInt8]?) throws {
-        input = try TextInput(encoding: encoding, source: source)
+    init(
+        names: FieldNames, encoding: TextEncoding = .utf8, maxBytes: Int = maxRecordBytes,
+        source: @escaping () throws -> [UInt8]?
+    ) throws {
+        input = try TextInput(encoding: encoding, size: maxBytes, source: source)
         format =
             JSONReader.recognizes(try input.window())
             ? .json(JSONReader(input, names: names)) : .table(try TableReader(input, names: names))
@@ -35,6 +36,16 @@ struct RecordReader {
 
     /// The number of lines with text above the header of a table. They yield no records.
     var titleLineCount: Int { if case .table(let table) = format { table.titleLineCount } else { 0 } }
+
+    /// A sentence on these lines, if there are any.
+    var titleNotes: [String] {
+        titleLineCount > 0 ? ["Ignored \(titleLineCount.counted("line")) above the header."] : []
+    }
+
+    /// Whether semicolons separate the cells, as in the countries that write 1.250,5.
+    var hasSemicolons: Bool {
+        if case .table(let table) = format { table.separator == UInt8(ascii: ";") } else { false }
+    }
 
     /// Sentences on rows of a table that are valid, but may come from a missing quote.
     var doubts: [String] {

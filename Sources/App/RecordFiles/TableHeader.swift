@@ -19,6 +19,7 @@ struct TableHeader {
         var titleLineCount = 0
         // The line with the most required names, for the message.
         var nearest: (line: ArraySlice<UInt8>, missing: [String])?
+        var candidates: [Self] = []
         let lines = text.split(whereSeparator: \.isLineBreak).filter { !$0.allSatisfy(\.isBlank) }
         for line in lines.prefix(Self.maxLineCount) {
             if let declared = Self.declaredSeparator(line) { separators.insert(declared, at: 0) }
@@ -36,11 +37,17 @@ struct TableHeader {
                 if missing.isEmpty, found.count > best?.row.filled.count ?? 0 { best = (separator, row) }
             }
             if let best {
-                (separator, row, start) = (best.separator, best.row, line.startIndex)
-                self.titleLineCount = titleLineCount
-                return
+                candidates.append(
+                    Self(
+                        separator: best.separator, start: line.startIndex, row: best.row, titleLineCount: titleLineCount
+                    ))
+                guard names.choosesList else { break }
             }
             titleLineCount += 1
+        }
+        if let header = try Self.choose(among: candidates, names) {
+            self = header
+            return
         }
         guard let line = nearest?.line ?? lines.first else {
             if text.endIndex == window.endIndex { return nil }
@@ -51,6 +58,25 @@ struct TableHeader {
             "the input is neither JSON nor a table whose header has the columns "
                 + "\(names.required.joined(separator: " and ")), separated by commas, semicolons, tabs or |. "
                 + "The line \(RecordFault.quote(lineOf: line)) lacks \(missing.joined(separator: " and "))")
+    }
+
+    private init(separator: UInt8, start: Int, row: TableRow, titleLineCount: Int) {
+        (self.separator, self.start, self.row, self.titleLineCount) = (separator, start, row, titleLineCount)
+    }
+
+    /// The first line with the most wanted names. Where none are wanted, a title is at most half as wide as most lines.
+    private static func choose(among lines: [Self], _ names: FieldNames) throws(RecordFault) -> Self? {
+        guard let first = lines.first else { return nil }
+        guard let isWanted = names.isWanted else {
+            let usual = lines.map(\.row.filled.count).sorted()[(lines.count - 1) / 2]
+            return lines.first { 2 * $0.row.filled.count > usual }
+        }
+        let counts = lines.map { $0.row.filled.count(where: isWanted) }
+        guard let most = counts.max(), most > 0, let place = counts.firstIndex(of: most) else {
+            let cells = RecordFault.quote(first.row.filled.joined(separator: ", "))
+            throw RecordFault("the table has no header with a field of the collection; its first line has \(cells)")
+        }
+        return lines[place]
     }
 
     private static func declaredSeparator(_ line: ArraySlice<UInt8>) -> UInt8? {

@@ -5,7 +5,7 @@ struct TableReader {
     let titleLineCount: Int
     private let input: TextInput
     private let names: FieldNames
-    private let separator: UInt8
+    let separator: UInt8
     private(set) var columns: [String] = []
     /// The cells of the header as they are written.
     private var headings: Set<String> = []
@@ -96,7 +96,7 @@ struct TableReader {
     private func nextRow() throws -> (TableRow, line: Int)? {
         let window = try input.window()
         guard !window.isEmpty else { return nil }
-        let (line, limit) = (input.line, RecordReader.maxRecordSize)
+        let (line, limit) = (input.line, input.sizeText)
         let row: TableRow
         do { row = try TableRow(window, separator: separator) } catch {
             switch error {

@@ -3,6 +3,8 @@
 final class TextInput {
     /// The line in which the window begins, from 1. LF, CRLF and CR each end a line.
     private(set) var line = 1
+    /// The longest record, in bytes of UTF-8.
+    let size: Int
     private let encoding: TextEncoding
     /// `nil` after its end.
     private var source: (() throws -> [UInt8]?)?
@@ -12,7 +14,8 @@ final class TextInput {
     private var position = 0
     private var isAfterReturn = false
 
-    init(encoding: TextEncoding, source: @escaping () throws -> [UInt8]?) throws {
+    init(encoding: TextEncoding, size: Int, source: @escaping () throws -> [UInt8]?) throws {
+        self.size = size
         var isOver = false
         while !isOver, raw.count < TextEncoding.headBytes {
             if let piece = try source() { raw += piece } else { isOver = true }
@@ -22,9 +25,8 @@ final class TextInput {
         self.encoding.transcode(&raw, into: &text, isLast: isOver)
     }
 
-    /// The unread text, up to `RecordReader.maxRecordBytes`. Its indices hold until the next call.
+    /// The unread text, up to `size`. Its indices hold until the next call.
     func window() throws -> ArraySlice<UInt8> {
-        let size = RecordReader.maxRecordBytes
         if source != nil, !hasMore {
             // Filling twice the size moves each byte at most once.
             text.removeFirst(position)
@@ -38,7 +40,10 @@ final class TextInput {
     }
 
     /// Whether the file goes on behind the window.
-    var hasMore: Bool { text.count - position > RecordReader.maxRecordBytes }
+    var hasMore: Bool { text.count - position > size }
+
+    /// `size` for messages.
+    var sizeText: String { "\(size >> 20) MiB" }
 
     /// Moves the start of the window to `index`.
     func advance(to index: Int) {

@@ -41,7 +41,7 @@ struct HTTPCredentials: Sendable {
         }
         if tokens == nil, settings.tls?.clientCA == nil, !settings.isLoopback {
             logger.warning(
-                "Neither tokens nor node.http.tls.client_ca: any host that reaches the REST API can read and change all todos"
+                "Neither tokens nor node.http.tls.client_ca: any host that reaches the REST API can read and change all data"
             )
         }
     }

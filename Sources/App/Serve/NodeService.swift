@@ -32,6 +32,7 @@ struct NodeService: Service {
         let http = settings.http
         var tags = [MemberTags.Key.version: BuildInfo.version, MemberTags.Key.role: "todo"]
         if settings.rpc != nil { tags[MemberTags.Key.rpc] = "on" }
+        tags[MemberTags.Key.declaration] = settings.collections.digest
         tags[MemberTags.Key.http] =
             ["0.0.0.0", "::"].contains(http.host)
             ? http.url(announced.with(port: httpPort)) : http.url(HostAndPort(host: http.host, port: httpPort))

@@ -67,9 +67,9 @@ private func run(
     let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
     let wantsToken = credentials.tokens != nil
     let feed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
+    let operators = AdminEndpoints(parts: parts, collections: settings.collections.map(\.layout), logger: logger)
     var api = API.node(
-        parts, health: health, further: [feed.endpoint] + AdminEndpoints(parts: parts, logger: logger).all,
-        unsent: unsent,
+        parts, health: health, further: [feed.endpoint] + operators.all, unsent: unsent,
         basePath: settings.http.basePath, isReady: { parts.isServing })
     api.endpoints +=
         KeyEndpoints(parts: parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]

@@ -38,7 +38,8 @@ struct StatusReporter: Sendable {
             members: view?.members ?? [alone(fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
             gc: store.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
             heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
-            diskFault: store?.diskFault?.description)
+            diskFault: store?.diskFault?.description, recordCount: store?.recordCount ?? 0,
+            mistypedCounts: store?.mistypedCounts ?? [:])
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {
@@ -49,6 +50,7 @@ struct StatusReporter: Sendable {
         return core.membership.members.filter(\.isConfirmed).map { member in
             var shown = NodeStatus.Member(
                 name: member.name, address: "\(member.address)", status: member.status, http: member.tags.http)
+            shown.declaration = member.tags.values[MemberTags.Key.declaration]
             guard member.name != core.membership.local.name else {
                 (shown.lag, shown.fingerprint) = (.zero, moment.summary.fingerprint)
                 return shown
@@ -73,6 +75,7 @@ struct StatusReporter: Sendable {
         let configured = settings.cluster.map { "\($0.bindAddress)" } ?? ""
         return NodeStatus.Member(
             name: settings.nodeName, address: parts.node.transport.map { "\($0.boundAddress)" } ?? configured,
-            status: .alive, http: settings.http.url(http), lag: .zero, fingerprint: fingerprint)
+            status: .alive, http: settings.http.url(http), lag: .zero, fingerprint: fingerprint,
+            declaration: settings.collections.digest)
     }
 }

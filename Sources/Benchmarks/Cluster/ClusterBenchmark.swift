@@ -20,6 +20,8 @@ package struct ClusterBenchmark: Sendable {
         case crowd
         /// `Options.largeTodos` todos.
         case large
+        /// Records of a collection beside todos.
+        case collections
     }
 
     /// What to measure, and for how long.
@@ -93,6 +95,7 @@ package struct ClusterBenchmark: Sendable {
         case .large:
             guard options.largeTodos > 0 else { return nil }
             return try await LargeBenchmark(fleet: fleet, options: options).run(progress)
+        case .collections: return (try await CollectionBenchmark(fleet: fleet, options: options).run(progress), nil)
         }
     }
 

@@ -141,7 +141,7 @@ enum HTTPRequestText {
         write("PUT", "/todos/by-extern-id/\(externID)", "{\"completed\":\(isCompleted)}")
     }
 
-    private static func write(_ method: String, _ path: String, _ body: String) -> [UInt8] {
+    static func write(_ method: String, _ path: String, _ body: String) -> [UInt8] {
         let head = "\(method) \(path) HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
         return Array("\(head)Content-Length: \(body.utf8.count)\r\n\r\n\(body)".utf8)
     }

@@ -1,8 +1,6 @@
 internal import Foundation
 internal import Reports
-internal import Replication
 internal import Runtime
-internal import Store
 
 /// Measures a full sync of many todos to an empty node under live writes, and the repair of a few differing todos.
 struct LargeBenchmark: Sendable {
@@ -31,7 +29,7 @@ struct LargeBenchmark: Sendable {
         _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> (table: BenchmarkReport.Table, chart: Chart) {
         progress("making \(options.largeTodos) todos")
-        let source = try await makeSource("large.db", count: options.largeTodos)
+        let source = try await SampleRows.makeFile("large.db", count: options.largeTodos, in: fleet)
         var table = BenchmarkReport.Table(
             "\(options.largeTodos) todos", subject: "figure", columns: options.transports,
             note: """
@@ -58,7 +56,8 @@ struct LargeBenchmark: Sendable {
             try StoreLimits(directory: fleet.directory).syncedRowsPerSecond(count: options.largeTodos)
         }
         progress("\(options.largeTodos) todos: outside writes")
-        let files = [(try await makeSource("small.db", count: smallTodos), smallTodos), (source, options.largeTodos)]
+        let small = try await SampleRows.makeFile("small.db", count: smallTodos, in: fleet)
+        let files = [(small, smallTodos), (source, options.largeTodos)]
         let waits = try await Blocking.run { try StoreLimits.waitsAfterOutsideUpdates(files) }.figures
         let rows = Double(options.largeTodos)
         table.add("full sync: s", found.map(\.seconds))
@@ -81,27 +80,6 @@ struct LargeBenchmark: Sendable {
             BarChart.Bar(pair.0, rows / pair.1.seconds, kind: index)
         }
         return (table, .bars(BarChart(title: "full sync: rows/s", bars: bars)))
-    }
-
-    /// Makes a database with the todos through a store, and returns its path.
-    private func makeSource(_ name: String, count: Int) async throws -> String {
-        let path = "\(fleet.directory)/\(name)"
-        let numbers = SampleRows.inKeyOrder(count)
-        let store = try await Blocking.run {
-            var configuration = StoreConfiguration(path: path)
-            // Making the todos is not measured, so it need not be durable.
-            (configuration.synchronous, configuration.checkpointPages) = (.normal, 200_000)
-            return try Store.open(configuration)
-        }
-        for start in stride(from: 0, to: numbers.count, by: StoreLimits.batch) {
-            try Task.checkCancellation()
-            let rows = numbers[start..<min(start + StoreLimits.batch, numbers.count)].map {
-                EncodedRow(SampleRows.row($0))
-            }
-            _ = try await store.merge(rows)
-        }
-        await store.close()
-        return path
     }
 
     private func sync(_ transport: String, source: String, _ progress: (String) -> Void) throws -> Found {

@@ -13,6 +13,8 @@ final class MeasuredNode {
         /// Ports of the seeds; `nil`: the node stands alone.
         var seeds: [UInt16]?
         var logLevel = "warn"
+        /// The value of `collections`, as one line of YAML; empty for none.
+        var collections = ""
     }
 
     /// The fields of `/health/info` that the benchmarks use.
@@ -55,8 +57,10 @@ final class MeasuredNode {
     }
 
     /// Starts a node that stands alone, and waits until it is ready.
-    static func alone(_ name: String, in fleet: Fleet) throws(BenchmarkError) -> MeasuredNode {
-        let node = MeasuredNode(name, in: fleet, port: 0, httpPort: try Fleet.freePorts(1)[0], Options())
+    static func alone(_ name: String, in fleet: Fleet, collections: String = "") throws(BenchmarkError) -> MeasuredNode
+    {
+        let options = Options(collections: collections)
+        let node = MeasuredNode(name, in: fleet, port: 0, httpPort: try Fleet.freePorts(1)[0], options)
         try node.start()
         try node.waitUntilReady()
         return node
@@ -177,6 +181,7 @@ final class MeasuredNode {
               database: { path: "\(databasePath)", synchronous: full }
 
             """
+        if !options.collections.isEmpty { text += "collections: \(options.collections)\n" }
         if let seeds = options.seeds {
             let list = seeds.map { "\"127.0.0.1:\($0)\"" }.joined(separator: ", ")
             text += "  transport: { kind: \(options.transport), bind_addr: \"127.0.0.1:\(port)\" }\n"

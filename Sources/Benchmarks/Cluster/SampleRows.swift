@@ -1,4 +1,6 @@
 internal import Replication
+internal import Runtime
+internal import Store
 internal import Transport
 
 /// Todos that are computed from their numbers. Keys have 32 hexadecimal digits and are in random order. Texts have 14
@@ -25,6 +27,39 @@ enum SampleRows {
             stamp: Stamp(time: HybridTime(milliseconds: milliseconds), origin: origin))
     }
 
+    /// The same todo as a record of a collection, with the fields `todo` and `completed`.
+    static func record(_ number: Int, in collection: String) -> UserRecord {
+        let presence = row(number).presence
+        let values: [(String, FieldValue.Content)] = [("completed", .boolean(false)), ("todo", .string(text(number)))]
+        return UserRecord(
+            key: RowKey(.record, ByteString("\(collection)/\(key(number))")), presence: presence,
+            fields: values.map { .init(name: ArraySlice($0.utf8), value: FieldValue($1), stamp: presence.stamp) })
+    }
+
+    /// Makes a database through a store, and returns its path. With a layout it has records, and otherwise todos.
+    static func makeFile(_ name: String, count: Int, layout: CollectionLayout? = nil, in fleet: Fleet) async throws
+        -> String
+    {
+        let path = "\(fleet.directory)/\(name)"
+        let numbers = inKeyOrder(count)
+        let store = try await Blocking.run {
+            var configuration = StoreConfiguration(path: path)
+            // Making the rows is not measured, so it need not be durable.
+            (configuration.synchronous, configuration.checkpointPages) = (.normal, 200_000)
+            configuration.collections = layout.map { [$0] } ?? []
+            return try Store.open(configuration)
+        }
+        for start in stride(from: 0, to: numbers.count, by: StoreLimits.batch) {
+            try Task.checkCancellation()
+            let rows = numbers[start..<min(start + StoreLimits.batch, numbers.count)].map { number in
+                layout.map { EncodedRow(record(number, in: $0.name)) } ?? EncodedRow(row(number))
+            }
+            _ = try await store.merge(rows)
+        }
+        await store.close()
+        return path
+    }
+
     /// The numbers below `count`, sorted by their keys.
     static func inKeyOrder(_ count: Int) -> [Int] {
         // The first word of the key decides. Should two be equal, their order does not matter here.
@@ -34,7 +69,7 @@ enum SampleRows {
         }.sorted { $0 < $1 }.map(\.1)
     }
 
-    private static func text(_ number: Int) -> String {
+    static func text(_ number: Int) -> String {
         var generator = SeededGenerator(seed: UInt64(number))
         // Works on bytes: handling characters would cost more than the rest of a row.
         let words = Substring(filler.utf8.prefix(11 + Int(generator.next() % 80)))

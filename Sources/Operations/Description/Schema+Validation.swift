@@ -18,7 +18,9 @@ extension Schema {
         case (.string, .string(let text)):
             checkText(text, at: location(), &faults)
         case (.integer(let range), .number(let text)):
-            guard let integer = Int64(text) else { return faults.add("expected integer", at: location(), value) }
+            guard let integer = Int64(jsonNumber: text) else {
+                return faults.add("expected integer", at: location(), value)
+            }
             check(integer, range, at: location(), value, &faults)
         case (.number, .number), (.boolean, .boolean), (.any, _):
             break
@@ -62,17 +64,20 @@ extension Schema {
         _ object: JSONObject, _ properties: [Property], isClosed: Bool, at location: @autoclosure () -> String,
         _ faults: inout RequestFaults
     ) {
+        var (place, knownCount) = (0, 0)
         for property in properties {
-            guard let value = object[property.name] else {
+            guard let value = object.value(of: property.name, near: &place) else {
                 guard property.isRequired else { continue }
                 let message = "expected required property \(property.name) to be present"
-                faults.add(message, at: location(), .object(object))
+                let place = locatesMissing ? "\(location()).\(property.name)" : location()
+                faults.add(message, at: place, locatesMissing ? nil : .object(object))
                 continue
             }
+            knownCount += 1
             if isClosed, property.takesNull, value == .null { continue }
             property.schema.check(value, at: "\(location()).\(property.name)", &faults)
         }
-        guard isClosed else { return }
+        guard isClosed, knownCount < object.members.count else { return }
         for member in object.members {
             if properties.contains(where: { $0.name.isSame(as: member.name) })
                 || member.name.isSame(as: Self.schemaMember)

@@ -79,6 +79,7 @@ package struct Schema: Sendable {
     /// For an object in a request: unknown properties are faults, and an optional property with the value `null` counts
     /// as missing.
     var isClosed = false
+    private(set) var locatesMissing = false
     /// For a property in a request: a client may send back the value that it has read, but cannot change it.
     var isReadOnly = false
     /// For a value in an answer.
@@ -150,6 +151,13 @@ extension Schema {
     ) -> Self {
         var schema = self
         (schema.rule, schema.keywords) = (rule, keywords)
+        return schema
+    }
+
+    /// The same object, whose fault for a missing member has the location of that member.
+    package var locatingMissingMembers: Self {
+        var schema = self
+        schema.locatesMissing = true
         return schema
     }
 

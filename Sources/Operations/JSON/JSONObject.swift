@@ -26,6 +26,17 @@ package struct JSONObject: Sendable, Equatable {
     /// `nil` for a missing member.
     package subscript(name: String) -> JSONValue? { members.first { $0.name.isSame(as: name) }?.value }
 
+    /// Like the subscript, for a caller that asks for many members in about their order. The search begins at `place`,
+    /// which then points behind the member.
+    package func value(of name: String, near place: inout Int) -> JSONValue? {
+        let isNext = place < members.count && members[place].name.isSame(as: name)
+        guard let index = isNext ? place : members.indices.first(where: { members[$0].name.isSame(as: name) }) else {
+            return nil
+        }
+        place = index + 1
+        return members[index].value
+    }
+
     /// `nil` for a missing member, and for one that is no string.
     package func string(_ name: String) -> String? {
         guard case .string(let text) = self[name] else { return nil }
@@ -41,7 +52,7 @@ package struct JSONObject: Sendable, Equatable {
     /// `nil` for a missing member, and for one that is no whole number of 64 bits.
     package func integer(_ name: String) -> Int64? {
         guard case .number(let text) = self[name] else { return nil }
-        return Int64(text)
+        return Int64(jsonNumber: text)
     }
 
     /// `nil` for a missing member, and for one that is no number.

@@ -245,7 +245,10 @@ private struct NameSet {
         let text: String
 
         static func == (left: Self, right: Self) -> Bool { left.text.isSame(as: right.text) }
-        func hash(into hasher: inout Hasher) { for byte in text.utf8 { hasher.combine(byte) } }
+        func hash(into hasher: inout Hasher) {
+            var text = text
+            text.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
+        }
     }
 
     private static let fewCount = 8
@@ -257,7 +260,10 @@ private struct NameSet {
         if many.isEmpty {
             guard !few.contains(where: { $0.isSame(as: name) }) else { return false }
             few.append(name)
-            if few.count > Self.fewCount { many = Set(few.map(Name.init)) }
+            if few.count > Self.fewCount {
+                many.reserveCapacity(4 * Self.fewCount)
+                for name in few { many.insert(Name(text: name)) }
+            }
             return true
         }
         return many.insert(Name(text: name)).inserted

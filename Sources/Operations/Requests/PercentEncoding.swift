@@ -2,12 +2,13 @@
 package enum PercentEncoding {
     /// Encodes every byte except letters, digits and the ASCII characters of `kept`.
     package static func encode(_ text: String, keeping kept: String = "") -> String {
-        text.utf8.map { byte in
-            let character = Character(Unicode.Scalar(byte))
-            guard !character.isASCII || !(character.isLetter || character.isNumber || kept.utf8.contains(byte)) else {
-                return String(character)
-            }
-            return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+        func isKept(_ byte: UInt8) -> Bool {
+            (byte | 0x20) &- UInt8(ascii: "a") < 26 || byte &- UInt8(ascii: "0") < 10 || kept.utf8.contains(byte)
+        }
+        if text.utf8.allSatisfy(isKept) { return text }
+        return text.utf8.map { byte in
+            isKept(byte)
+                ? String(Unicode.Scalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
         }.joined()
     }
 

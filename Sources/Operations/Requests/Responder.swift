@@ -168,6 +168,8 @@ final class Responder: Sendable {
             if body.readableBytes == 0 { body = chunk } else { body.writeBuffer(&chunk) }
             guard body.readableBytes <= limit else { throw Problem.tooLarge(limit: limit) }
         }
+        // A cancellation ends the chunks early, and without an error.
+        try Task.checkCancellation()
         return body
     }
 }

@@ -37,6 +37,8 @@ struct RouteTable: Sendable {
         let segments: [Segment]
         var endpoints: [Endpoint]
 
+        var secondLiteral: String? { if case .literal(let text)? = segments.dropFirst().first { text } else { nil } }
+
         /// The segments that stand for parameters; `nil` if a literal segment differs.
         func parameters(in parts: [Substring.UTF8View]) -> [Substring.UTF8View]? {
             guard parts.count == segments.count else { return nil }
@@ -61,6 +63,9 @@ struct RouteTable: Sendable {
     }
 
     private var routes: [Route] = []
+    /// The routes that a path may have, by its second segment; under `nil` for all other paths. An API may have hundreds
+    /// of routes below one first segment.
+    private var candidates: [String?: [Route]] = [:]
     /// The segments of the base path. A request's path may begin with them.
     private let base: [String]
 
@@ -76,6 +81,9 @@ struct RouteTable: Sendable {
             let segments = path.split(separator: "/", omittingEmptySubsequences: false).dropFirst()
                 .map { $0.hasPrefix("{") ? Segment.parameter : .literal(String($0)) }
             routes.append(Route(path: path, segments: segments, endpoints: [endpoint]))
+        }
+        for literal in Set(routes.map(\.secondLiteral) + [nil]) {
+            candidates[literal] = routes.filter { $0.secondLiteral == nil || $0.secondLiteral == literal }
         }
     }
 
@@ -96,7 +104,8 @@ struct RouteTable: Sendable {
     private func match(_ method: HTTPRequest.Method, _ parts: [Substring.UTF8View]) -> Match {
         let wanted = method == .head ? .get : method
         var allowed: String?
-        for route in routes {
+        let second = parts.dropFirst().first.flatMap(PercentEncoding.decode)
+        for route in candidates[second] ?? candidates[nil] ?? [] {
             guard let parameters = route.parameters(in: parts) else { continue }
             if let endpoint = route.endpoints.first(where: { $0.operation.method == wanted }) {
                 return .endpoint(endpoint, parameters: parameters)

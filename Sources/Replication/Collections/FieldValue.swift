@@ -72,8 +72,21 @@ package struct FieldValue: Hashable, Sendable {
         }
     }
 
-    /// What a field that is declared with this type shows: null for a value of another type.
-    package func content(as declared: FieldType) -> Content { type == declared ? content ?? .null : .null }
+    /// What a field that is declared with this type shows: null for a value of another type. An integer and a number
+    /// with exactly the same value count as both.
+    package func content(as declared: FieldType) -> Content {
+        if type == declared { return content ?? .null }
+        switch (content, declared) {
+        case (.integer(let value), .number): return Double(exactly: value).map(Content.number) ?? .null
+        case (.number(let value), .integer): return Int64(exactly: value).map(Content.integer) ?? .null
+        default: return .null
+        }
+    }
+
+    /// Whether a field of this type shows null, although it has a value.
+    package func isHidden(as declared: FieldType) -> Bool {
+        tag != 0 && type != declared && content(as: declared) == .null
+    }
 
     private var integer: Int64? {
         guard bytes.count <= 8 else { return nil }

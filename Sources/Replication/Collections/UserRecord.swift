@@ -73,12 +73,21 @@ package struct UserRecord: Hashable, Sendable {
 
     /// The value of a field; null if the record lacks it.
     package subscript(name: ArraySlice<UInt8>) -> FieldValue {
-        var (low, high) = (0, fields.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if fields[middle].name.lexicographicallyPrecedes(name) { low = middle + 1 } else { high = middle }
+        name.withUnsafeBufferPointer { name in
+            var (low, high) = (0, fields.count)
+            while low < high {
+                let middle = (low + high) / 2
+                let order = fields[middle].name.withUnsafeBufferPointer { other in
+                    for index in 0..<min(other.count, name.count) where other[index] != name[index] {
+                        return Int(other[index]) - Int(name[index])
+                    }
+                    return other.count - name.count
+                }
+                if order == 0 { return fields[middle].value }
+                if order < 0 { low = middle + 1 } else { high = middle }
+            }
+            return .null
         }
-        return low < fields.count && fields[low].name == name ? fields[low].value : .null
     }
 
     /// The least upper bound of both records, which must have the same key.

@@ -9,7 +9,7 @@ struct PeerVersions: Sendable {
     /// Present peers that do not speak the chosen version. Peers that are too old for the records here are not among them.
     private var leftOut: Set<NodeID> = []
     /// Present peers that cannot carry the records here. They alone lack data because of it.
-    private var tooOld: Set<NodeID> = []
+    private(set) var tooOld: Set<NodeID> = []
     /// Versions of received messages that this node does not know.
     private var unknown: Set<UInt8> = []
 
@@ -23,12 +23,12 @@ struct PeerVersions: Sendable {
     var leftOutCount: Int { leftOut.count }
 
     /// Whether the store has held a record. The node then speaks no version without records.
-    var hasRecords: Bool { own.lowerBound >= ReplicationMessage.recordsVersion }
+    private(set) var hasRecords = false
 
     /// Returns whether the versions have changed.
     mutating func noteRecords() -> Bool {
         guard !hasRecords, own.carriesRecords else { return false }
-        own = ReplicationMessage.recordsVersion...own.upperBound
+        (own, hasRecords) = (max(own.lowerBound, ReplicationMessage.recordsVersion)...own.upperBound, true)
         return true
     }
 

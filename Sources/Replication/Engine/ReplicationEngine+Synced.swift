@@ -14,7 +14,8 @@ extension ReplicationEngine {
             let name = gc.keeper.name(of: peer.nodeID) ?? "\(peer.address)"
             return proof.covers(state.standing) ? .nodesKnown(to: name) : .comparison(with: name)
         }
-        return missingReplicas.map { .replica($0.name) } + running
+        let old = awaitedOldMembers.map { gc.keeper.name(of: $0) ?? "\($0)" }.sorted()
+        return missingReplicas.map { .replica($0.name) } + running + old.map { .comparison(with: $0) }
     }
 
     /// Whether a proof is still to be given, for which `setSurroundings` has to tell the state of the seeds.
@@ -55,7 +56,10 @@ extension ReplicationEngine {
     var hasComparedWithPeers: Bool { peers.allSatisfy { proof.covers(table.state($0.nodeID).standing) } }
 
     /// Whether this node knows of a node that is no peer.
-    var missesNodes: Bool { surroundings.seeds != .met || !missingReplicas.isEmpty }
+    var missesNodes: Bool { surroundings.seeds != .met || !missingReplicas.isEmpty || !awaitedOldMembers.isEmpty }
+
+    /// A node that has taken a record alone may be the late one: the old members may have the cluster's data.
+    private var awaitedOldMembers: Set<NodeID> { own.unfounded == nil ? [] : table.versions.tooOld }
 
     var peersMissNodes: Bool {
         !configuration.isBootstrap && peers.contains { table.state($0.nodeID).report.missesNodes }
@@ -77,7 +81,10 @@ extension ReplicationEngine {
         if let next { wantWalk(.comparison, with: next, at: now) }
     }
 
-    var missingReplicas: [Roster.Replica] { gc.keeper.missing(in: gc.state.roster, table) }
+    /// A member that cannot carry the records here is not waited for.
+    var missingReplicas: [Roster.Replica] {
+        gc.keeper.missing(in: gc.state.roster, table).filter { !table.versions.tooOld.contains($0.nodeID) }
+    }
 
     private mutating func giveProof() -> [Effect] {
         proof.give()

@@ -248,8 +248,12 @@ extension World {
     /// A node opens within this time if it was well, and an open node in its reach was well too.
     private static let longestStart: Duration = .seconds(12)
 
+    /// A node that dials a silent peer turns to a newly synced one within this time.
+    private static let longestDial: Duration = .seconds(4)
+
     func checkStarts() {
         let since = ago(Self.longestStart)
+        for process in nodes.compactMap(\.process) where !process.core.replication.isSynced { process.unsyncedAt = now }
         guard now - .zero > Self.longestStart else { return }
         for node in nodes where node.hasBeenWell(since: since) && node.process?.core.replication.isReady == false {
             guard !node.isCopy, !node.disk.isFull, node.disk.slowUntil <= since, node.disk.wellSince <= since else {
@@ -265,7 +269,8 @@ extension World {
                 node.process?.core.membership.failedMembers.contains { $0.statusChangedAt > since } == true
             let donor = nodes.first { donor in
                 donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
-                    && (reachesPeers && !hasLostPeer || donor.process?.core.replication.isSynced == true)
+                    && (reachesPeers && !hasLostPeer || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
+                    && !(node.isOld && donor.replica.hasRecords)
                     && donor.process?.openSince.map { $0 <= since } == true
                     && network.hasConnected(node.index, donor.index, since: since)
                     && (isSeed(donor.index) || node.process?.core.membership.member(named: donor.name) != nil)

@@ -47,6 +47,10 @@ extension World {
         checkVersions(inRoundOf: leader)
         say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
         let roster = Set(leader.replica.gc.state.roster.replicas.map(\.nodeID))
+        // Version 1 has no roster, so an upgraded cluster does not know of a node that had left.
+        if nodes.contains(where: \.hadNoRoster), nodes.contains(where: { !roster.contains($0.nodeID) }) {
+            graveyard.expectsGuests = true
+        }
         let replicas = nodes.filter { node in
             node === leader
                 || (roster.contains(node.nodeID) && !nodes.contains { $0.isCopy && $0.nodeID == node.nodeID })

@@ -30,7 +30,9 @@ extension World {
         if !reader.keys.mayLack.contains(key), !sender.keys.mayKeep.contains(key) {
             violate(.cutOff, "\(reader.name) lacks the key \(key) of \(sender.name)")
         }
-        guard !reader.keys.file.knows(key), rings[1].entries.contains(rings[0].first) else { return }
+        guard !reader.keys.file.knows(key), rings[1].entries.contains(rings[0].first),
+            sender.process?.core.membership.member(named: reader.name) != nil
+        else { return }
         perform(in: .seconds(10)) { world in
             guard reader.hasBeenWell(since: start), sender.hasBeenWell(since: start),
                 rings == [reader.keys.ring, sender.keys.ring], world.network.hasBeenUncut(since: start),

@@ -54,6 +54,8 @@ extension World {
             node.replica.summary != other.replica.summary,
             let process = node.process, couldKnow(node, of: other)
         else { return }
+        // What an old node takes beside a cluster with records counts from its upgrade.
+        if node.replica.hasRecords, other.upgradedAt ?? .zero > ago(Self.longestIgnorance) { return }
         let isSynced = process.withCore { $0.replication.isSynced }
         guard isPeer(other, of: process),
             isSynced || (hasKnown(other, for: Self.longestIgnorance, at: node) && lag(of: other, at: process) == .zero)

@@ -165,6 +165,8 @@ struct ClientWrite: Sendable {
     var horizon: Int64?
     /// That of the process that takes the write.
     var declaration = Things.Declaration.whole
+    /// See `Mechanism.unknownFields`.
+    var clearsUnknownFields = false
 }
 
 /// The kinds of writes that clients ask for.

@@ -77,6 +77,15 @@ final class SQLiteDatabase: NodeDatabase {
         }
     }
 
+    /// A process begins to open the database, and dies after this many changes of files.
+    func openAndDie(after changes: Int, _ wall: WallReading) {
+        self.wall.value = wall
+        contents.forget()
+        disk.endProcess(after: changes)
+        // The connections must not close first: SQLite would tidy up the files.
+        withExtendedLifetime(try? SteppedStore(configuration(disk))) { disk.endProcess() }
+    }
+
     private func forgetChecksums() {
         guard disk.take() else { return }
         defer { disk.giveBack(process: disk.process) }
@@ -164,14 +173,15 @@ final class SQLiteDatabase: NodeDatabase {
         return hadRecords
     }
 
-    /// The ids and texts in the table of `Things`; `nil` where there is none.
-    func tableTexts() -> [String: String]? {
-        guard let store, let layout = declaration.made.layouts.first else { return nil }
+    /// Whether the running process has a table of `Things` with other rows than its records.
+    func tableDiffers() -> Bool {
+        guard let store, let layout = declaration.made.layouts.first else { return false }
         var query = RecordQuery(layout)
-        (query.columns, query.limit) = ([.id, layout.fields[0]], .max - 1)
-        let rows = disk.undisturbed { (try? store.page(query).rows) ?? [] }
-        func text(_ content: FieldValue.Content) -> String { if case .string(let text) = content { text } else { "" } }
-        return Dictionary(rows.map { (text($0[0]), text($0[1])) }) { first, _ in first }
+        (query.columns, query.limit) = ([.id] + layout.fields, .max - 1)
+        let expected = sortedRows.compactMap(\.record).filter { !$0.isDeleted }.map { record in
+            [.string(record.key.id)] + layout.fields.map { record[$0.storedName].content(as: $0.type) }
+        }
+        return disk.undisturbed { try? store.page(query).rows } != expected
     }
 
     func knownMembers() -> [KnownMember] { (try? store?.knownMembers()) ?? [] }

@@ -27,7 +27,9 @@ extension Chaos {
 
     private func olderVersions(_ world: World) -> ClosedRange<UInt8> {
         let all = ReplicationMessage.versions
-        return all.lowerBound...UInt8(world.pick(Int(all.lowerBound)..<Int(all.upperBound)))
+        // Without records, the version that adds them is the same as the one before.
+        let end = faults.records > 0 ? all.upperBound : ReplicationMessage.recordsVersion - 1
+        return all.lowerBound...UInt8(world.pick(Int(all.lowerBound)..<Int(end)))
     }
 
     private func upgrade(_ node: SimulatedNode, in world: World) {
@@ -84,6 +86,8 @@ extension World {
     /// Kills the process, if there is one, and starts an executable with these versions on the same database.
     func restart(_ index: Int, speaking versions: ClosedRange<UInt8>) {
         kill(index)
+        if nodes[index].isOld { nodes[index].upgradedAt = now }
+        if !nodes[index].versions.hasGC { nodes[index].hadNoRoster = true }
         nodes[index].versions = versions
         say("\(nodes[index].name) speaks versions \(VersionChoice.tag(of: versions)) from now on")
         start(index)
@@ -107,6 +111,6 @@ extension World {
     func upgradeIfFileIsNewer(_ node: SimulatedNode) {
         guard !node.versions.hasGC && node.hasGCState || node.isOld && node.replica.hasRecords else { return }
         say("\(node.name) needs the present release for its database")
-        node.versions = ReplicationMessage.versions
+        (node.versions, node.upgradedAt) = (ReplicationMessage.versions, now)
     }
 }

@@ -128,7 +128,8 @@ package struct Faults: Hashable, Sendable {
     package var silentSeeds = 0.0
     /// All nodes are replaced by empty ones, one after the other.
     package var replacements = 0.0
-    /// Share of the clients' keys that are those of records. Each start of a node then has another declaration.
+    /// Share of the clients' keys that are those of records. Each start of a node then has another declaration,
+    /// and some processes die while they make their tables.
     package var records = 0.0
     /// An operator adds a key, uses it, and removes the old one.
     package var keyRotations = 0.0
@@ -180,7 +181,8 @@ package struct Faults: Hashable, Sendable {
         "none": Faults(), "loss": loss, "cuts": cuts, "crashes": crashes,
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
-        "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "chaos": chaos,
+        "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
+        "chaos": chaos,
     ]
 
     /// Faults whose rate can be set by name.
@@ -288,6 +290,20 @@ package struct Faults: Hashable, Sendable {
         $0.badDisks = 1
     }
 
+    /// Declarations change at many starts, while other programs write and old nodes come and go.
+    private static let records = Faults {
+        $0.records = 0.8
+        $0.outsideWrites = 60
+        $0.oldVersions = 0.3
+        $0.upgrades = 12
+        $0.oldNodes = 1
+        $0.quickGC = 0.5
+        $0.crashes = 10
+        $0.powerLosses = 1
+        $0.splits = 2
+        $0.loss = 0.02
+    }
+
     private static let disks = Faults {
         $0.slowDisks = 2
         $0.fullDisks = 1
@@ -362,6 +378,7 @@ package struct Faults: Hashable, Sendable {
     }
 
     private static let chaos = Faults {
+        $0.records = 0.5
         $0.oldVersions = 0.15
         $0.upgrades = 4
         $0.oldNodes = 0.15

@@ -112,4 +112,16 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case keyRetries
     /// A member that has missed a new key is told its name.
     case keyWatch
+    /// The cluster's first record waits until every replica can carry records.
+    case recordGate
+    /// A node that has held a record leaves out the nodes that cannot carry one.
+    case recordVersion
+    /// A merge drops the fields that are older than a record's create, with `StoreKind.memory`.
+    case fieldDrop
+    /// A write keeps the fields that its node does not declare.
+    case unknownFields
+    /// A record that is larger than a message travels in parts.
+    case parts
+    /// Triggers note the rows that other programs write to the table of a collection, with `StoreKind.sqlite`.
+    case tableEdits
 }

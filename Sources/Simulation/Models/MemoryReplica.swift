@@ -207,7 +207,8 @@ package struct MemoryReplica: Replica, Sendable {
                 outcome.refused.append(header)
                 continue
             }
-            let merged = old.map { $0.bytes == encoded.bytes ? $0 : $0.merged(with: encoded) } ?? encoded.compacted
+            var merged = old.map { $0.bytes == encoded.bytes ? $0 : $0.merged(with: encoded) } ?? encoded.compacted
+            if without.contains(.fieldDrop) { merged = merged.keepingFields(of: old) }
             let isNews = merged.bytes != old?.bytes
             outcome.isNews.append(isNews)
             guard isNews else { continue }

@@ -42,9 +42,10 @@ enum Things {
             case .update(let text, let completed): (text, completed)
             case .delete: (nil, nil)
             }
+        let isCleared = write.clearsUnknownFields && !write.declaration.hasCompleted && text != nil
         return [
             text.map { (Self.text, FieldValue(.string($0))) },
-            completed.map { (Self.completed, FieldValue(.boolean($0))) },
+            isCleared ? (Self.completed, .null) : completed.map { (Self.completed, FieldValue(.boolean($0))) },
         ]
         .compactMap { $0 }
     }
@@ -62,5 +63,15 @@ extension EncodedRow {
                 Register(ByteString(String(decoding: record[Things.text].bytes, as: UTF8.self)), $0)
             },
             completed: stamp(Things.completed).map { Register(record[Things.completed].content == .boolean(true), $0) })
+    }
+}
+
+extension EncodedRow {
+    /// A living record with the fields of its earlier version that it lacks. See `Mechanism.fieldDrop`.
+    func keepingFields(of earlier: EncodedRow?) -> EncodedRow {
+        guard let record, !record.isDeleted, let fields = earlier?.record?.fields else { return self }
+        let lacking = fields.filter { record[$0.name] == .null }
+        return EncodedRow(
+            record.writing(lacking.map { .init(name: $0.name, value: $0.value, stamp: record.presence.stamp) }))
     }
 }

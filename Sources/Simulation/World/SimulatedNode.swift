@@ -13,8 +13,12 @@ final class SimulatedNode {
     var clusterName = ClusterTag.defaultName
     /// The versions of replication that the executable on this machine speaks.
     var versions = ReplicationMessage.versions
+    /// When an old release was last replaced here.
+    var upgradedAt: EngineInstant?
+    /// Whether a release of version 1 was replaced here.
+    var hadNoRoster = false
     /// What the present process declares.
-    var declaration = Things.Declaration.none
+    var declaration = Things.Declaration.whole
     private(set) var address: PeerAddress
     /// Number of address changes so far.
     private var moveCount = 0
@@ -198,6 +202,8 @@ final class SimulatedProcess {
     /// When it began to serve clients.
     var openSince: EngineInstant?
     var hasServed = false
+    /// When a checker last found it not synced.
+    var unsyncedAt = EngineInstant.zero
     /// Whether the proof of a saved tree is under way. Until its end, the root may hide a damaged row.
     var isProving: Bool { upkeep?.schedule.isProving == true }
     /// `nil`: the store needs no upkeep.

@@ -12,7 +12,8 @@ extension World {
         return Moment(
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
-            rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount, hasRecords: node.replica.hasRecords)
+            rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount,
+            hasRecords: node.replica.hasRecords && !options.without.contains(.recordVersion))
     }
 
     /// The wall time that a node stamps with: that of its own clock, within the hold that its core has asked for.

@@ -19,7 +19,7 @@ extension World {
         let write = ClientWrite(
             key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now,
             arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]),
-            declaration: nodes[index].declaration)
+            declaration: nodes[index].declaration, clearsUnknownFields: options.without.contains(.unknownFields))
         return commit(.write(write), on: index)
     }
 
@@ -27,7 +27,8 @@ extension World {
     private func takesRecord(_ kind: WriteKind, on node: SimulatedNode) -> Bool {
         if case .update(_, completed: _?) = kind, !node.declaration.hasCompleted { return false }
         return node.declaration != .none && node.versions.carriesRecords
-            && (node.replica.hasRecords || node.process?.core.replicasWithoutRecords == [])
+            && (node.replica.hasRecords || options.without.contains(.recordGate)
+                || node.process?.core.replicasWithoutRecords == [])
     }
 
     /// `false` when the database refuses the work at once.
@@ -102,6 +103,7 @@ extension World {
             let wall = reading(node)
             check(encoded.todo, after: before, on: node, wall)
             check(wall, of: node)
+            if case .write(let write) = result.work { checkUnnamedFields(of: write, before, encoded.todo, on: node) }
             ledger.noteTime(encoded.todo.latestStamp.time.milliseconds)
             spread?.committed(encoded.key.text, at: now)
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
@@ -232,13 +234,22 @@ extension World {
     func checkFiles() {
         for node in present where !node.disk.isDamaged {
             if let fault = node.files?.integrityFault() { violate(.store, "\(node.name): \(fault)") }
-            guard let shown = node.files?.tableTexts() else { continue }
-            let records = node.replica.rows.values.filter { $0.record?.isDeleted == false }
-            if shown != Dictionary(uniqueKeysWithValues: records.map { ($0.key.id, $0.todo.text?.value.string ?? "") })
-            {
-                violate(.store, "the table of \(node.name) differs from its records")
-            }
+            checkTable(of: node)
         }
+    }
+
+    /// An update keeps the fields that it does not name, also those that its node does not declare.
+    private func checkUnnamedFields(of write: ClientWrite, _ before: Row?, _ after: Row, on node: SimulatedNode) {
+        guard case .update(let text, let completed) = write.kind,
+            text == nil && before?.text != after.text || completed == nil && before?.completed != after.completed
+        else { return }
+        violate(.lostWrite, "a write on \(node.name) has changed a field of \(write.key) that it does not name")
+    }
+
+    /// The table of the declared collection shows the node's records, and nothing else.
+    func checkTable(of node: SimulatedNode) {
+        guard !node.disk.isDamaged, node.files?.tableDiffers() == true else { return }
+        violate(.store, "the table of \(node.name) differs from its records")
     }
 
     private func replaceSoon(_ index: Int) {

@@ -69,6 +69,10 @@ extension World {
 
     /// Whether to send a message of an exchange. Where it is `false`, the exchange was broken here.
     func permits(_ message: [UInt8], on id: ExchangeID, _ number: Int, of index: Int) -> Bool {
+        if options.without.contains(.parts), id.channel == .replication, hasPart(message, of: index) {
+            breakExchange(number, side: id.isDialled ? 0 : 1, seen: .noAnswer)
+            return false
+        }
         guard !options.without.isEmpty, id.isDialled else { return true }
         switch id.channel {
         case .replication:
@@ -94,5 +98,11 @@ extension World {
             if isOff { breakExchange(number, side: 0, seen: .noAnswer) }
             return !isOff
         }
+    }
+
+    /// Whether the message has a part of a record that is too large for the transports, which take 1 MiB.
+    private func hasPart(_ message: [UInt8], of index: Int) -> Bool {
+        guard case .rows(let rows)? = try? WalkMessage.decode(message) else { return false }
+        return rows.contains { nodes[index].replica.rows[$0.key.text]?.bytes.count ?? 0 > 1 << 20 }
     }
 }

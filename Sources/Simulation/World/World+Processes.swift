@@ -35,13 +35,17 @@ extension World {
     private func openDatabase(of node: SimulatedNode) -> UInt64? {
         let wall = WallReading(milliseconds: node.clock.milliseconds(at: now))
         if options.faults.records > 0 {
-            node.declaration = Things.Declaration.allCases[diskPick(0..<Things.Declaration.allCases.count)]
-            node.files?.declaration.next = node.declaration
+            changeDeclaration(of: node)
+            if let files = node.files, !node.disk.isDamaged, !node.isCopy, diskChance(0.3) {
+                files.openAndDie(after: diskPick(1..<40), wall)
+                if diskChance(0.5) { changeDeclaration(of: node) }
+            }
         }
         do throws(StoreError) {
             let start = try node.replica.open(wall, forgetsBound: options.without.contains(.durableClock))
             check(start: start, of: node)
             noteOutsideWrites(on: node)
+            checkTable(of: node)
             if let lost = node.disk.lastContents { exempt(lost, of: node.index, replacement: node.replica) }
             node.disk.lastContents = nil
             return isNoticed(node) ? nil : start
@@ -50,6 +54,11 @@ extension World {
             if !node.disk.isSpoilt { perform(in: .seconds(1)) { $0.start(node.index) } }
             return nil
         }
+    }
+
+    private func changeDeclaration(of node: SimulatedNode) {
+        node.declaration = Things.Declaration.allCases[diskPick(0..<Things.Declaration.allCases.count)]
+        node.files?.declaration.next = node.declaration
     }
 
     /// Looks for damage that the store does not find at a start: in an index after a clean end, or in pages without any

@@ -41,13 +41,23 @@ extension CollectionLayout {
 }
 
 extension CollectionLayout.Column {
+    /// The column in a SELECT that reads what other programs have written: a time comes in its standard form.
+    var standardized: String { type == .timestamp ? Self.standardTime(quoted) : quoted }
+
+    private static func standardTime(_ value: String) -> String {
+        "strftime('%Y-%m-%dT%H:%M:%fZ', \(value), '+0 days')"
+    }
+
     /// A condition on the new value in a trigger, and the same in words.
     fileprivate var check: (condition: String, expected: String) {
         let value = "NEW.\(quoted)"
         let isText = "typeof(\(value)) = 'text' AND length(CAST(\(value) AS BLOB)) <= \(FieldValue.maxBytes)"
         guard self != .id else {
             let length = "length(\(value)) BETWEEN 1 AND \(RowKey.maxIDLength)"
-            return ("\(isText) AND \(length)", "a text of 1 to \(RowKey.maxIDLength) characters")
+            return (
+                "\(isText) AND \(length) AND \(value) NOT IN ('.', '..')",
+                "a text of 1 to \(RowKey.maxIDLength) characters, but not . or .."
+            )
         }
         let (condition, expected) =
             switch type {
@@ -57,7 +67,8 @@ extension CollectionLayout.Column {
             case .string: (isText, "a text of at most \(FieldValue.maxBytes) bytes")
             case .timestamp:
                 (
-                    "\(isText) AND \(value) GLOB '[0-9][0-9][0-9][0-9]-*' AND datetime(\(value)) NOTNULL",
+                    "\(isText) AND date(substr(\(value), 1, 10), '+0 days') IS substr(\(value), 1, 10)"
+                        + " AND coalesce(\(Self.standardTime(value)), '') >= '0001'",
                     "a date and time such as 2026-01-31T12:00:00Z"
                 )
             case .json: ("\(isText) AND json_valid(\(value))", "JSON of at most \(FieldValue.maxBytes) bytes")

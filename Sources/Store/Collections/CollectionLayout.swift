@@ -79,3 +79,12 @@ package struct CollectionLayout: Hashable, Sendable {
         self.init(name, fields: fields)
     }
 }
+
+extension UserRecord {
+    /// What a column shows of a living record.
+    package func content(of column: CollectionLayout.Column) -> FieldValue.Content {
+        guard column.storedName.isEmpty else { return self[column.storedName].content(as: column.type) }
+        return column.type == .string
+            ? .string(key.id) : createdAtMilliseconds.map { .timestamp(milliseconds: $0) } ?? .null
+    }
+}

@@ -1,7 +1,7 @@
 internal import Replication
 
 /// The ordinary table of one collection: a row for each living record, and a column for each declared field. For the
-/// writer's thread, within its transaction.
+/// thread of its connection. Writes run within the caller's transaction.
 final class CollectionTable {
     let layout: CollectionLayout
     private let put: Statement
@@ -14,7 +14,8 @@ final class CollectionTable {
         let parameters = layout.columns.map { _ in "?" }.joined(separator: ", ")
         put = try Statement("REPLACE INTO \(layout.quoted) (\(names)) VALUES (\(parameters))", on: connection)
         delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
-        select = try Statement("SELECT \(names) FROM \(layout.quoted) WHERE id = ?1", on: connection)
+        let values = layout.columns.map(\.standardized).joined(separator: ", ")
+        select = try Statement("SELECT \(values) FROM \(layout.quoted) WHERE id = ?1", on: connection)
     }
 
     /// Makes the row with this id show the record. `nil` and a tombstone remove it.
@@ -39,13 +40,30 @@ final class CollectionTable {
         return (created, values)
     }
 
-    /// Fills the empty table from the records. Damaged ones are left out; their repair fills the table again.
-    func fill(_ connection: borrowing Connection) throws(StoreError) {
+    /// Whether the table has the row that `show` writes for this living record.
+    func shows(_ record: UserRecord) throws(StoreError) -> Bool {
+        guard let row = try row(id: record.key.id), row.createdAt == record.createdAtMilliseconds else { return false }
+        return zip(layout.fields, row.values).allSatisfy { record[$0.storedName].content(as: $0.type) == $1 }
+    }
+
+    /// The number of the record's values that the table hides, since they have another type than their column.
+    func mistypedCount(in record: UserRecord?) -> Int {
+        guard let record, !record.isDeleted else { return 0 }
+        return layout.fields.count { record[$0.storedName].isHidden(as: $0.type) }
+    }
+
+    /// Fills the empty table from the records, and returns the sum of their `mistypedCount`. Damaged ones are left out;
+    /// their repair fills the table again.
+    func fill(_ connection: borrowing Connection) throws(StoreError) -> Int {
+        var mistyped = 0
         let records = try RowScanner(.records, .fromKey, on: connection)
         let prefix = layout.name + "/"
         try records.statement.bind(prefix, at: 1)
         while try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) }) {
-            if let record = records.verifiedRow()?.record { try show(record, id: record.key.id) }
+            guard let record = records.verifiedRow()?.record else { continue }
+            try show(record, id: record.key.id)
+            mistyped += mistypedCount(in: record)
         }
+        return mistyped
     }
 }

@@ -12,35 +12,49 @@ final class CollectionTables {
 
     /// The tables that follow the records, by name.
     private(set) var tables: [String: CollectionTable] = [:]
+    /// Whether `tables` may be those of a transaction that was rolled back. Reset this after each commit.
+    var isInDoubt = false
     private var made: [Made] = []
     private let edits: Statement
     private let clearEdits: Statement
+    private let addMistyped: Statement
 
     init(on connection: borrowing Connection) throws(StoreError) {
         edits = try Statement("SELECT DISTINCT collection, record_id FROM acs_edits", on: connection)
         // Without a condition SQLite would write a page even if the table is empty.
         clearEdits = try Statement("DELETE FROM acs_edits WHERE rowid = rowid", on: connection)
+        addMistyped = try Statement("UPDATE acs_tables SET mistyped = mistyped + ?2 WHERE name = ?1", on: connection)
     }
 
-    /// Finds the tables that are as this node has made them. Another program may have dropped or replaced one, or its
-    /// triggers. Its rows then say nothing about the records.
+    /// Finds the tables that are as this node has made them. Another program may have dropped, altered or replaced one,
+    /// or its triggers. Its rows then say nothing about the records.
     func open(_ connection: borrowing Connection) throws(StoreError) {
         let select = try Statement("SELECT name, layout, is_stale FROM acs_tables", on: connection)
-        made = []
+        (made, isInDoubt) = ([], true)
         while try select.step() {
             made.append(Made(name: select.text(0), text: select.text(1), isStale: select.isTrue(2)))
         }
         guard !made.isEmpty else { return tables = [:] }
-        let triggers = Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE name GLOB 'acs:*:after *'"))
+        let found = Set(
+            try connection.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' OR name GLOB 'acs:*:after *'"))
         var intact: [String: CollectionTable] = [:]
         for each in made {
             guard let layout = CollectionLayout(each.name, text: each.text),
-                triggers.isSuperset(of: layout.createTriggers.values)
+                found.contains(layout.createTable), found.isSuperset(of: layout.createTriggers.values)
             else { continue }
             let known = tables[each.name].flatMap { $0.layout.fields == layout.fields ? $0 : nil }
             if let known { intact[each.name] = known } else { intact[each.name] = try .init(layout, on: connection) }
         }
         tables = intact
+    }
+
+    /// Makes the collection's table follow a change of a record. Returns whether `Connection.mistypedCounts` has changed.
+    func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) -> Bool {
+        guard let table = tables[key.collection] else { return false }
+        try table.show(new, id: key.id)
+        let change = table.mistypedCount(in: new) - table.mistypedCount(in: old)
+        if change != 0 { try addMistyped.run(table.layout.name, Int64(change)) }
+        return change != 0
     }
 
     /// Whether other programs have written rows that were not taken over.
@@ -55,8 +69,11 @@ final class CollectionTables {
         try clearEdits.run()
     }
 
-    /// Call this after `open`. Throws `nameTaken` if a declared name is that of another table.
-    func reconcile(with declared: [CollectionLayout], _ connection: borrowing Connection) throws(StoreError) {
+    /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the number of
+    /// tables that were not as this node had made them.
+    @discardableResult
+    func reconcile(with declared: [CollectionLayout], _ connection: borrowing Connection) throws(StoreError) -> Int {
+        let alteredCount = made.count { tables[$0.name] == nil }
         var theirs: [String] = []
         for each in made {
             let layout = declared.first { $0.name == each.name }
@@ -65,10 +82,11 @@ final class CollectionTables {
         }
         for layout in declared {
             if tables[layout.name] == nil { try make(layout, connection) }
-            try makeIndexes(of: layout, connection)
+            if tables[layout.name] != nil { try makeIndexes(of: layout, connection) }
         }
         // Indexes and triggers of other programs stay if their table and columns do.
         for sql in theirs { try? connection.execute(sql) }
+        return alteredCount
     }
 
     /// Drops a table, or renames it if it may have rows that no record has. Returns the SQL of the indexes and triggers
@@ -95,14 +113,13 @@ final class CollectionTables {
     }
 
     private func make(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
-        guard try kind(of: layout.name, connection).isEmpty, !CollectionLayout.isReserved(layout.name) else {
-            throw .nameTaken(path: edits.databasePath, name: layout.name)
-        }
+        guard try kind(of: layout.name, connection).isEmpty, !CollectionLayout.isReserved(layout.name) else { return }
         try connection.execute(layout.createTable)
         let table = try CollectionTable(layout, on: connection)
-        try table.fill(connection)
+        let mistypedCount = Int64(try table.fill(connection))
         for sql in layout.createTriggers.values.sorted() { try connection.execute(sql) }
-        try Statement("INSERT INTO acs_tables VALUES (?1, ?2, 0)", on: connection).run(layout.name, layout.text)
+        try Statement("INSERT INTO acs_tables VALUES (?1, ?2, 0, ?3)", on: connection)
+            .run(layout.name, layout.text, mistypedCount)
         tables[layout.name] = table
     }
 
@@ -119,5 +136,22 @@ final class CollectionTables {
     /// What has this name, without regard to case: `table`, `view` or `index`; empty if nothing has.
     private func kind(of name: String, _ connection: borrowing Connection) throws(StoreError) -> String {
         try connection.text("SELECT type FROM sqlite_schema WHERE lower(name) = '\(name)' AND type <> 'trigger'")
+    }
+}
+
+extension Connection {
+    /// The layout of a collection's table, without indexes; `nil`: the collection has no table.
+    func layout(of collection: String) throws(StoreError) -> CollectionLayout? {
+        let select = try Statement("SELECT layout FROM acs_tables WHERE name = ?1", on: self)
+        try select.bind(collection, at: 1)
+        return try select.step() ? CollectionLayout(collection, text: select.text(0)) : nil
+    }
+
+    /// See `Store.mistypedCounts`.
+    func mistypedCounts() throws(StoreError) -> [String: Int] {
+        let select = try Statement("SELECT name, mistyped FROM acs_tables", on: self)
+        var counts: [String: Int] = [:]
+        while try select.step() { counts[select.text(0)] = Int(clamping: max(0, select.integer(1))) }
+        return counts
     }
 }

@@ -25,10 +25,8 @@ extension Statement {
         case (.real, _): return real(column).isFinite ? .number(real(column)) : .null
         case (.text, .json): return .json(text(column))
         case (.text, .timestamp):
-            let text = text(column)
-            // SQLite's own functions also write a date alone, and a time without seconds.
-            let times = ["", ":00", " 00:00:00"].lazy.compactMap { Timestamp.parse(text + $0) }
-            return times.first.map { .timestamp(milliseconds: $0) } ?? .string(text)
+            let time = withRawBytes(column) { $0.withMemoryRebound(to: UInt8.self, Timestamp.parse) }
+            return time.map { .timestamp(milliseconds: $0) } ?? .string(text(column))
         case (.text, _), (.other, _): return .string(text(column))
         }
     }

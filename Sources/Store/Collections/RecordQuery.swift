@@ -74,6 +74,13 @@ package struct RecordQuery: Sendable {
         return all.indices.filter { all[$0] != .id && !all[..<$0].contains(all[$0]) }.map { all[$0] }
     }
 
+    /// The only key before `id`, if it descends and an index has it after the columns with equal values.
+    var descendingIndexKey: Column? {
+        guard sortKeys.count == 2, let (key, isDescending) = order.first, isDescending else { return nil }
+        let equal = helpfulIndex.filter { $0 != key }
+        return layout.indexes.contains { $0.last == key && $0.dropLast().allSatisfy(equal.contains) } ? key : nil
+    }
+
     /// The conditions that together select what follows the cursor, in the order of their rows. Each has equal values
     /// for the first keys and one range for the next, so that SQLite finds its start in an index.
     var ranges: [[Condition]] {

@@ -91,6 +91,9 @@ final class RecordTable {
 /// 0.2.0 opens it.
 extension RecordTable {
     static let rescuedCount = "SELECT count(*) FROM acs_rescued"
+    static let rescuedAfterKey = "SELECT bytes FROM acs_rescued WHERE extern_id > ?1 ORDER BY extern_id"
+    static let rescuedByKey = "SELECT bytes FROM acs_rescued WHERE extern_id = ?1"
+    static let deleteRescued = "DELETE FROM acs_rescued WHERE extern_id = ?1"
 
     /// Makes the tables that the file lacks. Only a tombstone has a `presence_time`.
     static func install(_ connection: borrowing Connection) throws(StoreError) {
@@ -104,8 +107,8 @@ extension RecordTable {
         try connection.execute(
             """
             CREATE TABLE IF NOT EXISTS acs_rescued (extern_id TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID;
-            CREATE TABLE IF NOT EXISTS acs_tables (name TEXT PRIMARY KEY, layout TEXT NOT NULL, is_stale INTEGER NOT NULL)
-              WITHOUT ROWID;
+            CREATE TABLE IF NOT EXISTS acs_tables (name TEXT PRIMARY KEY, layout TEXT NOT NULL, is_stale INTEGER NOT NULL,
+              mistyped INTEGER NOT NULL) WITHOUT ROWID;
             CREATE TABLE IF NOT EXISTS acs_edits (collection TEXT, record_id);
             """)
     }

@@ -21,12 +21,16 @@ package struct RecordWrite: Sendable {
         case atomic
         /// The same outcomes, and nothing is written in any case.
         case dryRun
-        /// A failure concerns only its own write.
+        /// A failure concerns only its own write. The outcomes end early beyond `maxTouchedBytes`.
         case separate
     }
 
     /// A value under the stored name of its field.
     package typealias Value = (name: ArraySlice<UInt8>, value: FieldValue)
+
+    /// A small write to a large record holds all of it. So writes that come together may touch records of this size, and
+    /// one more. Beyond it they fail with `tooLarge`.
+    package static let maxTouchedBytes = 16 << 20
 
     let key: RowKey
     let action: Action

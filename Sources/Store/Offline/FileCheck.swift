@@ -85,6 +85,22 @@ package struct FileCheck: Sendable {
         try take(todos)
     }
 
+    /// Hands over the records of a collection, some at a time, in the order of their ids. The layout is that of the
+    /// collection's table, if the file has one. Returns `false` if the file has neither a table nor a record.
+    package func records(in collection: String, _ take: ([EncodedRow], CollectionLayout?) throws -> Void) throws -> Bool
+    {
+        let connection = try Self.open(path)
+        guard try connection.integer("SELECT 1 FROM sqlite_schema WHERE name = 'acs_tables'") == 1 else { return false }
+        let layout = try connection.layout(of: collection)
+        var last: String?
+        while true {
+            let rows = try connection.records(in: collection, afterID: last, maxBytes: 64 << 10)
+            guard let next = rows.last else { return last != nil || layout != nil }
+            try take(rows, layout)
+            last = next.key.id
+        }
+    }
+
     /// Opens a snapshot of a node's file.
     private static func open(_ path: String) throws(StoreError) -> Connection {
         var status = stat()

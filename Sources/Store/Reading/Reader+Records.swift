@@ -7,24 +7,19 @@ extension Reader {
         do throws(StoreError) { return try recordByKey.record(key: key)?.encoded } catch .rowChanged { return nil }
     }
 
-    /// The living records of a collection after this id, with all their fields, until they take about `maxBytes`.
-    func records(in collection: String, afterID id: String?, maxBytes: Int) throws(StoreError) -> [EncodedRow] {
-        let (records, prefix) = (try RowScanner(.records, .fromKey, on: connection), collection + "/")
-        try records.statement.bind(prefix + (id.map { $0 + "\0" } ?? ""), at: 1)
-        var (rows, bytes) = ([EncodedRow](), 0)
-        while bytes < maxBytes, try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) })
-        {
-            guard let row = records.verifiedRow() else { continue }
-            rows.append(row)
-            bytes += row.bytes.count
+    /// Whether the collection's table, if there is one, shows the living record.
+    func tableShows(_ record: UserRecord) throws(StoreError) -> Bool {
+        let name = record.key.collection
+        // The declarations of a process do not change.
+        if tables[name] == nil, let layout = try connection.layout(of: name) {
+            tables[name] = try CollectionTable(layout, on: connection)
         }
-        return rows
+        return try tables[name]?.shows(record) ?? true
     }
 
     /// The rescued records after this key, until they take about `maxBytes`.
     func rescuedRecords(after key: RowKey?, maxBytes: Int) throws(StoreError) -> [EncodedRow] {
-        let select = try Statement(
-            "SELECT bytes FROM acs_rescued WHERE extern_id > ?1 ORDER BY extern_id", on: connection)
+        let select = try Statement(RecordTable.rescuedAfterKey, on: connection)
         try select.bind(key?.text.string ?? "", at: 1)
         var (rows, bytes) = ([EncodedRow](), 0)
         while bytes < maxBytes, try select.step() {
@@ -44,34 +39,54 @@ extension Reader {
             " ORDER BY " + keys.map { $0.column.quoted + ($0.isDescending ? " DESC" : "") }.joined(separator: ", ")
         return try limited(to: timeLimit) { () throws(StoreError) in
             var (page, last, bytes) = (RecordQuery.Page(), [FieldValue.Content](), 0)
-            for range in query.ranges {
-                let end = order + " LIMIT \(query.limit - page.rows.count + 1)"
-                let rows = try statement(select, query.layout, query.conditions + range, end)
-                while try rows.step() {
+            var ranges = query.ranges[...]
+            while var range = ranges.popFirst() {
+                if let (greater, rest) = try split(range, of: query) {
+                    range = greater
+                    ranges.insert(rest, at: ranges.startIndex)
+                }
+                let limit = query.limit - page.rows.count + 1
+                let rows = try prepare(select, query.layout, query.conditions + range, order + " LIMIT ?", limit)
+                defer { rows.statement.reset() }
+                while try rows.statement.step() {
                     guard page.rows.count < query.limit, bytes < query.maxBytes else {
                         page.next = last
                         return page
                     }
-                    var values: [FieldValue.Content] = []
-                    values.reserveCapacity(columns.count)
-                    for (column, index) in zip(columns, Int32(0)...) {
-                        values.append(rows.content(index, as: column.type))
-                        bytes += rows.type(index) == .text ? rows.withRawBytes(index) { $0.count } : 8
+                    page.rows.append(rows.statement.contents(of: query.columns, from: 0, counting: &bytes))
+                    if page.rows.count == query.limit || bytes >= query.maxBytes {
+                        last = rows.statement.contents(
+                            of: keys.map(\.column), from: query.columns.count, counting: &bytes)
                     }
-                    last = values.suffix(keys.count)
-                    values.removeLast(keys.count)
-                    page.rows.append(values)
                 }
             }
             return page
         }
     }
 
+    /// An index gives a descending key with descending ids, so SQLite would sort all rows that share the page's last
+    /// value. This returns the rows before that value, and those with it, which the index has in the right order.
+    private func split(_ range: [RecordQuery.Condition], of query: RecordQuery) throws(StoreError)
+        -> ([RecordQuery.Condition], [RecordQuery.Condition])?
+    {
+        guard let key = query.descendingIndexKey, !range.contains(where: { $0.column == key && $0.test.isEquality })
+        else { return nil }
+        let end = " ORDER BY \(key.quoted) DESC LIMIT 1 OFFSET ?"
+        let last = try prepare("SELECT \(key.quoted)", query.layout, query.conditions + range, end, query.limit)
+        defer { last.statement.reset() }
+        guard try last.statement.step() else { return nil }
+        let value = last.statement.content(0, as: key.type == .timestamp ? .string : key.type)
+        let tests: [RecordQuery.Test] =
+            value == .null ? [.isNull(false), .isNull(true)] : [.compare(.greater, value), .compare(.equal, value)]
+        return (range + [(key, tests[0])], range + [(key, tests[1])])
+    }
+
     /// The number of all records that meet the query's conditions. Throws like `page`.
     func count(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> Int {
         try limited(to: timeLimit) { () throws(StoreError) in
-            let count = try statement("SELECT count(*)", query.layout, query.conditions, "")
-            return try count.step() ? Int(count.integer(0)) : 0
+            let count = try prepare("SELECT count(*)", query.layout, query.conditions)
+            defer { count.statement.reset() }
+            return try count.statement.step() ? Int(count.statement.integer(0)) : 0
         }
     }
 
@@ -86,18 +101,77 @@ extension Reader {
         }
     }
 
-    private func statement(
-        _ select: String, _ layout: CollectionLayout, _ conditions: [RecordQuery.Condition], _ end: String
-    ) throws(StoreError) -> Statement {
+    /// A statement with its values. `number` is that of the parameter in `end`. Reset the statement after use.
+    private func prepare(
+        _ select: String, _ layout: CollectionLayout, _ conditions: [RecordQuery.Condition], _ end: String = "",
+        _ number: Int? = nil
+    ) throws(StoreError) -> PreparedQuery {
         let terms = conditions.map { $0.test.sql(on: $0.column.quoted) }
         let filter = terms.isEmpty ? "" : " WHERE " + terms.map(\.text).joined(separator: " AND ")
-        let statement = try Statement("\(select) FROM \(layout.quoted)\(filter)\(end)", on: connection)
-        try statement.bind(terms.flatMap(\.values))
-        return statement
+        let sql = select + " FROM " + layout.quoted + filter + end
+        if !queries.contains(where: { $0.sql == sql }) {
+            queries = queries.suffix(PreparedQuery.keptCount - 1) + [try PreparedQuery(sql, on: connection)]
+        }
+        let query = queries[queries.firstIndex { $0.sql == sql } ?? 0]
+        try query.statement.bind(
+            terms.flatMap(\.values) + (number.map { [.integer(Int64($0))] } ?? []) as [FieldValue.Content])
+        return query
+    }
+}
+
+/// A statement that a reader keeps, since clients repeat the forms of their queries.
+final class PreparedQuery {
+    static let keptCount = 8
+
+    let sql: String
+    let statement: Statement
+
+    init(_ sql: String, on connection: borrowing Connection) throws(StoreError) {
+        statement = try Statement(sql, on: connection)
+        self.sql = sql
+    }
+}
+
+extension Connection {
+    /// The living records of a collection after this id, with all their fields, until they take about `maxBytes`.
+    func records(in collection: String, afterID id: String?, maxBytes: Int) throws(StoreError) -> [EncodedRow] {
+        let (records, prefix) = (try RowScanner(.records, .fromKey, on: self), collection + "/")
+        try records.statement.bind(prefix + (id.map { $0 + "\0" } ?? ""), at: 1)
+        var (rows, bytes) = ([EncodedRow](), 0)
+        while bytes < maxBytes, try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) })
+        {
+            guard let row = records.verifiedRow() else { continue }
+            rows.append(row)
+            bytes += row.bytes.count
+        }
+        return rows
+    }
+}
+
+extension Statement {
+    /// The values of these columns in the present row. Adds their sizes to `bytes`.
+    fileprivate borrowing func contents(
+        of columns: [CollectionLayout.Column], from first: Int, counting bytes: inout Int
+    )
+        -> [FieldValue.Content]
+    {
+        var values: [FieldValue.Content] = []
+        values.reserveCapacity(columns.count)
+        for index in columns.indices {
+            let value = content(Int32(first + index), as: columns[index].type)
+            switch value {
+            case .string(let text), .json(let text): bytes += text.utf8.count
+            default: bytes += 8
+            }
+            values.append(value)
+        }
+        return values
     }
 }
 
 extension RecordQuery.Test {
+    fileprivate var isEquality: Bool { if case .compare(.equal, _) = self { true } else { self == .isNull(true) } }
+
     fileprivate func sql(on column: String) -> (text: String, values: [FieldValue.Content]) {
         switch self {
         case .compare(let comparison, let value): ("\(column) \(comparison.rawValue) ?", [value])

@@ -23,6 +23,10 @@ final class Reader {
     let todosFrom: RowScanner
     let tombstonesFrom: RowScanner
     let recordByKey: RowScanner
+    /// The tables of collections that the scrub has met.
+    var tables: [String: CollectionTable] = [:]
+    /// The last queries of records.
+    var queries: [PreparedQuery] = []
     private let begin: Statement
     private let commit: Statement
     private var dataVersion: DataVersion

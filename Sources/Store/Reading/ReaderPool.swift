@@ -29,7 +29,6 @@ final class ReaderPool: @unchecked Sendable {
     private let maxLongJobsRunning: Int
     private var shortJobs = Deque<Job>()
     private var longJobs = LongJobs<Job>()
-    private var longJobsRunning = 0
     private var waitingThreads = 0
     private var runningThreads: Int
     private var isClosed = false
@@ -73,7 +72,7 @@ final class ReaderPool: @unchecked Sendable {
 
     /// Fails the reads of walks if the long jobs stand still. Call this once in each `StallWatch.interval`.
     func watch() {
-        let givenUp = condition.withLock { stall.look(hasWork: longJobsRunning + longJobs.count > 0) }
+        let givenUp = condition.withLock { stall.look(hasWork: longJobs.runningCount + longJobs.count > 0) }
         for giveUp in givenUp { giveUp() }
     }
 
@@ -111,7 +110,7 @@ final class ReaderPool: @unchecked Sendable {
                     condition.withLock { stall.noteAnswer(number) }
                 }, isList: false)
         }
-        wakes = waitingThreads > 0 && (lane == .short || longJobsRunning < maxLongJobsRunning)
+        wakes = waitingThreads > 0 && (lane == .short || longJobs.runningCount < maxLongJobsRunning)
         return nil
     }
 
@@ -119,30 +118,29 @@ final class ReaderPool: @unchecked Sendable {
     @inline(never)
     private func run(_ handover: Handover<ReaderSlot>) {
         let slot = handover.take()
-        while let (jobs, isLong) = next() {
+        while let (jobs, lane) = next() {
             let reader = slot.reader
             reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
-            if isLong { longJobEnded() }
+            if lane != .short { longJobEnded(isList: lane == .list) }
         }
     }
 
     /// Takes several waiting short jobs at once, since a transaction for each costs more than its reads. The
     /// transaction begins after the jobs were taken. So each read sees every write that was
     /// acknowledged before it was requested.
-    private func next() -> ([Job], isLong: Bool)? {
+    private func next() -> ([Job], Lane)? {
         condition.lock()
         defer { condition.unlock() }
         while true {
             if !shortJobs.isEmpty {
                 // A long job that waits behind short ones does not wait for the disk.
-                if longJobsRunning == 0 { stall.noteProgress() }
+                if longJobs.runningCount == 0 { stall.noteProgress() }
                 // The other half is left for the other thread.
                 let count = min(Self.maxJobsTogether, (shortJobs.count + 1) / 2)
-                return ((0..<count).compactMap { _ in shortJobs.popFirst() }, false)
+                return ((0..<count).compactMap { _ in shortJobs.popFirst() }, .short)
             }
-            if longJobsRunning < maxLongJobsRunning, let job = longJobs.popFirst() {
-                longJobsRunning += 1
-                return ([job], true)
+            if longJobs.runningCount < maxLongJobsRunning, let (job, isList) = longJobs.begin() {
+                return ([job], isList ? .list : .walk)
             }
             if isClosed && longJobs.count == 0 { return nil }
             waitingThreads += 1
@@ -151,9 +149,9 @@ final class ReaderPool: @unchecked Sendable {
         }
     }
 
-    private func longJobEnded() {
+    private func longJobEnded(isList: Bool) {
         condition.lock()
-        longJobsRunning -= 1
+        longJobs.end(isList: isList)
         stall.noteProgress()
         // This thread takes the next long job itself, unless short ones come first.
         if isClosed || (!shortJobs.isEmpty && longJobs.count > 0) { condition.broadcast() }

@@ -14,6 +14,8 @@ package struct OutsideChanges: Hashable, Sendable {
     package var mismatchedBuckets = 0
     /// How often the database was written anew, since one of its files was removed.
     package var recoveredFiles = 0
+    /// Tables of collections that another program has dropped or altered, and that were made anew.
+    package var alteredTables = 0
 
     /// By default all numbers are zero.
     package init(
@@ -40,5 +42,6 @@ package struct OutsideChanges: Hashable, Sendable {
         left.damagedIndexes += right.damagedIndexes
         left.mismatchedBuckets += right.mismatchedBuckets
         left.recoveredFiles += right.recoveredFiles
+        left.alteredTables += right.alteredTables
     }
 }

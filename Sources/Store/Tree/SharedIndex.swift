@@ -15,6 +15,8 @@ final class SharedIndex: @unchecked Sendable {
     private var fence: Fence
     private var rescued: Int
     private var isRecordHolder = false
+    private var commits = 0
+    private var mistyped: [String: Int] = [:]
 
     /// `changes`: the numbers from the first reading of the rows.
     init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges, fence: Fence, rescuedCount: Int) {
@@ -32,7 +34,13 @@ final class SharedIndex: @unchecked Sendable {
 
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
     var hasRecords: Bool { lock.withLock { isRecordHolder } }
+    var commitCount: Int { lock.withLock { commits } }
     var rescuedCount: Int { lock.withLock { rescued } }
+
+    var mistypedCounts: [String: Int] {
+        get { lock.withLock { mistyped } }
+        set { lock.withLock { mistyped = newValue } }
+    }
 
     var gc: (state: GCState, tombstoneCount: Int) {
         lock.withLock { (fence.state, index.tree.count - index.todoCount - index.recordCount) }
@@ -56,7 +64,7 @@ final class SharedIndex: @unchecked Sendable {
     func apply(_ changes: [RowChange], _ fence: Fence, rescuedCount: Int?, spoiltCount: Int) {
         lock.withLock {
             self.fence = fence
-            spoilt = spoiltCount
+            (spoilt, commits) = (spoiltCount, commits + 1)
             rescued = rescuedCount ?? rescued
             for change in changes { index.apply(change) }
         }

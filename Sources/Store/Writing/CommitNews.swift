@@ -11,6 +11,8 @@ struct CommitNews {
         var fence: Fence
         /// `nil`: it has not changed.
         var rescuedCount: Int?
+        /// `nil`: they have not changed.
+        var mistypedCounts: [String: Int]?
         var spoiltCount: Int
         var changes: RowWriter.Changes
         var duration: Duration
@@ -34,6 +36,7 @@ struct CommitNews {
             if let reloaded = item.reloaded, reloaded.changes != OutsideChanges() { onOutsideChanges(reloaded.changes) }
         }
         if item.changes.hasRecords { shared.noteRecords() }
+        if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         if item.changes.outside != OutsideChanges() { publish(item.changes.outside) }
         if !item.changes.tree.isEmpty {

@@ -47,8 +47,8 @@ extension RowWriter: FencedRows {
     /// The same for records.
     func releaseRescued(_ keys: [RowKey], restores: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int
     {
-        let select = try Statement("SELECT bytes FROM acs_rescued WHERE extern_id = ?1", on: connection)
-        let delete = try Statement("DELETE FROM acs_rescued WHERE extern_id = ?1", on: connection)
+        let select = try Statement(RecordTable.rescuedByKey, on: connection)
+        let delete = try Statement(RecordTable.deleteRescued, on: connection)
         var count = 0
         for key in keys {
             try select.bind(key.text.string, at: 1)

@@ -6,16 +6,26 @@ extension RowWriter {
     /// The edits of other programs beyond this size are not broadcast. Walks bring them to the peers.
     private static let maxBroadcastEditBytes = 8 << 20
 
-    /// Carries out the writes in order.
+    /// The records that the writes of one transaction touch. Beyond that it fails, and its requests are tried apart.
+    private static let maxTransactionBytes = 128 << 20
+
+    /// Carries out the writes in order. See `RecordWrite.maxTouchedBytes`.
     func write(_ writes: [RecordWrite], mode: RecordWrite.Mode) throws(StoreError) -> [RecordOutcome] {
         guard admitsRecords else { throw .recordsNotAdmitted }
         var outcomes: [RecordOutcome] = []
         var planned: [(old: StoredRecord?, new: EncodedRow)] = []
         var places: [RowKey: Int] = [:]
+        var bytes = 0
         for write in writes {
+            if bytes > RecordWrite.maxTouchedBytes {
+                guard mode == .separate else { throw .tooLarge(bytes: bytes, limit: RecordWrite.maxTouchedBytes) }
+                break
+            }
             let place = places[write.key]
             let stored = place == nil ? try table.records.record(key: write.key) : nil
-            let (outcome, new) = try plan(write, over: place.map { planned[$0].new } ?? stored?.encoded)
+            let old = place.map { planned[$0].new } ?? stored?.encoded
+            let (outcome, new) = try plan(write, over: old)
+            bytes += max(old?.bytes.count ?? 0, new?.bytes.count ?? 0)
             outcomes.append(outcome)
             if mode != .separate, outcome.isFailure { return outcomes }
             guard let new else { continue }
@@ -25,6 +35,10 @@ extension RowWriter {
                 if writes.count > 1 { places[write.key] = planned.count }
                 planned.append((stored, new))
             }
+        }
+        changes.touchedBytes += bytes
+        guard changes.touchedBytes <= Self.maxTransactionBytes else {
+            throw .tooLarge(bytes: changes.touchedBytes, limit: Self.maxTransactionBytes)
         }
         for (old, new) in planned where mode != .dryRun {
             try writeLocal(new, over: old)
@@ -94,7 +108,7 @@ extension RowWriter {
             try table.records.remove(stored.reference)
         } else {
             try table.records.rescue(stored.reference)
-            try table.collections.tables[key.collection]?.show(nil, id: key.id)
+            if try table.collections.show(nil, after: stored.record, key: key) { changes.hasMistypedChanged = true }
             noteRescuedChange()
         }
         changes.tree.append(RowChange(old: entry(stored.encoded, stored.reference), new: nil))
@@ -105,11 +119,15 @@ extension RowWriter {
 
     /// Takes over what other programs have written to the tables of collections, and then makes these tables those of the
     /// declarations. Call this before any other work on records, so that no merge overwrites an edit unseen.
-    func reconcileCollections(_ connection: borrowing Connection) throws(StoreError) {
+    /// `isStart`: a taken name throws `nameTaken`. Later it must not stop the node's writes.
+    func reconcileCollections(_ connection: borrowing Connection, isStart: Bool) throws(StoreError) {
         try table.collections.open(connection)
         if admitsRecords { try takeEdits() }
-        try table.collections.reconcile(with: collections, connection)
-        hasWaitingEdits = try table.collections.hasEdits()
+        changes.outside.alteredTables += try table.collections.reconcile(with: collections, connection)
+        if isStart, let taken = collections.first(where: { table.collections.tables[$0.name] == nil }) {
+            throw .nameTaken(path: try connection.text("SELECT file FROM pragma_database_list"), name: taken.name)
+        }
+        (hasWaitingEdits, changes.hasMistypedChanged) = (try table.collections.hasEdits(), true)
     }
 
     private func takeEdits() throws(StoreError) {
@@ -160,7 +178,7 @@ extension RowWriter {
 
     private func write(_ row: EncodedRow, over old: StoredRecord?) throws(StoreError) {
         let (key, reference) = (row.key, try table.records.store(row, replacing: old?.reference))
-        try table.collections.tables[key.collection]?.show(row.record, id: key.id)
+        if try table.collections.show(row.record, after: old?.record, key: key) { changes.hasMistypedChanged = true }
         changes.tree.append(RowChange(old: old.map { entry($0.encoded, $0.reference) }, new: entry(row, reference)))
         changes.hasRecords = true
     }

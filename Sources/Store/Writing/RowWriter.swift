@@ -16,7 +16,10 @@ final class RowWriter {
         /// Further todos may have changed.
         var isReset = false
         var hasRescuedChanged = false
+        var hasMistypedChanged = false
         var hasRecords = false
+        /// The sizes of the records that local writes have read or made.
+        var touchedBytes = 0
         var outside = OutsideChanges()
     }
 

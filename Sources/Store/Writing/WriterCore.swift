@@ -25,6 +25,7 @@ final class WriterCore {
     private var damageReadings = DamageReadings()
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private var isUnreadable = false
+    private var isStarting = false
     /// Whether SQLite's temporary data goes to files now.
     private var hasTemporaryFiles = false
     /// SQLite's count of changed rows when the disk last failed a write; `nil`: a write has succeeded since.
@@ -63,6 +64,8 @@ final class WriterCore {
     func declareCollections() throws(StoreError) {
         let hasTables = try database.connection.integer("SELECT 1 FROM acs_tables") == 1
         guard hasTables || !rows.collections.isEmpty else { return }
+        isStarting = true
+        defer { isStarting = false }
         news.publish(try transactionWithTemporaryFiles([], .reconcile))
         database.checkpoint()
     }
@@ -191,7 +194,7 @@ final class WriterCore {
     }
 
     /// The saved tree goes first, in a transaction of its own. So the next start reads all rows even if they cannot be
-    /// repaired now, and refuses the file.
+    /// repaired now, and refuses the file. The tables of collections are filled anew too.
     private func readAfterDamage() throws(StoreError) {
         if let item = try? transaction([], .forgetTree) { news.publish(item) }
         news.publish(try transaction([], .readAll))
@@ -266,6 +269,13 @@ final class WriterCore {
 
     private func readAll() throws(StoreError) -> Loader.Loaded {
         readingCount += 1
+        // A backup may have been restored over the file.
+        try RecordTable.install(database.connection)
+        if try RecordTable.hasRecords(database.connection) {
+            rows.changes.hasRecords = true
+        } else if rows.hasRecords {
+            try RecordTable.noteFirstRecord(database.connection)
+        }
         return try rows.reload(database.connection, path: path, waitingSince: queue.oldestArrival)
     }
 
@@ -306,9 +316,18 @@ final class WriterCore {
             if readsAll, !hasTemporaryFiles { return try transactionWithTemporaryFiles(work, .readAll) }
             var reloaded = readsAll ? try readAll() : nil
             if isUnreadable || readsAll || upkeep == .reconcile || hasDueEdits {
-                try rows.reconcileCollections(database.connection)
+                do throws(StoreError) {
+                    try rows.reconcileCollections(database.connection, isStart: isStarting)
+                } catch .rowChanged where !readsAll {
+                    // Another program has edited the row of a damaged record.
+                    database.connection.rollBack()
+                    rows.rollBack(to: cluster, fence)
+                    return try transaction(work, .readAll)
+                }
                 // The header names the version of the schema.
                 if !readsAll { try keeper.renewHeader(cluster, database.connection) }
+            } else if rows.table.collections.isInDoubt {
+                try rows.table.collections.open(database.connection)
             }
             isUnreadable = false
             for piece in work { try piece.run(self) }
@@ -324,24 +343,26 @@ final class WriterCore {
                 try keeper.save(news.shared, database.connection)
             } else if upkeep == .forgetTree {
                 try keeper.forget(database.connection)
+                try rows.table.records.noteRepair()
             }
             try keeper.note(rows.changes.tree, database.connection)
             try GCRecord.write(rows.fence.state, over: fence.state, database.connection)
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
+            let mistypedCounts = rows.changes.hasMistypedChanged ? try database.connection.mistypedCounts() : nil
             let bound = rows.reserveTime()
             if bound != database.clockBound.durable || readsAll { try database.clockBound.store(bound) }
             try database.checkLogLength()
             try database.commit.run()
             database.clockBound.durable = bound
             database.dataVersion.known = version
-            self.keeper = keeper
+            (self.keeper, rows.table.collections.isInDoubt) = (keeper, false)
             rows.hasRecords = rows.hasRecords || rows.changes.hasRecords
             cluster = adoption?.cluster ?? cluster
             adoption = nil
             return CommitNews.Item(
                 reloaded: reloaded, cluster: cluster, fence: rows.fence, rescuedCount: rescuedCount,
-                spoiltCount: keeper.spoilt.count,
+                mistypedCounts: mistypedCounts, spoiltCount: keeper.spoilt.count,
                 changes: rows.takeChanges(), duration: .now - start)
         } catch {
             database.connection.rollBack()

@@ -117,6 +117,8 @@ extension RandomValues {
                 file.split(separator: 10).filter { $0.first { $0 != 32 } != UInt8(ascii: "#") }.joined(separator: [10]))
         }
         let small = [
+            "collections: {a: {fields: {b: {type: integer, minimum: 0, maximum: 9, default: 1}, c: json}, indexes: [[b, c]]}}\n",
+            "collections:\n  a:\n    fields:\n      b: {type: string, enum: [x], min_length: 1, max_length: 2, stored_as: c}\n",
             "node:\n  name: a\n  http: {host: '::1', port: 8080}\n  database: {path: \"x\\u00e9.db\", synchronous: normal}\n",
             "a: &a [1, 2]\nb: *a\n? {c: d}\n: e\n", "log_level: debug\ncluster:\n  seeds:\n  - a:1\n  - '[::1]:2'\n",
             "cluster: {join_timeout: 1.5, sync_timeout: 2, encrypt_key: AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=}\n",

@@ -8,13 +8,29 @@ extension FuzzTarget {
             name: "rows", samples: { random in (0..<300).map { _ in RowCodec.encode(random.row()) } },
             check: { input in
                 var reader = ByteReader(input)
-                guard let encoded = try? RowCodec.decode(from: &reader) else { return }
+                guard let encoded = try? RowCodec.decode(from: &reader), encoded.record == nil else { return }
                 let (row, bytes) = (encoded.row, encoded.bytes)
                 try require(row.isValid, "a row is read that is not valid")
                 try require(bytes == input[..<reader.position], "a row comes with other bytes")
                 try require(RowCodec.encode(row)[...] == bytes, "a row has two forms")
                 try require(1 + row.maxBodyBytes >= reader.position, "a row takes more than its bound")
                 try require(row.merged(with: row) == row, "a row and itself make another")
+            }),
+        FuzzTarget(
+            name: "records", samples: { random in (0..<300).map { _ in RowCodec.encode(random.record()) } },
+            check: { input in
+                var reader = ByteReader(input)
+                guard let record = (try? RowCodec.decode(from: &reader))?.record else { return }
+                let rebuilt = UserRecord(key: record.key, presence: record.presence, fields: record.fields)
+                try require(record.isValid, "a record is read that is not valid")
+                try require(RowCodec.encode(rebuilt)[...] == input[..<reader.position], "a record has two forms")
+                try require(1 + record.maxBodyBytes >= reader.position, "a record takes more than its bound")
+                let parts = record.parts(maxBytes: 40)
+                try require(parts.reduce(parts[0]) { $0.merged(with: $1) } == record, "the parts make another record")
+                for value in record.fields.map(\.value) {
+                    guard let content = value.content else { continue }
+                    try require(FieldValue(content).content == content, "a value is read as another")
+                }
             }),
         FuzzTarget(
             name: "replication-messages",
@@ -25,7 +41,7 @@ extension FuzzTarget {
                 case .changes(let changes):
                     var encoded = ReplicationMessage.changesHeader(
                         stream: changes.stream, sequence: changes.sequence, cluster: changes.cluster)
-                    for row in changes.rows { encoded += RowCodec.encode(row.row) }
+                    for row in changes.rows { encoded += row.record.map(RowCodec.encode) ?? RowCodec.encode(row.row) }
                     try require(encoded[1...] == input[1...], "changes have two forms")
                 case .heartbeat(let heartbeat):
                     let again = try ReplicationMessage.decode(
@@ -103,6 +119,10 @@ extension RandomValues {
                     stream: stream, head: number(), summary: summary, isReady: bool(), isSynced: bool(),
                     witness: bool() ? number() : nil, others: others)
             )
+        }
+        if int(3) == 0 {
+            return ReplicationMessage.changesHeader(stream: stream, sequence: max(1, number()), kind: .record)
+                + records(upTo: 4).flatMap(\.bytes)
         }
         var bytes = ReplicationMessage.changesHeader(stream: stream, sequence: max(1, number()))
         for row in rows(upTo: 5) { bytes += RowCodec.encode(row) }

@@ -97,7 +97,7 @@ extension RandomValues {
                         entries: (0..<int(5)).map { _ in .init(keyHash: number(), rowHash: number()) },
                         span: bool() ? whole : first...(first + number(UInt64.self) >> 17))
                 })
-        case 3: return .rows(rows(upTo: 5).encoded)
+        case 3: return .rows(rows(upTo: 5).encoded + records(upTo: 2))
         case 4:
             return .wants(
                 (0..<int(4)).map { _ in
@@ -151,6 +151,7 @@ extension RandomValues {
             if number == 1 { left = MemoryReplica(nodeID: NodeID(3)) }
             _ = left.merge(rows(upTo: 3))
             _ = right.merge(rows(upTo: 3))
+            _ = right.merge(records(upTo: 2), at: WallReading(milliseconds: 0))
             if number > 4 { right.collectAll() }
             if number > 6 { left.collectAll() }
             let run = try WalkPair.run(&left, &right, responderNode: NodeID(2))

@@ -3,20 +3,25 @@ internal import NIOCore
 internal import Operations
 internal import Replication
 
-/// Sends the records of a file to a node, up to a thousand in each request.
+/// Sends the records of a file to a node, up to a thousand in each request. Each record is judged here first, so that
+/// requests can overlap, and none has a record from behind a fault.
 struct CollectionImporter {
-    private typealias Pending = (json: JSONValue, source: Record)
+    private typealias Request = (answer: Task<JSONObject, any Error>, count: Int)
 
-    private static let batchBytes = 256 << 10
+    private static let batchBytes = 384 << 10
+    private static let maxRequestCount = 3
 
     private let client: NodeClient
     private let collection: String
+    private let schema: Schema
     private let updates: Bool
+    private var requests: [Request] = []
     private let progress = TerminalProgress()
     private var counts = (created: 0, updated: 0, skipped: 0, deleted: 0)
 
-    init(_ client: NodeClient, collection: String, updates: Bool) {
-        (self.client, self.collection, self.updates) = (client, collection, updates)
+    init(_ client: NodeClient, into declaration: CollectionDeclaration, updates: Bool) {
+        (self.client, collection, self.updates) = (client, declaration.name, updates)
+        schema = RecordResource(declaration, basePath: "").replace
     }
 
     var summary: String {
@@ -36,21 +41,12 @@ struct CollectionImporter {
     /// Stops at the first fault, after it has sent the records before.
     mutating func run(_ file: inout CollectionFile) async throws {
         defer { progress.clear() }
-        var (batch, written) = ([Pending](), ByteBuffer())
-        while true {
-            let next = Result { try file.next() }
-            guard case .success(let record?) = next else {
-                try await send(batch[...])
-                _ = try next.get()
-                return
-            }
-            batch.append(record)
-            written.writeJSON(record.json)
-            guard written.readableBytes >= Self.batchBytes || batch.count == RecordImport.maximumCount else { continue }
-            try await send(batch[...])
-            batch = []
-            written.clear()
+        var failure: (any Error)?
+        do { try await send(&file) } catch { failure = error }
+        while !requests.isEmpty {
+            do { try await awaitOldest() } catch { failure = failure ?? error }
         }
+        if let failure { throw failure }
     }
 
     /// Deletes the records whose ids are not among these.
@@ -65,21 +61,42 @@ struct CollectionImporter {
         }
     }
 
-    private mutating func send(_ records: ArraySlice<Pending>) async throws {
-        guard !records.isEmpty else { return }
-        do {
-            let body: JSONValue = ["records": .array(records.map(\.json)), "update": .boolean(updates)]
-            note(try await client.call(.importRecords(into: collection), body), sent: records.count)
-        } catch let refusal as NodeClient.Refusal {
-            guard let location = refusal.fault?.string("location"),
-                let place = location.wholeMatch(of: /body\.records\[(\d+)\]\.?(.*)/),
-                let index = Int(place.1), index < records.count
-            else { throw refusal }
-            try await send(records.prefix(index))
-            let field = place.2.isEmpty ? nil : String(place.2)
-            throw RecordFault(
-                records[records.startIndex + index].source, field: field, refusal.fault?.string("message") ?? "")
+    private mutating func send(_ file: inout CollectionFile) async throws {
+        var (batch, count, text) = (ByteBuffer(), 0, ByteBuffer())
+        defer { begin(batch, count: count) }
+        while let (record, source) = try file.next() {
+            var faults = RequestFaults()
+            schema.check(record, at: "", &faults)
+            if let fault = faults.list.first {
+                let field = fault.location.isEmpty ? nil : String(fault.location.dropFirst())
+                throw RecordFault(source, field: field, fault.message)
+            }
+            text.clear()
+            text.writeJSON(record)
+            if batch.readableBytes + text.readableBytes > Self.batchBytes || count == RecordImport.maximumCount {
+                begin(batch, count: count)
+                (batch, count) = (ByteBuffer(), 0)
+                if requests.count == Self.maxRequestCount { try await awaitOldest() }
+            }
+            batch.writeStaticString(count == 0 ? #"{"records":["# : ",")
+            batch.writeImmutableBuffer(text)
+            count += 1
         }
+    }
+
+    private mutating func begin(_ batch: ByteBuffer, count: Int) {
+        guard count > 0 else { return }
+        var text = batch
+        text.writeString(#"],"update":\#(updates)}"#)
+        let answer = Task { [client, collection, text] in
+            try await client.call(.importRecords(into: collection), text: text)
+        }
+        requests.append((answer, count))
+    }
+
+    private mutating func awaitOldest() async throws {
+        let request = requests.removeFirst()
+        note(try await request.answer.value, sent: request.count)
     }
 
     private mutating func note(_ answer: JSONObject, sent: Int) {

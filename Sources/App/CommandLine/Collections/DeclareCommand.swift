@@ -41,10 +41,15 @@ struct DeclareCommand: ParsableCommand {
     }
 
     func run() throws {
-        var reader = try text.reader(of: InputFile(file), list: name)
-        let proposal = try ProposedDeclaration(&reader)
+        var reader = try text.reader(of: InputFile(file), names: FieldNames(list: name))
+        let proposal: ProposedDeclaration
+        do {
+            let progress = TerminalProgress()
+            defer { progress.clear() }
+            proposal = try ProposedDeclaration(&reader) { progress.replace(with: "Read \($0) lines") }
+        }
         if let id, !proposal.has(id) { throw CommandFailure("the file has no column \(RecordFault.quote(id))") }
-        reader.doubts.forEach(TerminalProgress.warn)
+        (reader.titleNotes + reader.doubts).forEach(TerminalProgress.warn)
         if !proposal.has(id ?? "id") {
             TerminalProgress.warn("The file has no column id. 'import --id' takes the ids from another one.")
         }

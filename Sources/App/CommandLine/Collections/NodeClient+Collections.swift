@@ -1,10 +1,9 @@
 internal import HTTPTypes
 internal import Operations
-internal import Replication
 
 extension NodeClient {
-    /// The fields of a collection, as the node declares them.
-    func fields(of collection: String) async throws -> [(name: String, type: FieldType)] {
+    /// A collection as the node declares it.
+    func declaration(of collection: String) async throws -> CollectionDeclaration {
         let all = try await page(.listCollections, query: "").items
         guard let found = all.first(where: { $0.string("name") == collection }) else {
             let names = all.compactMap { $0.string("name") }.joined(separator: ", ")
@@ -12,10 +11,10 @@ extension NodeClient {
                 "the node declares no collection \(RecordFault.quote(collection))"
                     + (names.isEmpty ? "; 'auto-cluster-sync declare' proposes one" : ", only \(names)"))
         }
-        let fields = found.object("fields")
-        return fields.pairs.compactMap { name, _ in
-            FieldType.allCases.first { "\($0)" == fields.object(name).string("type") }.map { (name, $0) }
+        guard let declaration = CollectionDeclaration(found) else {
+            throw CommandFailure("the node declares \(collection) in a way that this program does not know")
         }
+        return declaration
     }
 
     /// Hands over all records of a declared collection in the order of their ids, a page at a time.

@@ -35,7 +35,7 @@ struct CheckCommand: ParsableCommand {
             let isAhead = WallReading(milliseconds: WallClock.milliseconds()).isAhead(rows.latest)
             let latest = rows.latest == .zero ? "none" : "up to \(Timestamp.format(rows.latest.milliseconds))"
             lines += [
-                "rows       \(rows.todoCount.counted("todo")), \(rows.tombstoneCount.counted("tombstone")), "
+                "rows       \(rows.contents), \(rows.tombstoneCount.counted("tombstone")), "
                     + "\(rows.damagedCount) damaged, \(rows.foreignCount) written by another program",
                 "stamps     \(latest)" + (isAhead ? ", in the future: see 'auto-cluster-sync clock'" : ""),
                 "tree       " + (rows.fingerprint.map { "fingerprint \($0)" } ?? "none before the next start"),
@@ -52,9 +52,15 @@ struct CheckCommand: ParsableCommand {
             "file": .string(check.path), "faults": .array(check.faults.map(text)),
             "node_id": text(check.owner.map { "\($0.nodeID)" }), "cluster": text(check.owner?.clusterName),
             "schema_version": count(check.schema.version), "todo_count": count(rows?.todoCount),
+            "record_count": count(rows?.recordCount),
             "tombstone_count": count(rows?.tombstoneCount), "damaged_count": count(rows?.damagedCount),
             "foreign_count": count(rows?.foreignCount), "fingerprint": text(rows?.fingerprint),
             "latest_stamp": text(rows.map { Timestamp.format($0.latest.milliseconds) }),
         ]
     }
+}
+
+extension FileCheck.Rows {
+    /// `3 todos`, or `3 todos, 5 records`.
+    var contents: String { todoCount.counted("todo") + (recordCount > 0 ? ", " + recordCount.counted("record") : "") }
 }

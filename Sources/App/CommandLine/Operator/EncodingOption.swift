@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Commands
 internal import NIOCore
+internal import Operations
 
 /// The option of the commands that read a file of records.
 struct EncodingOption: ParsableArguments {
@@ -10,9 +11,9 @@ struct EncodingOption: ParsableArguments {
         transform: Self.encoding(named:))
     var encoding: TextEncoding?
 
-    /// A reader for any columns. `list`: see `FieldNames.list`.
-    func reader(of input: InputFile, list: String) throws -> RecordReader {
-        try RecordReader(names: FieldNames(list: list), encoding: encoding ?? .utf8) {
+    /// A reader for the records of a collection.
+    func reader(of input: InputFile, names: FieldNames) throws -> RecordReader {
+        try RecordReader(names: names, encoding: encoding ?? .utf8, maxBytes: Operation.maximumRecordBytes) {
             try input.nextPiece().map { Array($0.readableBytesView) }
         }
     }

@@ -5,12 +5,12 @@ internal import NIOCore
 internal import Operations
 internal import Store
 
-/// Writes the todos of a running node, or of a file, as JSON lines.
+/// Writes the todos or the records of a running node, or of a file, as JSON lines.
 struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
-        "export", "Writes all todos of a node or a backup as JSON lines.",
+        "export", "Writes the todos or a collection of a node or a backup as JSON lines.",
         """
-        Each line has extern_id, todo, completed and created_at. The lines are ordered by extern_id, so nodes with \
+        The line of a todo has extern_id, todo, completed and created_at. The lines are ordered by extern_id, so nodes with \
         equal data give equal files. Writes during the export may show or not; 'backup' saves one moment.
 
         'export --from BACKUP | auto-cluster-sync import' brings back every todo of the backup that was deleted since, \
@@ -28,15 +28,12 @@ struct ExportCommand: AsyncParsableCommand {
     @Option(
         name: CommandLineNames.both("collection"),
         help: ArgumentHelp(
-            "Write the records of this declared collection, ordered by id, not todos.", valueName: "name"))
+            "Write the records of this collection, ordered by id, not todos.", valueName: "name"))
     var collection: String?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
     func validate() throws {
-        guard from == nil || collection == nil else {
-            throw ValidationError("--from and --collection exclude each other")
-        }
         guard from == nil || !node.namesAnotherNode else {
             throw ValidationError("--from and --url exclude each other")
         }
@@ -63,30 +60,27 @@ struct ExportCommand: AsyncParsableCommand {
 
     /// Hands over the lines, piece by piece. Returns the reason why they may lack writes, if there is one.
     private func read(_ take: (ByteBuffer) throws -> Void) async throws -> String? {
-        if let collection {
-            try await NodeClient.with(node) { client in
-                _ = try await client.fields(of: collection)
-                try await client.eachPage(of: collection) { records in
-                    var lines = ByteBuffer()
-                    for record in records {
-                        lines.writeJSON(JSONValue.object(record))
-                        lines.writeStaticString("\n")
-                    }
-                    try take(lines)
-                }
-            }
-            return nil
-        }
         guard let from else {
             return try await NodeClient.with(node) { client in
-                try await client.download(.exportTodos) { piece, _ in try take(piece) }
+                if let collection { _ = try await client.declaration(of: collection) }
+                let operation = collection.map { Operation.exportRecords(of: $0) } ?? .exportTodos
+                return try await client.download(operation) { piece, _ in try take(piece) }
             }
         }
         let check = try FileCheck(from)
         guard check.faults.isEmpty else {
             throw CommandFailure("\(from) is damaged: \(check.faults.joined(separator: "; "))")
         }
-        try check.todos { try take(AdminEndpoints.lines($0)) }
+        if let collection {
+            guard try check.records(in: collection, { try take(ByteBuffer(lines: $0, $1)) }) else {
+                throw CommandFailure("\(from) has no collection \(RecordFault.quote(collection))")
+            }
+        } else {
+            if check.rows?.recordCount ?? 0 > 0 {
+                TerminalProgress.warn("The file also has records: see --collection.")
+            }
+            try check.todos { try take(AdminEndpoints.lines($0)) }
+        }
         return check.label?.doubt
     }
 }

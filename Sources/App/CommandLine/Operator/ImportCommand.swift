@@ -39,6 +39,11 @@ struct ImportCommand: AsyncParsableCommand {
         help: ArgumentHelp("dmy or mdy: how to read a date such as 01/02/2026.", valueName: "order"),
         transform: Self.dateOrder(named:))
     var dateOrder: FieldTime.DateOrder?
+    @Option(
+        name: CommandLineNames.both("decimal-mark"),
+        help: ArgumentHelp("point or comma: how to read a number such as 1.250 in a table.", valueName: "mark"),
+        transform: Self.decimalMark(named:))
+    var decimalMark: DecimalMark?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
@@ -72,12 +77,15 @@ struct ImportCommand: AsyncParsableCommand {
     }
 
     private func importRecords(into collection: String, from input: InputFile, _ client: NodeClient) async throws {
-        let fields = try await client.fields(of: collection)
-        var importer = CollectionImporter(client, collection: collection, updates: updates || replaces)
+        let declaration = try await client.declaration(of: collection)
+        let fields = declaration.fields.map { ($0.name, $0.type) }
+        var importer = CollectionImporter(client, into: declaration, updates: updates || replaces)
         do {
+            let names = CollectionFile.names(of: collection, fields: fields.map(\.0), idColumn: id)
             var records = CollectionFile(
-                try text.reader(of: input, list: collection), fields: fields, idColumn: id, dateOrder: dateOrder)
+                try text.reader(of: input, names: names), fields: fields, idColumn: id, dateOrder: dateOrder)
             (records.needsIDs, records.clearsMissingFields) = (id != nil || updates || replaces, replaces)
+            (records.collection, records.decimalMark) = (collection, decimalMark)
             defer { records.notes.forEach(TerminalProgress.warn) }
             try await importer.run(&records)
             // A failed command leaves such a file.
@@ -87,6 +95,13 @@ struct ImportCommand: AsyncParsableCommand {
             if replaces { try await importer.deleteAll(but: records.ids) }
         } catch { throw CommandFailure("\(error)\nThe import is incomplete. \(importer.summary).") }
         try result.show(importer.summary, importer.json)
+    }
+
+    private static func decimalMark(named name: String) throws -> DecimalMark {
+        guard let mark = DecimalMark(rawValue: name.lowercased()) else {
+            throw ValidationError("expected point or comma")
+        }
+        return mark
     }
 
     private static func dateOrder(named name: String) throws -> FieldTime.DateOrder {

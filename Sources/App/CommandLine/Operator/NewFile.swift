@@ -37,8 +37,8 @@ final class NewFile {
 
     /// SQLite would mix the pages of an old log into a new database, and a lock may belong to a running node.
     private static func checkFree(_ path: String) throws {
-        var status = stat()
-        for suffix in ["", "-wal", "-shm", "-journal", "-lock"] where lstat(path + suffix, &status) == 0 {
+        for suffix in ["", "-wal", "-shm", "-journal", "-lock"]
+        where faccessat(AT_FDCWD, path + suffix, F_OK, AT_SYMLINK_NOFOLLOW) == 0 {
             throw CommandFailure("\(path)\(suffix) exists; move it away, or choose another name")
         }
     }

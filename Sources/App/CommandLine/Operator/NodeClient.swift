@@ -14,8 +14,6 @@ struct NodeClient {
     struct Refusal: Error, CustomStringConvertible {
         let status: UInt
         let description: String
-        /// The first fault of the request, if the problem names one.
-        var fault: JSONObject?
     }
 
     private static let maxAnswerBytes = 64 << 20
@@ -45,6 +43,13 @@ struct NodeClient {
 
     /// Sends `body`, and returns the object that the node answers with; an empty one for the status 204.
     func call(_ operation: Operation, _ body: JSONValue?) async throws -> JSONObject {
+        var text = ByteBuffer()
+        if let body { text.writeJSON(body) }
+        return try await call(operation, text: body == nil ? nil : text)
+    }
+
+    /// The same with the text of the body.
+    func call(_ operation: Operation, text body: ByteBuffer?) async throws -> JSONObject {
         let response = try await send(operation, body)
         guard response.status != .noContent else { return JSONObject() }
         guard case .object(let object) = await Self.value(in: response) else { throw unreadable }
@@ -79,16 +84,14 @@ struct NodeClient {
         return response.headers.first(name: HTTPField.Name.mayLackWrites.rawName)
     }
 
-    private func send(_ operation: Operation, _ body: JSONValue?) async throws -> HTTPClientResponse {
+    private func send(_ operation: Operation, _ body: ByteBuffer?) async throws -> HTTPClientResponse {
         var request = HTTPClientRequest(url: url + operation.path)
         request.method = HTTPMethod(rawValue: operation.method.rawValue)
         if let token {
             request.headers.add(name: "Authorization", value: "Bearer " + String(decoding: token.bytes, as: UTF8.self))
         }
         if let body {
-            var buffer = ByteBuffer()
-            buffer.writeJSON(body)
-            request.body = .bytes(buffer)
+            request.body = .bytes(body)
             request.headers.add(name: "Content-Type", value: "application/json")
         }
         let response: HTTPClientResponse
@@ -97,11 +100,9 @@ struct NodeClient {
         } catch { throw CommandFailure("no answer from \(url): \(Self.reason(error))") }
         let status = response.status.code
         guard status == operation.answer.status.code else {
-            let problem = await Self.problem(in: response)
-            let detail = problem?.text ?? response.status.reasonPhrase
+            let detail = await Self.problem(in: response) ?? response.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" : ""
-            throw Refusal(
-                status: status, description: "\(url) answered \(status): \(detail)\(hint)", fault: problem?.fault)
+            throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
         }
         let type = operation.answer.mediaType ?? "application/json"
         guard status == 204 || response.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
@@ -116,13 +117,12 @@ struct NodeClient {
     }
 
     /// The detail of a problem, and its first fault.
-    private static func problem(in response: HTTPClientResponse) async -> (text: String, fault: JSONObject?)? {
+    private static func problem(in response: HTTPClientResponse) async -> String? {
         guard case .object(let problem) = await value(in: response), let detail = problem.string("detail") else {
             return nil
         }
         let fault = problem.objects("errors").first
-        let parts = [detail, fault?.string("location"), fault?.string("message")]
-        return (parts.compactMap { $0 }.joined(separator: ": "), fault)
+        return [detail, fault?.string("location"), fault?.string("message")].compactMap { $0 }.joined(separator: ": ")
     }
 
     private static func tls(_ options: NodeOptions) throws -> TLSConfiguration {

@@ -4,19 +4,19 @@ internal import Glibc
 internal import NIOCore
 internal import Operations
 
-/// Shows, restores and drops the todos that a node has set aside as a guest.
+/// Shows, restores and drops the todos and records that a node has set aside as a guest.
 struct RescuedCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rescued", abstract: "Lists, restores or drops the todos that a returning node has set aside.",
+        commandName: "rescued", abstract: "Lists, restores or drops what a returning node has set aside.",
         discussion: """
-            A node that was evicted, or starts on an old file, may have todos that the cluster no longer has. Most of them \
-            were deleted meanwhile. The node keeps them apart until you decide. Each node has its own rescued todos.
+            A node that was evicted, or starts on an old file, may have todos and records that the cluster no longer has. \
+            Most of them were deleted meanwhile. The node keeps them apart until you decide. Each node has its own.
             """, subcommands: [List.self, Restore.self, Drop.self], helpNames: CommandLineNames.help)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration.ofOperator(
-            "list", "Prints the rescued todos of a running node.",
-            "Each todo is one line of JSON, as 'export' writes it, with or without --json.",
+            "list", "Prints the rescued todos and records of a running node.",
+            "Each is one line of JSON, as 'export' writes it, with or without --json. A record also has _collection.",
             failure: "the list is incomplete")
 
         @OptionGroup var node: NodeOptions
@@ -33,8 +33,8 @@ struct RescuedCommand: ParsableCommand {
 
     struct Restore: AsyncParsableCommand {
         static let configuration = CommandConfiguration.ofOperator(
-            "restore", "Creates rescued todos again, for the whole cluster.",
-            "A todo whose extern_id exists stays among the rescued ones.", failure: "a chosen todo was not restored")
+            "restore", "Creates rescued todos and records again, for the whole cluster.",
+            "One whose extern_id or id exists stays among the rescued ones.", failure: "a chosen one was not restored")
 
         @OptionGroup var choice: Choice
 
@@ -46,8 +46,9 @@ struct RescuedCommand: ParsableCommand {
 
     struct Drop: AsyncParsableCommand {
         static let configuration = CommandConfiguration.ofOperator(
-            "drop", "Discards rescued todos for good.", "'rescued list > FILE' keeps a copy that 'import' can read.",
-            failure: "a chosen todo was not dropped")
+            "drop", "Discards rescued todos and records for good.",
+            "'rescued list > FILE' keeps a copy that 'import' can read; records need its --collection.",
+            failure: "a chosen one was not dropped")
 
         @OptionGroup var choice: Choice
 
@@ -56,25 +57,32 @@ struct RescuedCommand: ParsableCommand {
         }
     }
 
-    /// Some rescued todos of one node.
+    /// Some rescued todos or records of one node.
     struct Choice: ParsableArguments {
-        @Argument(help: ArgumentHelp("The todos.", valueName: "extern-id")) var externIDs: [String] = []
-        @Flag(help: "All rescued todos.") var all = false
+        @Argument(help: ArgumentHelp("The todos; with --collection, the ids of records.", valueName: "extern-id"))
+        var externIDs: [String] = []
+        @Option(
+            name: CommandLineNames.both("collection"), help: ArgumentHelp("The records' collection.", valueName: "name")
+        )
+        var collection: String?
+        @Flag(help: "All rescued todos and records.") var all = false
         @OptionGroup var node: NodeOptions
         @OptionGroup var result: ResultOptions
 
         func validate() throws {
             guard all == externIDs.isEmpty else { throw ValidationError("name some todos, or give --all") }
+            guard !all || collection == nil else { throw ValidationError("--all and --collection exclude each other") }
         }
 
         /// `otherwise`: why chosen todos may be left out.
         func call(_ operation: Operation, _ verb: String, otherwise: String) async throws {
-            let body: JSONValue = ["extern_ids": .array(externIDs.map { .string($0) }), "all": .boolean(all)]
+            let names = externIDs.map { id in JSONValue.string(collection.map { "\($0)/\(id)" } ?? id) }
+            let body: JSONValue = [collection == nil ? "extern_ids" : "records": .array(names), "all": .boolean(all)]
             let answer = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let (count, remaining) = (answer.integer("count") ?? 0, answer.integer("remaining") ?? 0)
             try result.show("\(verb): \(count). Still rescued: \(remaining).", .object(answer))
             guard all ? remaining == 0 : count == Set(externIDs.map { Array($0.utf8) }).count else {
-                throw CommandFailure("some of the chosen todos \(otherwise)")
+                throw CommandFailure("some of the chosen \(collection == nil ? "todos" : "records") \(otherwise)")
             }
         }
     }

@@ -31,10 +31,7 @@ struct TodoFile {
 
     /// What was left out or assumed so far, as sentences.
     var notes: [String] {
-        var notes: [String] = []
-        if reader.titleLineCount > 0 {
-            notes.append("Ignored \(reader.titleLineCount.counted("line")) above the header.")
-        }
+        var notes = reader.titleNotes
         if !ignored.isEmpty {
             notes.append(
                 "Ignored what a todo does not have: \(ignored.map(RecordFault.quote).joined(separator: ", ")).")

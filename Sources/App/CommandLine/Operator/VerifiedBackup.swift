@@ -4,7 +4,7 @@ internal import Store
 /// A backup whose pages are sound, and whose rows have the fingerprint that it carries.
 struct VerifiedBackup {
     private let label: BackupLabel
-    private let todoCount: Int
+    private let rows: FileCheck.Rows
 
     /// Reads the whole file. Throws for any fault. `name` stands for the file in the error.
     init(_ path: String, name: String) throws {
@@ -15,18 +15,19 @@ struct VerifiedBackup {
         guard let label = check.label else {
             throw CommandFailure("\(name) is a database, but no backup: see 'auto-cluster-sync check' and 'adopt'")
         }
-        (self.label, todoCount) = (label, rows.todoCount)
+        (self.label, self.rows) = (label, rows)
     }
 
     var warning: CopyWarning? { CopyWarning("backup", doubt: label.doubt) }
 
     var text: String {
-        "\(todoCount.counted("todo")) as of \(Timestamp.format(label.madeAtMilliseconds)), fingerprint \(label.fingerprint)"
+        "\(rows.contents) as of \(Timestamp.format(label.madeAtMilliseconds)), fingerprint \(label.fingerprint)"
     }
 
     func json(file: String) -> JSONValue {
         .object(ifAny: [
-            "file": .string(file), "todo_count": .integer(todoCount), "fingerprint": .string(label.fingerprint),
+            "file": .string(file), "todo_count": .integer(rows.todoCount), "record_count": .integer(rows.recordCount),
+            "fingerprint": .string(label.fingerprint),
             "made_at": .string(Timestamp.format(label.madeAtMilliseconds)), "warning": warning?.json,
         ])
     }

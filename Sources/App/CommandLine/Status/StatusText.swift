@@ -15,7 +15,7 @@ struct StatusText {
         var table = TextTable("MEMBER", "ADDRESS", "STATE", "RTT", "LAG", "CLOCK", "FINGERPRINT")
         for member in members { table.add(row(member)) }
         let waiting = waiting.map { "  " + terminal.paint($0) }
-        return [heading, ""] + table.takeLines(for: terminal)
+        return [heading, ""] + table.takeLines(for: terminal) + declarations.map { terminal.paint($0, .warning) }
             + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
     }
 
@@ -32,6 +32,7 @@ struct StatusText {
             info.string("activity").map { Cell("not ready: \($0)", .bad) } ?? Cell("ready", .good),
             info.boolean("synced") == true ? Cell("synced", .good) : Cell("not synced", .warning),
             info.integer("todo_count").map { Cell($0.counted("todo")) },
+            info.integer("record_count").map { Cell($0.counted("record")) },
         ]
         return terminal.paint(info.string("node_name") ?? "", .strong)
             + terminal.paint(info.string("transport").map { " over \($0): " } ?? ", standing alone: ")
@@ -59,6 +60,20 @@ struct StatusText {
         return Cell("\(short) differs since \(Self.date(since))", .warning)
     }
 
+    /// What differs from this node's declarations of collections: other nodes, and stored values.
+    private var declarations: [String] {
+        let own = members.first { $0["name"] == info["node_name"] }?["declaration"]
+        // Serf agents have no fingerprint, and neither have members that are down.
+        let others = members.filter { $0["fingerprint"] != nil && $0["declaration"] != own }.map(Self.name)
+        let mistyped = info.object("mistyped")
+        let lines =
+            (others.isEmpty ? [] : ["Other declarations of collections: \(others.joined(separator: ", "))"])
+            + mistyped.pairs.map { name, _ in
+                "\(name): \((mistyped.integer(name) ?? 0).counted("value")) of another type, shown as null"
+            }
+        return lines.isEmpty ? [] : [""] + lines
+    }
+
     private var waiting: [String] {
         var lines = info.string("disk_fault").map { ["all writes, for the disk: \($0)"] } ?? []
         lines += info.strings("waits_for").map { "being synced, for \($0)" }
@@ -70,7 +85,10 @@ struct StatusText {
         let gc = info.object("collection")
         let counts = [
             (info.integer("held_back"), "held-back row", "for a repair: another program has spoilt the data"),
-            (gc.integer("rescued"), "rescued todo", "for a decision: see 'auto-cluster-sync rescued'"),
+            (
+                gc.integer("rescued"), info["record_count"] == nil ? "rescued todo" : "rescued row",
+                "for a decision: see 'auto-cluster-sync rescued'"
+            ),
             (gc.integer("tombstones"), "tombstone", "for the next collection"),
         ]
         for case (let count?, let noun, let purpose) in counts where count > 0 {

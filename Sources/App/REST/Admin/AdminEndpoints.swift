@@ -4,6 +4,7 @@ internal import Hummingbird
 internal import Logging
 internal import NIOCore
 internal import Operations
+internal import Replication
 internal import Runtime
 internal import Store
 
@@ -11,7 +12,12 @@ internal import Store
 struct AdminEndpoints: Sendable {
     static let tag = API.Tag("admin", "For operators. These operations need an admin token; without one, loopback.")
 
+    /// Some lines of an export, and the key in the last one.
+    private typealias Piece = (lines: ByteBuffer, last: RowKey)
+    private static let pieceBytes = DownloadSlot.pieceBytes
+
     let parts: NodeParts
+    var collections: [CollectionLayout] = []
     let logger: Logger
     private let backups = DownloadSlot()
     private let exports = DownloadSlot()
@@ -20,15 +26,20 @@ struct AdminEndpoints: Sendable {
         [
             Endpoint(.backup) { try await backup(for: $0.client) },
             Endpoint(.exportTodos) { _ in
-                try await export(doubt: await parts.doubt) {
-                    try await $0.todos(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes)
+                try await export(doubt: await parts.doubt) { store, last in
+                    Self.piece(try await store.todos(afterExternID: last?.text.string, maxBytes: Self.pieceBytes))
                 }
             },
-            Endpoint(.listRescued) { _ in
-                try await export(doubt: nil) {
-                    try await $0.rescued(afterExternID: $1, maxBytes: DownloadSlot.pieceBytes)
+            Endpoint(.exportRecords()) { arguments in
+                guard let layout = collections.first(where: { $0.name == arguments.text("collection") }) else {
+                    throw Problem.noSuchCollection
+                }
+                return try await export(doubt: await parts.doubt) { store, last in
+                    let rows = try await store.records(in: layout.name, afterID: last?.id, maxBytes: Self.pieceBytes)
+                    return rows.last.map { (ByteBuffer(lines: rows, layout), $0.key) }
                 }
             },
+            Endpoint(.listRescued) { _ in try await export(doubt: nil) { try await rescued(in: $0, after: $1) } },
             Endpoint(.importTodos) { try await create($0.body.objects("todos")) },
         ] + RosterEndpoints(parts: parts).all
     }
@@ -60,22 +71,36 @@ struct AdminEndpoints: Sendable {
     }
 
     /// A failure after the first piece breaks the answer off, which the client notices.
-    private func export(doubt: String?, _ piece: @escaping @Sendable (Store, _ after: String?) async throws -> [Todo])
-        async throws
-        -> Response
+    private func export(doubt: String?, _ read: @escaping @Sendable (Store, _ after: RowKey?) async throws -> Piece?)
+        async throws -> Response
     {
         let (lease, store) = (try exports.take(), try parts.opened)
-        let first = try await piece(store, nil)
+        let first = try await read(store, nil)
         let body = ResponseBody { writer in
-            var todos = first
-            while let last = todos.last {
-                try await writer.write(Self.lines(todos))
-                todos = try await piece(store, last.externID)
+            var next = first
+            while let piece = next {
+                try await writer.write(piece.lines)
+                next = try await read(store, piece.last)
             }
             lease.release()
             try await writer.finish(nil)
         }
         return Self.answer(of: .exportTodos, body, doubt: doubt)
+    }
+
+    /// The todos come before the records.
+    private func rescued(in store: Store, after last: RowKey?) async throws -> Piece? {
+        if last?.kind != .record,
+            let todos = Self.piece(try await store.rescued(afterExternID: last?.text.string, maxBytes: Self.pieceBytes))
+        {
+            return todos
+        }
+        let rows = try await store.rescuedRecords(after: last?.kind == .record ? last : nil, maxBytes: Self.pieceBytes)
+        return rows.last.map { (ByteBuffer(rescued: rows, collections), $0.key) }
+    }
+
+    private static func piece(_ todos: [Todo]) -> Piece? {
+        todos.last.map { (lines(todos), RowKey(.todo, ByteString($0.externID))) }
     }
 
     private func create(_ objects: [JSONObject]) async throws -> Response {

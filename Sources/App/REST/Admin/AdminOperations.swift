@@ -66,6 +66,20 @@ extension Operation {
             status: .ok, note: "One line of JSON for each todo: `extern_id`, `todo`, `completed` and `created_at`.",
             mediaType: "application/x-ndjson", headers: [doubt]), errors: [.downloadRuns], isAdmin: true)
 
+    /// `collection` is a name, or `{collection}` for the description.
+    static func exportRecords(of collection: String = "{collection}") -> Self {
+        Operation(
+            id: "admin-export-records", method: .get, path: "/admin/export/\(collection)", tag: AdminEndpoints.tag.name,
+            summary: "Export the records of a collection",
+            note:
+                "The records are sent while they are read, ordered by `id`. Writes during the export may show or not.",
+            parameters: [.collection],
+            answer: Answer(
+                status: .ok, note: "One line of JSON for each record.", mediaType: "application/x-ndjson",
+                headers: [doubt]), errors: [.noSuchCollection, .downloadRuns], isAdmin: true
+        ).onRecords()
+    }
+
     static let importTodos = Operation(
         id: "admin-import", method: .post, path: "/admin/import", tag: AdminEndpoints.tag.name, summary: "Import todos",
         note: "Creates the todos in one transaction. A todo whose `extern_id` exists stays as it is.",

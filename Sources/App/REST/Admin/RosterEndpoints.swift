@@ -5,7 +5,7 @@ internal import Operations
 internal import Replication
 internal import Store
 
-/// Takes members out of the roster, and decides about rescued todos. The server has checked that an operator asks.
+/// Takes members out of the roster, and decides about rescued todos and records. The server has checked that an operator asks.
 struct RosterEndpoints: Sendable {
     let parts: NodeParts
 
@@ -15,8 +15,8 @@ struct RosterEndpoints: Sendable {
             Endpoint(.evict) {
                 try await evict($0.body.string("name") ?? "", byForce: $0.body.boolean("force") == true)
             },
-            Endpoint(.restoreRescued) { try result(await parts.writable.restoreRescued(Self.chosen(in: $0.body))) },
-            Endpoint(.dropRescued) { try result(await parts.opened.dropRescued(Self.chosen(in: $0.body))) },
+            Endpoint(.restoreRescued) { try await release($0.body, from: parts.writable, restores: true) },
+            Endpoint(.dropRescued) { try await release($0.body, from: parts.opened, restores: false) },
         ]
     }
 
@@ -55,12 +55,12 @@ struct RosterEndpoints: Sendable {
         return .json(.ok, ["roster": .array(names.map { .string($0) })])
     }
 
-    /// `nil`: all.
-    private static func chosen(in body: JSONObject) -> [String]? {
-        body.boolean("all") == true ? nil : body.strings("extern_ids")
-    }
-
-    private func result(_ count: Int) throws -> Response {
-        .json(.ok, ["count": .integer(count), "remaining": .integer(try parts.opened.rescuedCount)])
+    private func release(_ choice: JSONObject, from store: Store, restores: Bool) async throws -> Response {
+        let isAll = choice.boolean("all") == true
+        let todos = isAll ? nil : choice.strings("extern_ids")
+        let records = isAll ? nil : choice.strings("records").map { RowKey(.record, ByteString($0)) }
+        var count = restores ? try await store.restoreRescued(todos) : try await store.dropRescued(todos)
+        count += try await store.releaseRescuedRecords(records, restores: restores)
+        return .json(.ok, ["count": .integer(count), "remaining": .integer(store.rescuedCount)])
     }
 }

@@ -16,14 +16,19 @@ extension Schema {
         named: "RescuedChoice",
         [
             .optional("extern_ids", array(of: string(length: 1...4_096).example("unique-id-123"))),
-            .optional("all", boolean.noted("All rescued todos, not only the named ones.").example(false)),
+            .optional(
+                "records",
+                array(of: string(length: 1...4_096).example("products/tea")).noted(
+                    "Each is a collection, `/` and an id.")),
+            .optional("all", boolean.noted("All rescued todos and records, not only the named ones.").example(false)),
         ])
 
     fileprivate static let rescuedResult = object(
         named: "RescuedResult",
         [
-            .required("count", integer(0...Int64.max).noted("Todos that were restored, or dropped.").example(1)),
-            .required("remaining", integer(0...Int64.max).noted("Rescued todos that are left.").example(0)),
+            .required(
+                "count", integer(0...Int64.max).noted("Todos and records that were restored, or dropped.").example(1)),
+            .required("remaining", integer(0...Int64.max).noted("Rescued todos and records that are left.").example(0)),
         ])
 }
 
@@ -45,22 +50,23 @@ extension Operation {
 
     static let listRescued = Operation(
         id: "admin-list-rescued", method: .get, path: "/admin/rescued", tag: AdminEndpoints.tag.name,
-        summary: "List the rescued todos",
+        summary: "List the rescued todos and records",
         note:
-            "This node had these todos when it entered as a guest, and the cluster did not. Most of them were deleted.",
+            "This node had these when it entered as a guest, and the cluster did not. Most of them were deleted. The line of "
+            + "a record has `_collection`, `id`, `created_at`, and all its fields.",
         answer: exportTodos.answer, errors: [.downloadRuns], isAdmin: true)
 
     static let restoreRescued = Operation(
         id: "admin-restore-rescued", method: .post, path: "/admin/rescued/restore", tag: AdminEndpoints.tag.name,
-        summary: "Restore rescued todos",
+        summary: "Restore rescued todos and records",
         note:
-            "Creates the todos again, for the whole cluster. A todo whose `extern_id` exists stays among the rescued ones.",
+            "Creates them again, for the whole cluster. One whose `extern_id` or id exists stays among the rescued ones.",
         body: .rescuedChoice, answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .rescuedResult),
         isAdmin: true)
 
     static let dropRescued = Operation(
         id: "admin-drop-rescued", method: .post, path: "/admin/rescued/drop", tag: AdminEndpoints.tag.name,
-        summary: "Drop rescued todos", body: .rescuedChoice,
+        summary: "Drop rescued todos and records", body: .rescuedChoice,
         answer: Answer(status: .ok, note: "The todos are gone for good.", schema: .rescuedResult), isAdmin: true)
 }
 

@@ -7,13 +7,14 @@ struct GCStatus: Sendable, Equatable {
     static let schema = Schema.object(
         named: "Collection",
         [
-            .required("tombstones", count.noted("Marks of deleted todos that are not collected yet.")),
+            .required("tombstones", count.noted("Marks of deleted todos and records that are not collected yet.")),
             .optional("floor", time.noted("The latest delete that was collected.")),
             .required(
                 "roster", Schema.array(of: name).noted("The members that must have a tombstone before it is collected.")
             ),
             .required("held_up_by", Schema.array(of: holdup).noted("Those of them that a collection has to wait for.")),
-            .required("rescued", count.noted("Todos that this node has set aside: see `GET /admin/rescued`.")),
+            .required(
+                "rescued", count.noted("Todos and records that this node has set aside: see `GET /admin/rescued`.")),
         ])
 
     private static let count = Schema.integer(0...Int64.max).example(0)

@@ -43,6 +43,10 @@ extension Schema {
                     "Since when its heartbeats show another fingerprint than this node has. That is normal during steady writes."
                 ).example("2026-01-02T03:04:05.678Z")),
             .optional("obstacle", string().noted("Why its data does not arrive.").example("the peer refuses")),
+            .optional(
+                "declaration",
+                string().noted("A digest of the collections that it declares. Missing if it declares none.")
+                    .example("3f2a9c01b7d4")),
         ])
 
     /// - Parameter transport: the kind of this node's transport, for the example; `nil` for a node that stands alone.
@@ -76,6 +80,14 @@ extension Schema {
                 .optional(
                     "todo_count",
                     integer(0...Int64.max).noted("Missing until the database is read.").example(.number("42"))),
+                .optional(
+                    "record_count",
+                    integer(0...Int64.max).noted("The records of all collections, declared or not. Missing if none.").example(5)),
+                .optional(
+                    "mistyped",
+                    object(named: "Mistyped", []).noted(
+                        "For each collection that has any, the number of values of another type than the declared one.")
+                ),
                 .optional(
                     "fingerprint",
                     string().noted(

@@ -28,6 +28,8 @@ struct NodeStatus: Sendable, Equatable {
         var differsSinceMilliseconds: Int64?
         /// Why the member's data does not arrive.
         var obstacle: String?
+        /// A digest of the collections that the member declares; `nil`: it declares none.
+        var declaration: String?
     }
 
     var nodeName: String
@@ -53,11 +55,15 @@ struct NodeStatus: Sendable, Equatable {
     var syncWaits: [String] = []
     /// Why the disk takes no writes.
     var diskFault: String?
+    var recordCount = 0
+    /// See `Store.mistypedCounts`.
+    var mistypedCounts: [String: Int] = [:]
 }
 
 extension NodeStatus {
     var json: JSONValue {
-        .object(ifAny: [
+        let mistyped = mistypedCounts.filter { $1 > 0 }.sorted(by: <).map { ($0, JSONValue.integer($1)) }
+        return .object(ifAny: [
             "node_name": .string(nodeName),
             "ready": .boolean(readiness == .ready),
             "activity": readiness == .ready ? nil : .string(readiness.message),
@@ -69,6 +75,8 @@ extension NodeStatus {
             "member_count": .integer(members.count),
             "members": .array(members.map(Self.json)),
             "todo_count": todoCount.map(JSONValue.integer),
+            "record_count": recordCount > 0 ? .integer(recordCount) : nil,
+            "mistyped": mistyped.isEmpty ? nil : .object(JSONObject(mistyped)),
             "fingerprint": fingerprint.map(JSONValue.string),
             "held_back": heldBackCount.map(JSONValue.integer),
             "disk_fault": diskFault.map(JSONValue.string),
@@ -89,6 +97,7 @@ extension NodeStatus {
             "fingerprint": member.fingerprint.map(JSONValue.string),
             "differs_since": member.differsSinceMilliseconds.map(Timestamp.format).map(JSONValue.string),
             "obstacle": member.obstacle.map(JSONValue.string),
+            "declaration": member.declaration.map(JSONValue.string),
         ])
     }
 

@@ -9,6 +9,8 @@ struct RecordBatch {
     static let schema = Schema.closedObject(
         named: "Batch", [.required("requests", .array(of: request, upTo: maximumCount))])
 
+    private static let headers = ["if-match", "if-none-match", "content-type", "accept"]
+
     private static let request = Schema.closedObject(
         named: "BatchRequest",
         [
@@ -45,16 +47,17 @@ struct RecordBatch {
         let id = parts.count == 4 && parts[3] != "" ? parts[3] : nil
         guard let method = request.string("method").flatMap({ HTTPRequest.Method($0) }),
             (method == .post) == (id == nil)
-        else {
-            throw Problem(
-                status: .methodNotAllowed, detail: "POST is for a collection, and the other methods for a record")
-        }
+        else { throw .wrongBatchMethod }
         var faults = RequestFaults()
         if let id { Schema.recordID.check(.string(id), at: "path.id", &faults) }
         let schemas: [HTTPRequest.Method: Schema] = [
             .post: resource.create, .put: resource.replace, .patch: resource.patch,
         ]
         schemas[method]?.check(request["body"] ?? .null, at: "body", &faults)
+        // A misspelt condition must not become a write without one.
+        for (name, _) in request.object("headers").pairs where !Self.headers.contains(name.lowercased()) {
+            faults.add("unknown header", at: "headers.\(name.prefix(100))", nil)
+        }
         guard faults.list.isEmpty else { throw .invalid(faults) }
         let conditions = try Preconditions(headers: request.object("headers"))
         writes.append(
@@ -76,11 +79,13 @@ struct RecordBatch {
     }
 
     private static func placed(_ problem: Problem, at index: Int) -> Problem {
-        Problem(
+        var placed = Problem(
             status: problem.status, detail: "request \(index): \(problem.detail)",
             faults: problem.faults.map {
                 .init(message: $0.message, location: "body.requests[\(index)].\($0.location)", value: $0.value)
             },
             members: JSONObject([("index", .integer(index))] + problem.members.pairs.map { ($0.name, $0.value) }))
+        placed.headers = problem.headers
+        return placed
     }
 }

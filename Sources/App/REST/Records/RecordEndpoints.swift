@@ -4,10 +4,31 @@ internal import Hummingbird
 internal import NIOCore
 internal import Operations
 internal import Replication
+internal import Runtime
 internal import Store
 
 /// Carries out the operations on collections and their records.
 struct RecordEndpoints: Sendable {
+    /// The last short list. It answers the same request again until the next commit, as the newest page of todos does.
+    private struct LastList: Sendable {
+        struct Key: Equatable, Sendable {
+            let commitCount: Int
+            let texts: [ByteString]
+
+            init(commitCount: Int, path: String, query: [(name: String, value: String)]) {
+                self.commitCount = commitCount
+                texts = [ByteString(path)] + query.flatMap { [ByteString($0.name), ByteString($0.value)] }
+            }
+        }
+
+        static let maximumBytes = 256 << 10
+
+        let key: Key
+        let headers: HTTPFields
+        let text: ByteBuffer
+    }
+
+    private let lastList = LockedBox<LastList?>(nil)
     private let parts: NodeParts
     private let resources: [RecordResource]
     private let unsent: SharedRoom
@@ -31,15 +52,16 @@ struct RecordEndpoints: Sendable {
             Endpoint(.batch) { try await write(RecordBatch($0.body, byName, basePath: basePath)) },
             Endpoint(.importRecords()) { arguments in
                 guard let resource = byName[arguments.text("collection") ?? ""] else { throw Problem.noSuchCollection }
-                let writes = try RecordImport(arguments.body, into: resource).writes
-                return .json(.ok, RecordImport.answer(to: try await run(writes, .separate)))
+                var work = try RecordImport(arguments.body, into: resource)
+                while !work.writes.isEmpty { work.note(try await run(work.writes, .separate)) }
+                return .json(.ok, work.answer)
             },
         ]
         return common
             + resources.flatMap { resource in
                 let operations = resource.operations
                 return [
-                    Endpoint(operations.list) { try await list(resource, $0) },
+                    Endpoint(operations.list, isBrief: true) { try await list(resource, $0) },
                     Endpoint(operations.get, isBrief: true) { try await get(resource, $0) },
                 ]
                     + operations.writes.map { operation in
@@ -68,17 +90,29 @@ struct RecordEndpoints: Sendable {
     }
 
     private func list(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
-        let (list, store) = (try RecordList(arguments, resource.declaration.layout), try parts.opened)
+        var list = try RecordList(arguments, resource.declaration.layout)
+        let store = try parts.opened
+        if let (id, _) = list.cursorRecord {
+            try list.completeCursor(from: await store.record(resource.key(id))?.record)
+        }
+        let key = LastList.Key(commitCount: store.commitCount, path: resource.path, query: arguments.query)
         // The tag is taken before the first read, so the list is never older than its tag.
-        let tag = EntityTag(isWeak: true, opaque: store.summary.fingerprint)
+        let tag = EntityTag(isWeak: true, opaque: store.summary.fingerprint + resource.digest)
         var headers = HTTPFields.json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
+        if let last = lastList.value, last.key == key {
+            return Response(status: .ok, headers: last.headers, body: ResponseBody(byteBuffer: last.text))
+        }
         if list.wantsCount, let name = HTTPField.Name("X-Total-Count") {
             headers[name] = String(try await count(list.query))
         }
-        let (body, next) = try await RecordListText(list, store, unsent, for: arguments.client).begin()
+        let parts = RecordListText(list, store, unsent, for: arguments.client)
+        guard let (text, next) = try await parts.begin() else {
+            return Response(status: .ok, headers: headers, body: ResponseBody(asyncSequence: parts))
+        }
         if let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
-        return Response(status: .ok, headers: headers, body: body)
+        if text.capacity <= LastList.maximumBytes { lastList.value = LastList(key: key, headers: headers, text: text) }
+        return Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: text))
     }
 
     private func get(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
@@ -111,6 +145,7 @@ struct RecordEndpoints: Sendable {
             return try await store.write(writes, mode: mode)
         } catch {
             guard case .tooLarge(_, let limit) = error else { throw error }
+            guard limit == FieldValue.maxBytes else { throw Problem.touchesTooMuch }
             throw Problem.invalid(
                 RequestFaults(list: [
                     .init(message: "expected at most \(limit) bytes in a patched value", location: "body")
@@ -119,9 +154,8 @@ struct RecordEndpoints: Sendable {
     }
 
     private func response(_ status: HTTPResponse.Status, _ row: EncodedRow, _ resource: RecordResource) -> Response {
-        var (text, headers) = (ByteBuffer(), HTTPFields.json(EntityTag(row)))
-        text.writeJSON(resource.json(row))
+        var headers = HTTPFields.json(EntityTag(row))
         if status == .created { headers[.location] = resource.location(of: row) }
-        return .json(status, text, headers)
+        return .json(status, resource.text(row), headers)
     }
 }

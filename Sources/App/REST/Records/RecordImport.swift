@@ -7,7 +7,9 @@ internal import Store
 struct RecordImport {
     static let maximumCount = 1_000
 
+    /// The writes without an outcome so far.
     private(set) var writes: [RecordWrite] = []
+    private var counts = (created: 0, updated: 0, deleted: 0)
 
     /// Throws a 422 with the faults of the first record that has any.
     init(_ body: JSONObject, into resource: RecordResource) throws(Problem) {
@@ -21,8 +23,9 @@ struct RecordImport {
         for id in body.strings("delete") { writes.append(RecordWrite(.delete, try resource.key(id))) }
     }
 
-    static func answer(to outcomes: [RecordOutcome]) -> JSONValue {
-        var counts = (created: 0, updated: 0, deleted: 0)
+    /// Takes the outcomes of the first writes.
+    mutating func note(_ outcomes: [RecordOutcome]) {
+        writes.removeFirst(outcomes.count)
         for outcome in outcomes {
             switch outcome {
             case .created: counts.created += 1
@@ -31,7 +34,10 @@ struct RecordImport {
             case .unchanged, .exists, .missing, .refused: break
             }
         }
-        return [
+    }
+
+    var answer: JSONValue {
+        [
             "created": .integer(counts.created), "updated": .integer(counts.updated),
             "deleted": .integer(counts.deleted),
         ]
@@ -47,8 +53,8 @@ extension Operation {
             tag: AdminEndpoints.tag.name,
             summary: "Import records",
             note:
-                "One transaction. A record whose id exists stays as it is; with `update` the named fields that differ are written.",
-            parameters: [.init("collection", in: .path, .string().example("products"), "A declared collection.")],
+                "A record whose id exists stays as it is; with `update` the named fields that differ are written.",
+            parameters: [.collection],
             body: .closedObject(
                 named: "RecordImport",
                 [
@@ -64,4 +70,9 @@ extension Operation {
             errors: [.noSuchCollection], isAdmin: true
         ).onRecords()
     }
+}
+
+extension Operation.Parameter {
+    static let collection = Operation.Parameter(
+        "collection", in: .path, .string().example("products"), "A declared collection.")
 }

@@ -4,6 +4,7 @@ internal import NIOCore
 internal import Operations
 internal import Replication
 internal import Store
+internal import Transport
 
 /// The records that a client asks for in the query of a list.
 struct RecordList: Sendable {
@@ -11,6 +12,7 @@ struct RecordList: Sendable {
 
     private static let maximumConditionCount = 100
     private static let maximumSortKeyCount = 8
+    private static let maximumCursorBytes = 1_500
     private static let comparisons: [String: RecordQuery.Comparison] = [
         "eq": .equal, "ne": .notEqual, "lt": .less, "lte": .lessOrEqual, "gt": .greater, "gte": .greaterOrEqual,
     ]
@@ -31,6 +33,8 @@ struct RecordList: Sendable {
     /// `false`: all records.
     private(set) var isPaged = false
     private(set) var wantsCount = false
+    /// The record that a long cursor names. Call `completeCursor` then.
+    private(set) var cursorRecord: (id: String, hash: String)?
     private let items: [(name: String, value: String)]
     private let columns: [Column]
     private var faults = RequestFaults()
@@ -58,21 +62,47 @@ struct RecordList: Sendable {
         guard faults.list.isEmpty else { throw .invalid(faults) }
     }
 
-    /// The query of the page that begins behind `cursor`, percent-encoded.
+    /// The query of the page that begins behind `cursor`, percent-encoded. Long values would not fit into a header, so
+    /// such a cursor has only the record's id and a hash of them.
     func queryText(behind cursor: [FieldValue.Content]) -> String {
-        var text = ByteBuffer()
-        text.writeJSON(JSONValue.array(cursor.map { if case .json(let text) = $0 { .string(text) } else { $0.json } }))
+        var text = Self.text(of: cursor)
+        if text.readableBytes > Self.maximumCursorBytes, let id = cursor.last {
+            let hash = Self.hash(of: cursor)
+            text.clear()
+            text.writeJSON(["id": id.json, "hash": .string(hash)])
+        }
         let cursor = Data(text.readableBytesView).base64EncodedString()
         return (items.filter { $0.name != "cursor" } + [("cursor", cursor)]).map { name, value in
             "\(PercentEncoding.encode(name, keeping: "_:"))=\(PercentEncoding.encode(value, keeping: "-._~,"))"
         }.joined(separator: "&")
     }
 
+    /// Takes the values of a long cursor from the record that `cursorRecord` names; `nil`: there is none.
+    mutating func completeCursor(from record: UserRecord?) throws(Problem) {
+        let values = record.map { record in query.sortKeys.map { record.content(of: $0.column) } }
+        guard let values, Self.hash(of: values) == cursorRecord?.hash else {
+            faults.add("the last record of the page before has changed; begin again", at: "query.cursor", nil)
+            throw .invalid(faults)
+        }
+        query.cursor = values
+    }
+
+    private static func text(of cursor: [FieldValue.Content]) -> ByteBuffer {
+        var text = ByteBuffer()
+        text.writeJSON(JSONValue.array(cursor.map { if case .json(let text) = $0 { .string(text) } else { $0.json } }))
+        return text
+    }
+
+    private static func hash(of cursor: [FieldValue.Content]) -> String {
+        String(SipHash(key0: 0, key1: 0).hash([UInt8](text(of: cursor).readableBytesView)) >> 64, radix: 16)
+    }
+
     private mutating func readCursor(_ text: String) {
-        let keys = query.sortKeys
-        if let data = Data(base64Encoded: text), case .array(let values)? = try? JSONValue(parsing: data),
-            values.count == keys.count
-        {
+        let (keys, value) = (query.sortKeys, Data(base64Encoded: text).flatMap { try? JSONValue(parsing: $0) })
+        if case .object(let long) = value, let id = long.string("id"), let hash = long.string("hash") {
+            return cursorRecord = (id, hash)
+        }
+        if case .array(let values) = value, values.count == keys.count {
             let cursor = zip(keys, values).compactMap {
                 ($0.column.type == .json ? .string : $0.column.type).content(of: $1)
             }

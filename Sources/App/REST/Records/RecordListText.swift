@@ -1,4 +1,3 @@
-internal import Hummingbird
 internal import NIOCore
 internal import Operations
 internal import Replication
@@ -12,6 +11,7 @@ final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sen
     static let timeLimit = Duration.seconds(2)
     /// A page with a limit ends early at the first size, and a part of a whole list at the second.
     private static let maximumBytes = (page: 8 << 20, part: 256 << 10)
+    private static let slowPart = Duration.milliseconds(20)
 
     private let store: Store
     private let isPaged: Bool
@@ -30,13 +30,14 @@ final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sen
 
     deinit { share.give(heldBytes) }
 
-    /// Reads the first page, so a failure can still be the answer. Returns the body, and the cursor of the next page.
-    func begin() async throws -> (body: ResponseBody, next: [FieldValue.Content]?) {
+    /// Reads the first page, so a failure can still be the answer. Returns the text and the cursor of the next page if
+    /// that is the whole answer. Otherwise this sequence has the text.
+    func begin() async throws -> (text: ByteBuffer, next: [FieldValue.Content]?)? {
         guard !share.isUsedUp else { throw Problem.unavailable }
         let text = try await read()
-        guard !isAtEnd else { return (ResponseBody(byteBuffer: text), query.cursor) }
+        guard !isAtEnd else { return (text, query.cursor) }
         first = text
-        return (ResponseBody(asyncSequence: self), nil)
+        return nil
     }
 
     func makeAsyncIterator() -> RecordListText { self }
@@ -48,23 +49,23 @@ final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sen
 
     private func read() async throws -> ByteBuffer {
         guard isWanted() else { throw CancellationError() }
+        let start = ContinuousClock.now
         let page: RecordQuery.Page
         do { page = try await store.page(query, timeLimit: Self.timeLimit) } catch {
             throw error == .cancelled ? Problem.slowQuery(query) : error
         }
+        // Where no index serves the order, each part costs a sort of the whole table. Larger parts are fewer.
+        if !isPaged, !query.order.isEmpty, .now - start > Self.slowPart, query.maxBytes < Self.maximumBytes.page / 2 {
+            (query.limit, query.maxBytes) = (query.limit * 2, query.maxBytes * 2)
+        }
         (query.cursor, isAtEnd) = (page.next, isPaged || page.next == nil)
-        // No name of a column needs an escape.
-        let names = query.columns.enumerated().map { "\($0 == 0 ? "{" : ",")\"\($1.name)\":" }
+        let form = RecordForm(query.columns)
         var text = ByteBuffer()
-        text.reserveCapacity(3 + page.rows.count * names.count * 32)
+        text.reserveCapacity(3 + page.rows.count * query.columns.count * 32)
         if isAtStart { text.writeStaticString("[") }
         for (index, row) in page.rows.enumerated() {
             if index > 0 || !isAtStart { text.writeStaticString(",") }
-            for (name, value) in zip(names, row) {
-                text.writeString(name)
-                text.writeJSON(value.json)
-            }
-            text.writeStaticString("}")
+            form.write(row, to: &text)
         }
         if isAtEnd { text.writeStaticString("]\n") }
         // The server counts a whole answer itself.

@@ -36,6 +36,12 @@ extension Schema {
 extension Problem {
     static let noSuchCollection = Problem(status: .notFound, detail: "this node declares no such collection")
     static let noSuchRecord = Problem(status: .notFound, detail: "record not found")
+    static let wrongBatchMethod = Problem(
+        status: .methodNotAllowed, detail: "POST is for a collection, and the other methods for a record",
+        headers: [.allow: "POST"])
+    static let touchesTooMuch = Problem(
+        status: .contentTooLarge,
+        detail: "the records of the batch have over \(RecordWrite.maxTouchedBytes >> 20) MiB; send fewer at once")
     static let duplicateRecord = Problem(status: .conflict, detail: "a record with this id already exists")
 
     /// The cluster's first record has to wait for these replicas.
@@ -64,7 +70,7 @@ extension Operation {
             status: .ok, note: "The collections of this node's configuration.",
             schema: .array(
                 of: .object(
-                    named: "Collection",
+                    named: "DeclaredCollection",
                     [
                         .required("name", .string()), .required("count", .integer(0...Int64.max)),
                         .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
@@ -90,7 +96,7 @@ extension Operation {
                                 named: "BatchResponse",
                                 [.required("status", .integer(200...299)), .required("body", .any)])))
                 ])),
-        errors: [.noSuchRecord, .duplicateRecord, .preconditionFailed]
+        errors: [.noSuchRecord, .wrongBatchMethod, .duplicateRecord, .preconditionFailed]
     ).onRecords()
 
     /// Such an operation takes large bodies, and no parameter that it does not know.

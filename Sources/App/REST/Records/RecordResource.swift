@@ -1,5 +1,6 @@
 internal import Foundation
 internal import HTTPTypes
+internal import NIOCore
 internal import Operations
 internal import Replication
 internal import Store
@@ -16,12 +17,18 @@ final class RecordResource: Sendable {
     let declaration: CollectionDeclaration
     /// With the base path of a proxy.
     let path: String
+    /// Another declaration shows other lists of the same records.
+    let digest: String
     let create: Schema
     let replace: Schema
     let patch: Schema
+    private let columns: [CollectionLayout.Column]
+    private let form: RecordForm
 
     init(_ declaration: CollectionDeclaration, basePath: String) {
         (self.declaration, path) = (declaration, "\(basePath)/api/\(declaration.name)")
+        (columns, digest) = (declaration.layout.columns, [declaration].digest ?? "")
+        form = RecordForm(columns)
         let fields = declaration.fields
         let whole = fields.map { field -> Schema.Property in
             guard field.isRequired else { return .optional(field.name, field.schema) }
@@ -33,8 +40,10 @@ final class RecordResource: Sendable {
         let repeated: [Schema.Property] = [
             .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
         ]
-        create = .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
-        replace = .closedObject(named: "\(declaration.name).replace", repeated + whole)
+        create =
+            .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
+            .locatingMissingMembers
+        replace = .closedObject(named: "\(declaration.name).replace", repeated + whole).locatingMissingMembers
         patch = .closedObject(named: "\(declaration.name).patch", repeated + changes)
     }
 
@@ -67,6 +76,7 @@ final class RecordResource: Sendable {
             default: RecordWrite(.delete, key)
             }
         write.createdAtMilliseconds = Self.createdAt(in: body)
+        if method == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true)) }
         if !conditions.isEmpty { write.condition = { conditions.allowWrite(over: $0.map { EntityTag($0) }) } }
         return write
     }
@@ -76,8 +86,18 @@ final class RecordResource: Sendable {
         let key = try key(record["id"]?.recordID ?? Self.newID())
         var write = RecordWrite(updates ? .sync : .create, key, values(in: record, isWhole: true))
         write.createdAtMilliseconds = Self.createdAt(in: record)
-        if updates { write.valuesForRecord = { [named = values(in: record, isWhole: false)] _ in named } }
+        if updates { write.valuesForRecord = keepingHidden(values(in: record, isWhole: false)) }
         return write
+    }
+
+    /// A read shows a value of another type as null. That null must not clear the value when it comes back.
+    private func keepingHidden(_ values: [RecordWrite.Value]) -> @Sendable (UserRecord) -> [RecordWrite.Value] {
+        { [fields = declaration.layout.fields] record in
+            values.filter { name, value in
+                guard value == .null, record[name] != .null else { return true }
+                return !fields.contains { $0.storedName == name && record[name].isHidden(as: $0.type) }
+            }
+        }
     }
 
     private static func createdAt(in body: JSONObject) -> Int64? {
@@ -86,10 +106,15 @@ final class RecordResource: Sendable {
 
     /// `isWhole`: a field that the body lacks gets its default, or null.
     private func values(in body: JSONObject, isWhole: Bool) -> [RecordWrite.Value] {
-        declaration.fields.compactMap { field in
-            let value = body[field.name] ?? (isWhole ? field.defaultValue ?? .null : nil)
-            return value.flatMap(field.type.content).map { (field.column.storedName, FieldValue($0)) }
+        var (values, place) = ([RecordWrite.Value](), 0)
+        values.reserveCapacity(declaration.fields.count)
+        for field in declaration.fields {
+            let value = body.value(of: field.name, near: &place) ?? (isWhole ? field.defaultValue ?? .null : nil)
+            if let content = value.flatMap(field.type.content) {
+                values.append((field.column.storedName, FieldValue(content)))
+            }
         }
+        return values
     }
 
     /// An object in a patch changes only those members of a JSON value that it names.
@@ -130,12 +155,19 @@ final class RecordResource: Sendable {
         }
     }
 
+    /// The text of `json`.
+    func text(_ row: EncodedRow) -> ByteBuffer {
+        var text = ByteBuffer()
+        guard let record = row.record else { return text }
+        let values = columns.map(record.content)
+        text.reserveCapacity(row.bytes.count + 32 * values.count)
+        form.write(values, to: &text)
+        return text
+    }
+
     /// The id, `created_at` and every declared field.
     func json(_ row: EncodedRow) -> JSONValue {
-        guard let record = row.record, let created = record.createdAtMilliseconds else { return .null }
-        let fields = declaration.fields.map { ($0.name, record[$0.column.storedName].content(as: $0.type).json) }
-        return .object(
-            JSONObject([("id", .string(record.key.id)), ("created_at", .string(Timestamp.format(created)))] + fields))
+        row.record.map { .object(JSONObject($0.members(declaration.layout))) } ?? .null
     }
 }
 
@@ -150,7 +182,8 @@ extension JSONValue {
         switch self {
         case .string(let text): text
         case .number(let text):
-            text.utf8.allSatisfy { $0 == UInt8(ascii: "-") || $0 &- UInt8(ascii: "0") < 10 } ? text : nil
+            text.utf8.allSatisfy { $0 == UInt8(ascii: "-") || $0 &- UInt8(ascii: "0") < 10 }
+                ? text : Int64(jsonNumber: text).map(String.init)
         default: nil
         }
     }

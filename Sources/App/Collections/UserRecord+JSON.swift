@@ -1,0 +1,45 @@
+internal import NIOCore
+internal import Operations
+internal import Replication
+internal import Store
+
+extension UserRecord {
+    /// The id, `created_at` and the fields of the layout. Without a layout: all fields, under their stored names.
+    func members(_ layout: CollectionLayout?) -> [(String, JSONValue)] {
+        layout?.columns.map { ($0.name, content(of: $0).json) } ?? allMembers(namedBy: nil)
+    }
+
+    /// The id, `created_at` and all fields that the record has. A field that the layout renames has its new name.
+    fileprivate func allMembers(namedBy layout: CollectionLayout?) -> [(String, JSONValue)] {
+        let declared = layout?.fields ?? []
+        let values = fields.compactMap { field -> (String, JSONValue)? in
+            let stored = String(decoding: field.name, as: UTF8.self)
+            let name = declared.first { $0.storedName == field.name }?.name
+            guard name != nil || !declared.contains(where: { $0.name == stored }) else { return nil }
+            return (name ?? stored, field.value.content?.json ?? .null)
+        }
+        return [CollectionLayout.Column.id, .createdAt].map { ($0.name, content(of: $0).json) } + values
+    }
+}
+
+extension ByteBuffer {
+    /// One line of JSON for each record.
+    init(lines rows: [EncodedRow], _ layout: CollectionLayout?) { self.init(rows) { $0.members(layout) } }
+
+    /// One line for each rescued record, with the member `_collection` and all its fields.
+    init(rescued rows: [EncodedRow], _ layouts: [CollectionLayout]) {
+        self.init(rows) { record in
+            let name = record.key.collection
+            return [(ColumnNames.collection, .string(name))]
+                + record.allMembers(namedBy: layouts.first { $0.name == name })
+        }
+    }
+
+    private init(_ rows: [EncodedRow], members: (UserRecord) -> [(String, JSONValue)]) {
+        self.init()
+        for record in rows.compactMap(\.record) {
+            writeJSON(JSONValue.object(JSONObject(members(record))))
+            writeStaticString("\n")
+        }
+    }
+}
