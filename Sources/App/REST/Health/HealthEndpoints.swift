@@ -82,7 +82,8 @@ extension Schema {
                     integer(0...Int64.max).noted("Missing until the database is read.").example(.number("42"))),
                 .optional(
                     "record_count",
-                    integer(0...Int64.max).noted("The records of all collections, declared or not. Missing if none.").example(5)),
+                    integer(0...Int64.max).noted("The records of all collections, declared or not. Missing if none.")
+                        .example(5)),
                 .optional(
                     "mistyped",
                     object(named: "Mistyped", []).noted(
