@@ -1,16 +1,5 @@
-internal import CSQLite
-
 /// A write-ahead log that lies beside a database which no node has open.
 enum LeftLog {
-    /// SQLite's result code in a report about a page that could not be read; `nil`: the report tells of damage.
-    private static func readFailure(_ report: String) -> Int32? {
-        let words = "error code="
-        guard let start = report.firstRange(of: words)?.upperBound,
-            let code = Int32(report[start...].prefix { $0.isNumber })
-        else { return nil }
-        return [SQLITE_CORRUPT, SQLITE_NOTADB].contains(code & 0xff) ? nil : code
-    }
-
     /// Checks the database if a log with content lies beside it. Then the last run has crashed, or the log is not this
     /// file's: someone has put a backup in the place of the database and left the log. SQLite cannot tell the
     /// difference, and writes pages of the one over those of the other. If the result is inconsistent, this throws and
@@ -21,12 +10,16 @@ enum LeftLog {
     ) throws(StoreError) -> Bool {
         guard files.size(of: path + "-wal") > 0 else { return false }
         var reason = "it cannot be read"
-        do throws(StoreError) { reason = try connection.text("PRAGMA quick_check(1)") } catch .corrupt {}
-        if reason == "ok" { return true }
+        do throws(StoreError) {
+            guard let fault = try connection.treeFault(path: path) else { return true }
+            reason = fault
+        } catch .corrupt {
+        } catch {
+            // A read that has failed says nothing about the log, which may hold all acknowledged writes.
+            connection.keepLogOnClose()
+            throw error
+        }
         connection.keepLogOnClose()
-        // The report tells in words that a read has failed. That says nothing about the log, which may hold all
-        // acknowledged writes.
-        if let code = readFailure(reason) { throw .ioError(path: path, reason: "code \(code)") }
         throw .corrupt(
             path: path,
             reason:

@@ -26,8 +26,7 @@ struct IndexMender {
     func mend(_ spaces: [RowSpace], damaged: [RowReference], _ connection: borrowing Connection) throws(StoreError) {
         for reference in damaged where reference.space.kind == .todo { try rows.checkKey(of: reference) }
         // If a damaged index leads into another tree, emptying the index would destroy that tree.
-        let report = try connection.text("PRAGMA quick_check(1)")
-        guard report == "ok" else { throw .corrupt(path: path, reason: report) }
+        if let fault = try connection.treeFault(path: path) { throw .corrupt(path: path, reason: fault) }
         var merged: [(reference: RowReference, row: EncodedRow?)] = []
         for each in try namesakes(connection) { merged.append(try unite(each)) }
         for space in spaces { try connection.execute("REINDEX \(space.rawValue)") }

@@ -25,8 +25,7 @@ enum Schema {
         if found < 3 { try connection.execute(cluster) }
         if found < 4 {
             // If a damaged index leads into another tree, dropping the index would destroy that tree.
-            let report = try connection.text("PRAGMA quick_check(1)")
-            guard report == "ok" else { throw .corrupt(path: path, reason: report) }
+            if let fault = try connection.treeFault(path: path) { throw .corrupt(path: path, reason: fault) }
             try connection.execute(listIndexes)
         }
         if found < 5 {
