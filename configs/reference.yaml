@@ -59,6 +59,9 @@ node:
     # The path under which a proxy shows the API, such as /api/todos. Links and /docs then have the path, and requests
     # may come with it or without.
     base_path:
+    # true: a balancer spreads the requests of one client over the nodes. Paths, tags and cursors of todos then hold on
+    # every node, and a request by numeric id is refused. Set it on all nodes.
+    balanced: false
     # host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, without TLS and
     # tokens: bind it where only probes and scrapes reach it. The first listener serves them too.
     admin:

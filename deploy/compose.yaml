@@ -44,6 +44,7 @@ configs:
       node:
         transport:
           kind: udp # or zmq
+        http: { balanced: true } # clients may use any node: docs/consistency.md
         database: { path: /data/todos.db }
       cluster:
         name: todos

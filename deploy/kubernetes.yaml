@@ -17,6 +17,8 @@ data:
         kind: udp # or zmq; the same on all nodes
       http:
         port: 8080
+        # The Service spreads requests over the nodes: docs/consistency.md.
+        balanced: true
         # With tokens, the node also accepts every name under which clients call the Service.
         tokens_file: /run/secrets/auto-cluster-sync/tokens
         admin: "[::]:9090"

@@ -21,12 +21,14 @@ package struct Moment: Hashable, Sendable {
     package var damageCount: Int
     /// Whether the store has ever held a record.
     package var hasRecords: Bool
+    /// The earliest expiry of a stored record, in milliseconds since 1970; `nil`: none has a time to live.
+    package var nextExpiry: Int64?
 
     /// Creates a moment from its parts.
     package init(
         time: EngineInstant, wallMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
         gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
-        damageCount: Int = 0, hasRecords: Bool = false
+        damageCount: Int = 0, hasRecords: Bool = false, nextExpiry: Int64? = nil
     ) {
         self.time = time
         self.wallMilliseconds = wallMilliseconds
@@ -37,5 +39,6 @@ package struct Moment: Hashable, Sendable {
         self.rescuedCount = rescuedCount
         self.damageCount = damageCount
         self.hasRecords = hasRecords
+        self.nextExpiry = nextExpiry
     }
 }

@@ -14,6 +14,10 @@ extension NodeCore {
         case connected
         /// Rows that clients have written on this node, after their commit.
         case committed([EncodedRow])
+        /// Such rows were dropped, since they had waited for too long. Give this before the later ones.
+        case commitsDropped
+        /// A client's request waits. Ends with the effect `.waitEnded`.
+        case wait(Wait, id: UInt64)
         /// The store has merged the rows of `.merge`.
         case merged(ReplicationEngine.MergeToken, MergeOutcome)
         /// The store could not merge the rows of `.merge`.
@@ -79,6 +83,10 @@ extension NodeCore {
         /// The answer to `.evict`: let the store note this roster by `GCRequest.amend`, or tell the operator why
         /// not. The core awaits no report.
         case eviction(Result<Roster, EvictionRefusal>)
+        /// The answer to `.wait`.
+        case waitEnded(UInt64, Wait.End)
+        /// Let the store replace the records that expired up to this wall time by tombstones. The core awaits no report.
+        case sweep(upTo: Int64)
         /// Ask the name service, then report `.resolved`.
         case resolve(String)
         /// Let the store take over this cluster identity. A walk may ask for the same. `Moment.cluster` shows when it

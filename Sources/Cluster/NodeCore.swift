@@ -139,6 +139,7 @@ package struct NodeCore: Sendable {
         noteCluster(moment, &out)
         noteGC(moment, &out)
         noteRecords(moment, &out)
+        replication.noteExpiry(moment.nextExpiry)
         if moment.damageCount != damageCount {
             damageCount = moment.damageCount
             replication.voidProof(at: moment.time)
@@ -166,6 +167,8 @@ package struct NodeCore: Sendable {
             out += clock.judge(replication, moment)
         case .connected: carryOut(replication.peerConnected(at: moment.time), moment, &out)
         case .committed(let rows): carryOut(replication.committed(rows, at: moment.time), moment, &out)
+        case .commitsDropped: replication.commitsDropped(at: moment.time)
+        case .wait(let wait, let id): carryOut(replication.begin(wait, id: id, at: moment.time), moment, &out)
         case .merged(let token, let outcome): merged(token, outcome, moment, &out)
         case .mergeFailed(let token): merged(token, nil, moment, &out)
         case .collected(let request, let answer):
@@ -191,6 +194,7 @@ package struct NodeCore: Sendable {
         }
         while let effect = keys.nextEffect(at: moment.time) { carryOut(effect, moment, &out) }
         carryOut(replication.judgeClosure(moment.summary, at: moment.time), moment, &out)
+        if replication.hasWaits { carryOut(replication.advanceWaits(at: moment.time), moment, &out) }
         return out
     }
 
@@ -429,6 +433,8 @@ package struct NodeCore: Sendable {
             case .merge(let token, let rows): out.append(.merge(token, rows))
             case .adopt(let cluster): out.append(.adopt(cluster))
             case .collect(let request): out.append(.collect(request))
+            case .waitEnded(let id, let end): out.append(.waitEnded(id, end))
+            case .sweep(let time): out.append(.sweep(upTo: time))
             case .walk(let peer):
                 carryOut(replicationExchanges.walk(with: peer, &replication, moment, &out), moment, &out)
             case .emit(let event):

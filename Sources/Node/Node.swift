@@ -84,7 +84,8 @@ package final class Node: Sendable {
         guard let store = try await openStore(hooks) else { return }
         logger.note(store.outsideChanges)
         let schedule = UpkeepSchedule(gcInterval: standsAlone ? settings.database.gcInterval : nil)
-        let upkeep = Upkeep(store: store, schedule: schedule, passes: scrubPasses, logger: logger)
+        let upkeep = Upkeep(
+            store: store, schedule: schedule, standsAlone: standsAlone, passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
         if let cluster = settings.cluster, let transport, let keys {
             let member = MemberService(
@@ -123,6 +124,7 @@ package final class Node: Sendable {
         configuration.admitsRecords = { [admitsRecords, standsAlone] in standsAlone || admitsRecords.isSet }
         configuration.onCommit = hooks.onCommit
         configuration.onTodoChanges = hooks.onTodoChanges
+        configuration.onRecordChanges = hooks.onRecordChanges
         configuration.onOutsideChanges = { [logger] in logger.note($0) }
         let final = configuration
         do {

@@ -12,6 +12,8 @@ package struct NodeHooks: Sendable {
     package var onCommit: @Sendable (CommitReport) -> Void = { _ in }
     /// See `StoreConfiguration.onTodoChanges`.
     package var onTodoChanges: @Sendable ([TodoChange]?) -> Void = { _ in }
+    /// See `StoreConfiguration.onRecordChanges`.
+    package var onRecordChanges: @Sendable ([RecordChange]?) -> Void = { _ in }
     /// The driver calls this with each event, in their order.
     package var onMembershipEvent: @Sendable (MembershipEvent) -> Void = { _ in }
 

@@ -1,12 +1,15 @@
 internal import Logging
+internal import Replication
 internal import Runtime
 internal import Store
+internal import Transport
 
 /// Looks after an open store: runs the jobs of its `UpkeepSchedule` on the real clock, watches its disk, and logs
 /// failures and findings.
 struct Upkeep: Sendable {
     let store: Store
     let schedule: UpkeepSchedule
+    let standsAlone: Bool
     /// Counts the passes of the scrub that have ended.
     let passes: AtomicCount
     let logger: Logger
@@ -14,6 +17,7 @@ struct Upkeep: Sendable {
     /// Runs until cancelled.
     func run() async {
         async let _ = watchDisk()
+        async let _ = watchExpiries()
         if await SecondTick.next() { await runJobs() }
     }
 
@@ -54,6 +58,20 @@ struct Upkeep: Sendable {
         // The next pass finds the same buckets. `watchDisk` reports a disk that hangs.
         case (.scrub, _), (_, .overloaded), (_, .diskHangs): nil
         case (.prove, _), (.repair, _): "The database has a fault that the node cannot repair"
+        }
+    }
+
+    /// Reports expiries once a second. A node that stands alone also sweeps, unless its database is that of a cluster.
+    /// The next second tries again after a failure, whose cause the other jobs report.
+    private func watchExpiries() async {
+        var clock = SteadyClock()
+        while await SecondTick.next() {
+            let now = clock.time(wallMilliseconds: store.wallMilliseconds, at: SecondTick.now)
+            guard let earliest = store.nextExpiry else { continue }
+            try? await store.reportExpiries()
+            guard standsAlone, earliest <= now, store.gc.state.roster.replicas.allSatisfy({ $0.nodeID == store.nodeID })
+            else { continue }
+            try? await store.sweep(upTo: now)
         }
     }
 

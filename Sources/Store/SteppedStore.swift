@@ -35,6 +35,8 @@ package final class SteppedStore {
     package var damageCount: Int { opened.rows.shared.damageCount }
     /// See `Store.hasRecords`.
     package var hasRecords: Bool { opened.rows.shared.hasRecords }
+    /// See `Store.nextExpiry`.
+    package var nextExpiry: Int64? { opened.rows.shared.nextExpiry }
     /// See `Store.outsideChanges`.
     package var outsideChanges: OutsideChanges { opened.rows.shared.outsideChanges }
     /// How often the writer has read all rows since the opening, other than for a new key of the tree.
@@ -130,6 +132,21 @@ package final class SteppedStore {
     ) {
         opened.queue.submit(
             LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in try core.rows.collect(request) })
+    }
+
+    /// The first step of `Store.sweep`. `reply` also gets the records that it has tried to replace.
+    package func sweep(upTo time: Int64, then reply: @escaping (Result<Void, StoreError>, [Attempt]) -> Void) {
+        var attempts: [Attempt] = []
+        opened.queue.submit(
+            LocalWrite(bytes: 0, reply: { reply($0, attempts) }) { (core: WriterCore) throws(StoreError) in
+                let start = ExpiryPlace(milliseconds: .min)
+                let before = try core.rows.table.records.expiring(after: start, upTo: time).compactMap(\.record)
+                let count = core.rows.changes.local.count
+                _ = try core.rows.sweep(after: start, upTo: time)
+                attempts += core.rows.changes.local[count...].map { row in
+                    Attempt(before: before.first { $0.record.key == row.key }?.encoded, after: row)
+                }
+            })
     }
 
     /// See `Store.adopt`.

@@ -14,28 +14,33 @@ extension Store {
     /// For each declared collection, the values that have another type than their field. Read from memory.
     package var mistypedCounts: [String: Int] { rows.shared.mistypedCounts }
 
-    /// `nil`: there is no such record.
+    /// `nil`: there is no such record, or it has expired.
     package func record(_ key: RowKey) async throws(StoreError) -> EncodedRow? {
-        try await readers.read(.short) { (reader) throws(StoreError) in try reader.record(key) }
+        let row = try await readers.read(.short) { (reader) throws(StoreError) in try reader.record(key) }
+        return row?.record?.isAlive(at: wallMilliseconds) == true ? row : nil
     }
 
     /// The records of a collection, declared or not, in the order of their ids: about `maxBytes` of them. Empty at the end.
     package func records(in collection: String, afterID id: String?, maxBytes: Int) async throws(StoreError)
         -> [EncodedRow]
     {
-        try await readers.read(.list) { (reader) throws(StoreError) in
-            try reader.connection.records(in: collection, afterID: id, maxBytes: maxBytes)
+        try await readers.read(.list) { [time = wallMilliseconds] (reader) throws(StoreError) in
+            try reader.connection.records(in: collection, afterID: id, maxBytes: maxBytes, at: time)
         }
     }
 
     /// One snapshot of a declared collection. Throws `cancelled` after `timeLimit`.
     package func page(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> RecordQuery.Page {
-        try await readers.read(.list) { (reader) throws(StoreError) in try reader.page(query, timeLimit: timeLimit) }
+        try await readers.read(.list) { [query = hidingExpired(query)] (reader) throws(StoreError) in
+            try reader.page(query, timeLimit: timeLimit)
+        }
     }
 
     /// The number of records that meet the query's conditions. Throws `cancelled` after `timeLimit`.
     package func count(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> Int {
-        try await readers.read(.list) { (reader) throws(StoreError) in try reader.count(query, timeLimit: timeLimit) }
+        try await readers.read(.list) { [query = hidingExpired(query)] (reader) throws(StoreError) in
+            try reader.count(query, timeLimit: timeLimit)
+        }
     }
 
     /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.admitsRecords`.

@@ -1,5 +1,6 @@
 package import Membership
 package import Replication
+internal import Runtime
 package import Transport
 
 /// The todos of this node in one SQLite file. Every write is durable before it is acknowledged.
@@ -58,16 +59,20 @@ package final class Store: Sendable {
         }
     }
 
-    /// At most `limit` todos after `cursor`, newest first; those of one moment by descending id. `isCompleted`: only
+    /// At most `limit` todos after `cursor`, newest first; those of one moment by `ties`. `isCompleted`: only
     /// completed or only open ones. A page is one snapshot, and a todo that is created meanwhile never appears twice.
     package func page(
-        after cursor: TodoCursor? = nil, limit: Int, isCompleted: Bool? = nil
+        after cursor: TodoCursor? = nil, limit: Int, isCompleted: Bool? = nil, ties: TodoCursor.Ties = .byID
     ) async throws(StoreError) -> [Todo] {
         guard limit > 0 else { return [] }
         return try await readers.read(.list) { (reader) throws(StoreError) in
-            try reader.todos(after: cursor, limit: limit, isCompleted: isCompleted)
+            guard ties == .byID else { return try reader.todosByExternID(after: cursor, limit, isCompleted) }
+            return try reader.todos(after: cursor, limit: limit, isCompleted: isCompleted)
         }
     }
+
+    /// The rows that have entered `committed`. An acknowledged write is among them.
+    package var committedRowCount: Int { rows.shared.committedRows.value }
 
     /// Number of todos, without tombstones. Read from memory.
     package var todoCount: Int { rows.shared.read { index, _ in index.todoCount } }

@@ -38,6 +38,8 @@ package struct StoreConfiguration: Sendable {
     /// Called after every commit that changed todos, in the order of the commits. `nil`: any todo may have changed.
     /// Must return at once, like `onCommit`.
     package var onTodoChanges: @Sendable ([TodoChange]?) -> Void = { _ in }
+    /// The same for records.
+    package var onRecordChanges: @Sendable ([RecordChange]?) -> Void = { _ in }
     /// Called with the numbers of rows that were found not to be as this node wrote them while the store is open. Must
     /// return at once, like `onCommit`.
     package var onOutsideChanges: @Sendable (OutsideChanges) -> Void = { _ in }

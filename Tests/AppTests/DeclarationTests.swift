@@ -31,6 +31,23 @@ struct DeclarationTests {
     }
 
     @Test(
+        "a fault of ttl, write concern, access or a role names its cause",
+        arguments: [
+            ("collections: {a: {ttl: 0}}", "expected a duration"),
+            ("collections: {a: {write_concern: most}}", "majority, all"),
+            ("collections: {a: {ttl: 1m, fields: {Expires_At: string}}}", "leave that field out"),
+            ("collections: {a: {fields: {b: {type: timestamp, stored_as: _expires}}}}", "with a letter first"),
+            ("collections: {a: {access: }}", "found nothing"),
+            ("collections: {a: {access: {list: [b]}}}", "unknown key"),
+            ("node: {http: {roles: {public: {tokens_file: a}}}}", "not public"),
+            ("node: {http: {roles: {a: }}}", "either token or tokens_file"),
+            ("node: {http: {roles: {a: {file: b}}}}", "expected one of token, tokens_file"),
+        ])
+    func optionFaults(yaml: String, cause: String) {
+        #expect(settingsFaults(yaml).map { $0.message.contains(cause) } == [true], "\(settingsFaults(yaml))")
+    }
+
+    @Test(
         "a fault names its key, its line and its cause",
         arguments: [
             ("a: text", "fields.a (line 4): expected a type, one of"),

@@ -32,7 +32,7 @@ struct EventStreamTests {
 
     @Test("The ring gives each event once and in order from every position, within its bound")
     func ring() throws {
-        var ring = EventRing(maxBytes: 100 << 10)
+        var ring = EventRing<Note>(maxBytes: 100 << 10)
         for count in [1, 3_000, 1, 1, 700, 2] {
             ring.append((1...count).map { Note(text: "\(ring.head + $0)") })
             #expect(ring.byteCount <= 100 << 10)
@@ -44,7 +44,7 @@ struct EventStreamTests {
             while let bytes = ring.read(after: &position) { text += String(buffer: bytes) }
             #expect(text.fields("data") == (start + 1...ring.head).map { "\"\($0)\"" })
             let id = try #require(text.fields("id").first)
-            #expect(ring.position(of: id) == start + 1 && EventRing(maxBytes: 1).position(of: id) == nil)
+            #expect(ring.position(of: id) == start + 1 && EventRing<Note>(maxBytes: 1).position(of: id) == nil)
             for end in ["", "-1", "\(lost)", "3706", "99999999999999999999", "\u{301}"] {
                 #expect(ring.position(of: id.prefix { $0 != "-" } + "-" + end) == nil)
             }

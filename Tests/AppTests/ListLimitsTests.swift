@@ -14,10 +14,10 @@ struct ListLimitsTests {
     private let room = ListLimits(unsent: SharedRoom(maximum: HTTPLimits().maximumUnsentBytes))
     private static let longest = String(repeating: "\u{1D11E}", count: 500)
 
-    private func text(_ limit: Int64? = nil, for client: Client = Client()) -> TodoListText<MemoryTodoService> {
+    private func text(_ limit: Int64? = nil, for client: Client = Client()) throws -> TodoListText<MemoryTodoService> {
         let value = limit.map { Arguments.Value.integer($0) }
         let arguments = Arguments(parameters: [(Operation.Parameter.limit.name, value)])
-        return TodoListText(TodoList(arguments), service, room, for: client)
+        return TodoListText(try TodoList(arguments, in: service.scope), service, room, for: client)
     }
 
     @Test(
@@ -26,7 +26,7 @@ struct ListLimitsTests {
         service.fill(1000, text: Self.longest)
         var bytes: [UInt8] = []
         do {
-            let text = self.text(limit)
+            let text = try self.text(limit)
             let next = try await text.begin()
             #expect((next == nil) == (limit != 300))
             #expect(room.unsent.current > 500_000)
@@ -45,7 +45,7 @@ struct ListLimitsTests {
     @Test("What is deleted while a heavy page is sent does not show, and moves nothing else in or out")
     func deletedMeanwhile() async throws {
         service.fill(1000, text: Self.longest)
-        let text = self.text(600)
+        let text = try self.text(600)
         let next = try #require(try await text.begin())
         #expect(next.id == 401)
         for id in [450, 401, 300] as [Int64] { _ = try service.delete(.id(id), if: nil) }
@@ -63,12 +63,12 @@ struct ListLimitsTests {
         var lists: [TodoListText<MemoryTodoService>] = []
         for number in 0..<256 {
             let address = try SocketAddress(ipAddress: "192.0.2.\(number)", port: 1)
-            lists.append(text(300, for: Client(address: { address })))
+            lists.append(try text(300, for: Client(address: { address })))
             _ = try await lists.last?.begin()
         }
         lists = []
         for _ in 0..<128 {
-            lists.append(text(300))
+            lists.append(try text(300))
             _ = try await lists.last?.begin()
         }
         let share = api.unsent.share(of: nil)
@@ -83,7 +83,7 @@ struct ListLimitsTests {
     @Test("A list that has begun goes on where no new one may begin, and ends at the limit")
     func fullMeanwhile() async throws {
         service.fill(1000, text: "x")
-        let text = self.text()
+        let text = try self.text()
         _ = try await text.begin()
         let share = room.unsent.share(of: nil)
         share.add(HTTPLimits().maximumUnsentBytes / 4 * 3)
@@ -101,7 +101,7 @@ struct ListLimitsTests {
         await #expect(throws: CancellationError.self) { try await self.text(for: client).begin() }
         #expect(service.pageCount == 0)
         isThere.withLockedValue { $0 = true }
-        let text = self.text(for: client)
+        let text = try self.text(for: client)
         _ = try await text.begin()
         _ = try await text.next()
         isThere.withLockedValue { $0 = false }

@@ -36,7 +36,7 @@ struct MemoryDocumentTests {
             Bound("`connections` × `HeldRequests.freeBytes`", http.maximumConnections * HeldRequests.freeBytes),
             Bound("2 × `HTTPLimits.maximumRequestBytes`", 2 * http.maximumRequestBytes),
             Bound("`HTTPLimits.maximumUnsentBytes`", http.maximumUnsentBytes),
-            Bound("2 × `EventLimits.ringBytes`", 2 * EventLimits(http).ringBytes),
+            Bound("4 × `EventLimits.ringBytes`", 4 * EventLimits(http).ringBytes),
             Bound("2 × `LineWriter.usualBytes`", 2 * LineWriter.usualBytes),
             Bound("`StoreConfiguration.maxWaitingBytes`", StoreConfiguration(path: "").maxWaitingBytes),
             Bound("`OpenedStore.maxCommittedBytes`", OpenedStore.maxCommittedBytes),

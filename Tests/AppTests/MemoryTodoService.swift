@@ -67,6 +67,8 @@ struct MemoryTodoService: TodoService {
     }
 
     /// Changes with every call that may change something.
+    var scope: TodoScope { .node(1) }
+
     var version: String { state.withLockedValue { "\($0.clock)-\($0.todos.hashValue)" } }
 
     func page(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?) throws -> [Todo] {

@@ -45,16 +45,21 @@ struct TodoListTests {
     func cursorAlone() async throws {
         api.service.fill(600, text: "x")
         let cursor = TodoCursor(after: api.service.todos[590])
-        let answer = try await api.get("/todos?cursor=\(cursor.text)")
+        let answer = try await api.get("/todos?cursor=\(api.service.scope.text(of: cursor))")
         #expect((answer.json as? [[String: Any]])?.compactMap { $0["id"] as? Int } == Array((1...590).reversed()))
     }
 
     @Test(
         "Cursors have one text each, whatever the numbers",
         arguments: [0, 1, -1, .max, .min, 1_767_323_045_678] as [Int64])
-    func cursorTexts(number: Int64) {
+    func cursorTexts(number: Int64) throws {
         let cursor = TodoCursor(createdAtMilliseconds: number, id: number &+ 1)
-        #expect(cursor.text.utf8.count == 32 && TodoCursor(text: cursor.text) == cursor)
+        let text = TodoScope.node(1).text(of: cursor)
+        // The first 32 digits are a cursor of release 0.2.0.
+        for form in [text, String(text.prefix(32))] { #expect(try TodoScope.node(1).cursor(form) == cursor) }
+        for other in [TodoScope.node(2), .cluster] { #expect(throws: Problem.self) { try other.cursor(text) } }
+        let shared = TodoCursor(createdAtMilliseconds: number, id: 0, externID: "a-\u{e9}")
+        #expect(try TodoScope.cluster.cursor(TodoScope.cluster.text(of: shared)) == shared)
     }
 
     @Test(

@@ -33,7 +33,7 @@ struct Script: Sendable, CustomStringConvertible {
         return World(options, seed: seed)
     }
 
-    static let all: [Script] = bridges + duplicates + foundings + oldFiles + outsideWrites + records
+    static let all: [Script] = bridges + duplicates + foundings + oldFiles + outsideWrites + records + sessions
 
     private static let records: [Script] = [
         Script(.recordGate, nodes: 3, "a replica of an old release stays synced until its upgrade") { world in
@@ -210,12 +210,12 @@ struct Script: Sendable, CustomStringConvertible {
 extension World {
     func run(seconds: Double) { run(until: now + .seconds(seconds)) }
 
-    fileprivate func holds(seconds: Int, _ condition: (World) -> Bool) -> Bool {
+    func holds(seconds: Int, _ condition: (World) -> Bool) -> Bool {
         !reach(within: .seconds(seconds)) { !condition($0) }
     }
 
     /// Waits for a step that the script builds on.
-    fileprivate func require(_ step: String, _ condition: (World) -> Bool) {
+    func require(_ step: String, _ condition: (World) -> Bool) {
         if !reach(within: .seconds(30), every: .milliseconds(100), condition) {
             violate(.notWhole, "no sign of \(step)")
         }

@@ -44,6 +44,38 @@ struct RecordQueryTests {
         }
     }
 
+    @Test("a live query judges each condition as SQLite does")
+    func matching() async throws {
+        let values: [(FieldType, [FieldValue.Content])] = [
+            (.string, ["", "a", "ab", "Ab", "\u{e9}", "e\u{301}", "10", "9"].map { .string($0) }),
+            (.integer, [-1, 0, 2, 12, 1 << 53 + 1, .max, .min].map { .integer($0) }),
+            (.number, [-0.5, 0, 2, 2.5, 0x1p53, 0x1p63].map { .number($0) }),
+            (.boolean, [.boolean(true), .boolean(false)]), (.json, [.json("1"), .json("[1]"), .json("\"a\"")]),
+            (.timestamp, [0, 1_767_323_045_678].map { .timestamp(milliseconds: $0) }),
+        ]
+        let comparisons: [RecordQuery.Comparison] = [.equal, .notEqual, .less, .lessOrEqual, .greater, .greaterOrEqual]
+        for (type, own) in values {
+            let (shop, all) = (try Shop(Shop.layout(["value": type])), own + [.null])
+            _ = try await shop.store.write(all.indices.map { product(.create, "\($0)", ["value": all[$0]]) })
+            var tests: [RecordQuery.Test] = [.isNull(true), .isNull(false), .oneOf(Array(own.prefix(2)))]
+            for other in own + (type == .integer ? values[2].1 : []) {
+                tests += comparisons.map { .compare($0, other) }
+            }
+            for text in ["", "a", "e", "1", "2026-01", "[", "-"] {
+                if type != .number { tests.append(.contains(text)) }
+                if [.string, .json, .timestamp].contains(type) { tests.append(.startsWith(text)) }
+            }
+            for test in tests {
+                var query = RecordQuery(shop.layout)
+                (query.conditions, query.columns) = ([(shop.layout.fields[0], test)], [.id])
+                let expected = all.indices.filter { test.isMet(by: all[$0]) }.map {
+                    [FieldValue.Content.string("\($0)")]
+                }
+                #expect(try await shop.store.page(query, timeLimit: .seconds(60)).rows == expected, "\(type) \(test)")
+            }
+        }
+    }
+
     @Test("a descending page by an index does not sort all records with its last value")
     func descending() async throws {
         let shop = try Shop(Shop.layout(indexes: [["order"]]))
@@ -52,6 +84,20 @@ struct RecordQueryTests {
         (query.order, query.columns, query.limit) = ([(shop.layout.fields[1], true)], [.id], 2)
         // SQLite looks at the time after a fixed number of steps, so this limit allows only that many.
         #expect(try await shop.store.page(query, timeLimit: .zero).rows == [[.string("1")], [.string("10001")]])
+    }
+
+    @Test("in the cheapest order, no page of a filter sorts all its records")
+    func cheapest() async throws {
+        let shop = try Shop(Shop.layout(indexes: [["name", "order"]]))
+        _ = try await shop.store.write(
+            (0..<30_000).map { product(.create, "\($0)", ["name": .string("live"), "order": .integer($0 % 7)]) })
+        var query = RecordQuery(shop.layout)
+        (query.conditions, query.limit) = ([(shop.layout.fields[0], .compare(.equal, .string("live")))], 2)
+        let sorted = query
+        #expect(await failure { _ = try await shop.store.page(sorted, timeLimit: .zero) } == .cancelled)
+        query.order = query.cheapestOrder
+        query.cursor = try await shop.store.page(query, timeLimit: .zero).next
+        #expect(try await shop.store.page(query, timeLimit: .zero).rows.count == 2)
     }
 
     @Test("a query ends at its time limit, and the reader goes on")

@@ -10,6 +10,8 @@ node:
     # Only this machine reaches the todos. "::" is every interface: set token and tls with it.
     host: 127.0.0.1
     port: 8080
+    # Behind a balancer, set this on all nodes. It refuses /todos/{id}, which names another todo on each node.
+    # balanced: true
   database:
     path: /var/lib/auto-cluster-sync/todos.db
 

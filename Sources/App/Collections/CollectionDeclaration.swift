@@ -10,17 +10,28 @@ struct CollectionDeclaration: Sendable, Equatable {
     static let maximumCount = 200
 
     let layout: CollectionLayout
-    /// In the order of the layout's fields.
-    let fields: [FieldDeclaration]
+    /// In the order of the layout's fields, without `expires_at`.
+    var fields: [FieldDeclaration]
+    /// `nil`: writes through this node give no record a time to live.
+    var timeToLive: TimeToLive?
+    var writeConcern: WriteConcern?
+    var readers: Access = Access(followsServer: true)
+    var writers: Access = Access(followsServer: true)
 
     var name: String { layout.name }
 
     /// The declaration with the keys of the configuration.
     var json: [(String, JSONValue)] {
-        [
+        func names(_ access: Access) -> JSONValue {
+            .array(((access.isPublic ? ["public"] : []) + access.roles.sorted()).map { .string($0) })
+        }
+        let members: [(String, JSONValue?)] = [
             ("fields", .object(JSONObject(fields.map { ($0.name, $0.json) }))),
             ("indexes", .array(layout.indexes.map { .array($0.map { .string($0.name) }) })),
+            ("ttl", timeToLive?.json), ("write_concern", writeConcern.map { .string($0.text) }),
+            ("access", readers.followsServer ? nil : ["read": names(readers), "write": names(writers)]),
         ]
+        return members.compactMap { name, value in value.map { (name, $0) } }
     }
 }
 
@@ -30,7 +41,8 @@ extension [CollectionDeclaration] {
         guard !isEmpty else { return nil }
         var text = ByteBuffer()
         for each in sorted(by: { $0.name < $1.name }) {
-            let ordered = CollectionDeclaration(layout: each.layout, fields: each.fields.sorted { $0.name < $1.name })
+            var ordered = each
+            ordered.fields.sort { $0.name < $1.name }
             text.writeJSON([each.name: .object(JSONObject(ordered.json))])
         }
         return String(SipHash(key0: 0, key1: 0).hash([UInt8](text.readableBytesView)) >> 80, radix: 16)
@@ -69,12 +81,13 @@ struct FieldDeclaration: Sendable, Equatable {
 }
 
 extension CollectionDeclaration {
-    /// A collection as `GET /api` shows it, without its indexes.
+    /// A collection as `GET /api` shows it, as far as an import needs it.
     init?(_ shown: JSONObject) {
         let all = shown.object("fields")
         let fields = all.pairs.compactMap { FieldDeclaration($0.name, all.object($0.name)) }
+        let expiry: [CollectionLayout.Column] = shown["ttl"] == nil ? [] : [.expiresAt]
         guard fields.count == all.pairs.count,
-            let layout = CollectionLayout(shown.string("name") ?? "", fields: fields.map(\.column))
+            let layout = CollectionLayout(shown.string("name") ?? "", fields: fields.map(\.column) + expiry)
         else { return nil }
         self.init(layout: layout, fields: fields)
     }

@@ -14,6 +14,8 @@ struct CollectionFile {
 
     /// Whether a JSON object that lacks a field clears it. The columns that a short row lacks are always null.
     var clearsMissingFields = false
+    /// Whether `expires_at` is the expiry. A record without it gets the collection's `ttl`, so it is never cleared.
+    var hasExpiry: Bool = false
     /// Whether each record must have an id.
     var needsIDs = false
     /// The name of the collection.
@@ -80,7 +82,7 @@ struct CollectionFile {
             throw RecordFault(record, "the record has no field of the collection")
         }
         if clearsMissingFields, !reader.isTable {
-            let given = Set(members.map(\.0))
+            let given = Set(members.map(\.0) + (hasExpiry ? ["expires_at"] : []))
             members += fields.filter { !given.contains($0.name) }.map { ($0.name, .null) }
         }
         if let id = try checked(id: id, of: record) { members.append(("id", .string(id))) }

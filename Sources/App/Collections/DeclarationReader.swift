@@ -39,15 +39,48 @@ struct DeclarationReader {
         } else if CollectionLayout.isReserved(entry.name) {
             fault(entry, "the node needs this name for a table of its own; choose another one")
         }
-        let parts = entries(of: entry.node, at: entry.path, keys: ["fields", "indexes"])
+        let parts = entries(
+            of: entry.node, at: entry.path, keys: ["fields", "indexes", "ttl", "write_concern", "access"])
         let fields = parts.first { $0.name == "fields" }.map { self.fields($0) } ?? []
         guard faults.count == faultCount else { return nil }
-        let names = ["id", "created_at"] + fields.map(\.name)
-        let indexes = parts.first { $0.name == "indexes" }.map { self.indexes($0, names) } ?? []
-        guard faults.count == faultCount else { return nil }
-        return CollectionLayout(entry.name, fields: fields.map(\.column), indexes: indexes).map {
-            CollectionDeclaration(layout: $0, fields: fields)
+        let ttl = parts.first { $0.name == "ttl" && !$0.node.isAbsent }
+        let columns = fields.map(\.column) + (ttl == nil ? [] : [.expiresAt])
+        if let ttl, fields.contains(where: { $0.name.lowercased() == CollectionLayout.Column.expiresAt.name }) {
+            fault(ttl, "gives each record the member expires_at; leave that field out, or rename it")
         }
+        let names = ["id", "created_at"] + columns.map(\.name)
+        let indexes = parts.first { $0.name == "indexes" }.map { self.indexes($0, names) } ?? []
+        let timeToLive = ttl.flatMap { parsed($0, TimeToLive.expectation, TimeToLive.init) }
+        let concern = parts.first { $0.name == "write_concern" && !$0.node.isAbsent }.flatMap {
+            parsed($0, WriteConcern.expectation, WriteConcern.init)
+        }
+        let rights = parts.first { $0.name == "access" }.map { access($0) }
+        guard faults.count == faultCount, let layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
+        else { return nil }
+        var declaration = CollectionDeclaration(
+            layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern)
+        if let rights { (declaration.readers, declaration.writers) = rights }
+        return declaration
+    }
+
+    /// A right that is not named is nobody's. An `access` without a value is a fault, since it may have lost its lines.
+    private mutating func access(_ all: Entry) -> (readers: Access, writers: Access) {
+        if all.node.isAbsent { fault(all, "expected a mapping with read and write, found nothing") }
+        var rights = (readers: Access(), writers: Access())
+        for entry in entries(of: all.node, at: all.path, keys: ["read", "write"]) {
+            let items = entry.node.text == nil || entry.node.isAbsent ? elements(entry) : [entry]
+            let names = Set(items.compactMap { text($0) })
+            let access = Access(isPublic: names.contains("public"), roles: names.subtracting(["public"]))
+            if entry.name == "read" { rights.readers = access } else { rights.writers = access }
+        }
+        return rights
+    }
+
+    private mutating func parsed<Value>(_ entry: Entry, _ expectation: String, _ parse: (String) -> Value?) -> Value? {
+        guard let text = text(entry) else { return nil }
+        if let value = parse(text) { return value }
+        fault(entry, "expected \(expectation), found \(ConfigurationFault.quoted(text))")
+        return nil
     }
 
     private mutating func fields(_ all: Entry) -> [FieldDeclaration] {

@@ -14,7 +14,11 @@ extension UserRecord {
         let declared = layout?.fields ?? []
         let values = fields.compactMap { field -> (String, JSONValue)? in
             let stored = String(decoding: field.name, as: UTF8.self)
-            let name = declared.first { $0.storedName == field.name }?.name
+            let name = (declared + [.expiresAt]).first { $0.storedName == field.name }?.name
+            // A field of the user may have the name under which the expiry shows.
+            if field.name == Self.expiryName, self[ArraySlice(CollectionLayout.Column.expiresAt.name.utf8)] != .null {
+                return nil
+            }
             guard name != nil || !declared.contains(where: { $0.name == stored }) else { return nil }
             return (name ?? stored, field.value.content?.json ?? .null)
         }

@@ -31,6 +31,7 @@ extension Settings {
         if let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
         }
+        guard settings.roleFaults.isEmpty else { throw ConfigurationError(path: path, faults: settings.roleFaults) }
         if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
         // A failed command leaves such a file, and the defaults are open to every host.
         if let path, text.allSatisfy(\.isWhitespace) {

@@ -30,6 +30,10 @@ struct Settings: Sendable, Equatable {
         var tokens: TokenSource?
         /// `nil`: the operations below `/admin` answer only over loopback.
         var adminTokens: TokenSource?
+        /// The tokens of each role that collections can name.
+        var roles: [String: TokenSource] = [:]
+        /// Whether a client's next request may reach another node. Todos are then named by `extern_id` alone.
+        var isBalanced = false
         var limits = HTTPLimits()
 
         /// The URL of the API at `address`, without a path.
@@ -80,7 +84,7 @@ struct Settings: Sendable, Equatable {
     /// Whether this process has keys or tokens.
     var hasSecrets: Bool {
         rpc?.auth != nil || cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil
-            || http.adminTokens != nil
+            || http.adminTokens != nil || !http.roles.isEmpty
     }
 }
 

@@ -50,9 +50,13 @@ struct SettingsReader {
             draft.settings.collections = reader.read(node)
             return faults += reader.faults
         }
+        if path == SettingsTable.rolesKey { return readRoles(node, into: &draft) }
         // `transport: zmq` is short for `transport: {kind: zmq}`.
         let key = path == "node.transport" && node.text != nil ? "node.transport.kind" : path
-        guard let setting = table.settings.first(where: { $0.key.isSame(as: key) }) else {
+        guard
+            let setting = (table.settings + SettingsTable.roleSettings(at: key)).first(where: { $0.key.isSame(as: key) }
+            )
+        else {
             return readSection(node, at: path, into: &draft)
         }
         let faultCount = faults.count
@@ -66,12 +70,37 @@ struct SettingsReader {
         if isGiven || faults.count > faultCount && !node.isAbsent { lines[key] = node.line }
     }
 
+    private mutating func readRoles(_ node: YAMLNode, into draft: inout SettingsDraft) {
+        let path = SettingsTable.rolesKey
+        guard case .mapping(let entries) = node.content, node.flaw == nil,
+            entries.count <= SettingsTable.maximumRoleCount
+        else {
+            let expectation = "expected a mapping with up to \(SettingsTable.maximumRoleCount) roles"
+            if !node.isAbsent { fault(node, path, node.flaw ?? expectation) }
+            return
+        }
+        for (key, value) in entries {
+            guard let name = key.text, SettingsTable.isRoleName(name), draft.settings.http.roles[name] == nil else {
+                fault(
+                    key, path, "expected names of A-Z, a-z, 0-9 and _, with a letter first, each once, and not public")
+                continue
+            }
+            let (faultCount, place) = (faults.count, "\(path).\(name)")
+            readSection(value, at: place, into: &draft)
+            if faults.count == faultCount,
+                SettingsTable.roleSettings(at: place).count(where: { lines[$0.key] != nil }) != 1
+            {
+                fault(key, place, "expected either token or tokens_file")
+            }
+        }
+    }
+
     /// Unknown and repeated keys are faults.
     private mutating func readSection(_ node: YAMLNode, at path: String, into draft: inout SettingsDraft) {
         if let flaw = node.flaw { return fault(node, path, flaw) }
         guard !node.isAbsent else { return }
         let prefix = path.isEmpty ? "" : path + "."
-        let names = table.names(below: prefix) + (path.isEmpty ? ["collections"] : [])
+        let names = table.names(below: prefix) + (["": ["collections"], "node.http": ["roles"]][path] ?? [])
         let expectation = names.joined(separator: ", ")
         guard case .mapping(let entries) = node.content else {
             let hint = node.text?.contains(":") == true ? Self.colonHint : ""
@@ -208,7 +237,7 @@ extension SettingsTable {
     /// table.
     func names(below prefix: String) -> [String] {
         var names: [String] = []
-        for setting in settings where setting.key.hasPrefix(prefix) {
+        for setting in settings + Self.roleSettings(at: prefix) where setting.key.hasPrefix(prefix) {
             let name = String(setting.key.dropFirst(prefix.count).prefix { $0 != "." })
             if !names.contains(name) { names.append(name) }
         }

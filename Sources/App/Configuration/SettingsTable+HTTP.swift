@@ -27,6 +27,11 @@ extension SettingsTable {
                     + "with it or without."
             ) { $0.settings.http.basePath = $1 },
             Setting(
+                "node.http.balanced", .flag, default: "false",
+                "true: a balancer spreads the requests of one client over the nodes. Paths, tags and cursors of todos then hold on every "
+                    + "node, and a request by numeric id is refused. Set it on all nodes."
+            ) { $0.settings.http.isBalanced = $1 },
+            Setting(
                 "node.http.admin", .address(ports: 0...UInt16.max, schemes: ["tcp", "http"]),
                 "host:port of a second listener for probes and scrapes. It serves only /health/* and /metrics, "
                     + "without TLS and tokens: bind it where only probes and scrapes reach it. The first listener serves them too."

@@ -45,7 +45,7 @@ extension NodeFigures {
     /// the cooperative pool.
     func read(_ parts: NodeParts, _ credentials: HTTPCredentials, _ feed: EventFeed) async -> Self {
         var figures = self
-        figures.events = await feed.stream.figures
+        figures.events = await feed.figures
         figures.certificateEnd = credentials.certificateEnd ?? 0
         let (store, node) = (parts.store, parts.node)
         figures.scrubPasses = node.scrubPassCount

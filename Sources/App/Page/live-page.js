@@ -27,7 +27,10 @@ function showHealth(node) {
 }
 
 function contactWord({ health: { contact, info }, isLive }) {
-    if (contact === "locked") return ["calm", "Locked"];
+    if (contact === "locked") {
+        if (isLive) return ["good", "Live"];
+        return document.body.classList.contains("on-collection") ? ["plain", "Polling"] : ["calm", "Locked"];
+    }
     if (contact === "away") return ["bad", "No answer"];
     if (!info.ready) return ["warn", "Not ready"];
     if (isLive) return ["good", "Live"];
@@ -81,17 +84,21 @@ function startPage(state) {
     const node = new NodeLink(state);
     node.on("health", () => showHealth(node));
     node.on("member", ({ name, status }) => speak(`${name}: ${status}`));
+    const tabs = new RecordTabs(node);
     onSubmit("lock", async () => {
         patch(byID("refusal"));
-        if (await node.unlock(byID("token").value.trim())) byID("token").value = "";
-        else patch(byID("refusal"), "The node does not accept this token.");
+        const token = byID("token").value.trim();
+        const status = await node.unlock(token);
+        const refusal = status === 403 ? await tabs.openAsRole(token) : status && "The node does not accept this token.";
+        if (!refusal) byID("token").value = "";
+        patch(byID("refusal"), refusal
+            ?? (status === 403 && "Your token is a role's, and opens collections only. The cluster and the todos need the node's own token."));
     });
     byID("docs").href = `${apiRoot}/docs`;
     // A link cannot carry a token.
     byID("docs").hidden = !state;
     showHealth(node);
     connectTodos(node, state);
-    new RecordTabs(node);
     node.run();
 }
 

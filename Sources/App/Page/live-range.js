@@ -5,16 +5,17 @@ const rangeCapacity = 25_000;
 const firstPageCount = 100;
 const pageCount = 1000;
 
-/** The order of `GET /todos`: negative if `a` comes first. */
-function listOrder(a, b) {
-    if (a.created_at === b.created_at) return b.id - a.id;
-    return a.created_at > b.created_at ? -1 : 1;
+/** Compares as UTF-8 bytes do, which `<` does not beyond U+FFFF. */
+function byteOrder(a, b) {
+    let index = 0;
+    while (index < a.length && a[index] === b[index]) index++;
+    return (a.codePointAt(index) ?? -1) - (b.codePointAt(index) ?? -1);
 }
 
-/** The text of a `TodoCursor`. The link of a page does not suffice, because a range can end at any todo. */
-function cursorBehind(todo) {
-    const numbers = [Date.parse(todo.created_at), todo.id];
-    return numbers.map((number) => BigInt.asUintN(64, BigInt(number)).toString(16).padStart(16, "0")).join("");
+/** The order of `GET /todos`: negative if `a` comes first. A node with `balanced` breaks ties without the `id`. */
+function listOrder(a, b, isBalanced) {
+    if (a.created_at !== b.created_at) return a.created_at > b.created_at ? -1 : 1;
+    return (isBalanced ? 0 : b.id - a.id) || byteOrder(b.extern_id, a.extern_id);
 }
 
 /** All todos that pass a filter, from behind the todo `start` up to the todo `end`, in the order of the list. */
@@ -22,17 +23,31 @@ class TodoRange {
     todos = [];
     isComplete = false;
     #byKey = new Map();
+    /** The node does not tell its order of ties. The range learns it from the pages. */
+    #isBalanced = false;
+    /**
+     * The last `todo` and the `cursor` of each page, up to `end`. Only the node makes cursors, and a range can end at
+     * any todo. So the next page begins at the last of these, and may repeat todos.
+     */
+    #marks = [];
 
-    /** `filter` has lower-case `words`, and `completed`: "true", "false" or "". Without `start`: from the newest. */
-    constructor(filter, start) {
+    /** `filter` has lower-case `words`, and `completed`: "true", "false" or "". */
+    constructor(filter) {
         this.filter = filter;
-        this.start = start;
-        this.end = start;
+    }
+
+    /** An empty range with the same beginning. Without `start`, that is the newest todo. */
+    emptied() {
+        const range = new TodoRange(this.filter);
+        range.#isBalanced = this.#isBalanced;
+        range.start = this.start;
+        if (this.start) range.#endAt(this.start, this.#marks);
+        return range;
     }
 
     get nextPath() {
         const query = new URLSearchParams({ limit: this.end ? pageCount : firstPageCount });
-        if (this.end) query.set("cursor", cursorBehind(this.end));
+        if (this.#marks.length > 0) query.set("cursor", this.#marks.at(-1).cursor);
         if (this.filter.completed) query.set("completed", this.filter.completed);
         return `/todos?${query}`;
     }
@@ -46,14 +61,17 @@ class TodoRange {
         let [low, high] = [0, this.todos.length];
         while (low < high) {
             const middle = (low + high) >> 1;
-            if (listOrder(this.todos[middle], todo) < 0) low = middle + 1;
+            if (this.#order(this.todos[middle], todo) < 0) low = middle + 1;
             else high = middle;
         }
         return low;
     }
 
-    addPage(todos, isLast) {
-        this.end = todos.at(-1) ?? this.end;
+    addPage(todos, isLast, cursor) {
+        this.#learnOrder(todos);
+        const last = todos.at(-1);
+        if (last && (!this.end || this.#order(last, this.end) > 0)) this.end = last;
+        if (last && cursor) this.#marks.push({ todo: last, cursor });
         this.isComplete = isLast;
         for (const todo of todos) this.apply({ todo });
     }
@@ -75,9 +93,24 @@ class TodoRange {
             this.#drop(0, excess);
         } else {
             this.#drop(-excess, excess);
-            this.end = this.todos.at(-1);
-            this.isComplete = false;
+            this.#endAt(this.todos.at(-1), this.#marks);
         }
+    }
+
+    #order(a, b) {
+        return listOrder(a, b, this.#isBalanced);
+    }
+
+    #learnOrder(page) {
+        if (page.every((todo, index) => index === 0 || this.#order(page[index - 1], todo) < 0)) return;
+        this.#isBalanced = !this.#isBalanced;
+        this.todos.sort((a, b) => this.#order(a, b));
+    }
+
+    #endAt(todo, marks) {
+        this.end = todo;
+        this.#marks = marks.filter((mark) => this.#order(mark.todo, todo) <= 0);
+        this.isComplete = false;
     }
 
     #drop(index, count) {
@@ -85,8 +118,8 @@ class TodoRange {
     }
 
     #covers(todo) {
-        if (this.start && listOrder(todo, this.start) <= 0) return false;
-        if (!this.isComplete && (!this.end || listOrder(todo, this.end) > 0)) return false;
+        if (this.start && this.#order(todo, this.start) <= 0) return false;
+        if (!this.isComplete && (!this.end || this.#order(todo, this.end) > 0)) return false;
         const { completed, words } = this.filter;
         return (!completed || completed === String(todo.completed))
             && words.every((word) => todo.todo.toLowerCase().includes(word));
@@ -132,7 +165,7 @@ export class TodoSource {
     async load() {
         if (this.#loading || this.fault || this.node.health.contact !== "answering") return;
         if (this.range.isComplete && !this.#isStale) return;
-        const range = this.#isStale ? new TodoRange(this.range.filter, this.range.start) : this.range;
+        const range = this.#isStale ? this.range.emptied() : this.range;
         const loading = this.#loading = { range, changes: new Map() };
         this.#isStale = false;
         let fault;
@@ -143,6 +176,8 @@ export class TodoSource {
             fault = error;
         }
         if (this.#loading !== loading) return;
+        // A node that was restarted with another setting of `balanced` refuses its earlier cursors.
+        if (fault?.status === 422 && range.nextPath.includes("cursor=")) return this.restart();
         this.#loading = undefined;
         this.fault = fault;
         if (!fault) this.range = range;
@@ -154,8 +189,9 @@ export class TodoSource {
     async #loadPage({ range, changes }) {
         const path = range.nextPath;
         const { value, headers } = await this.node.request("GET", path);
+        const next = /\?([^>]*)>; *rel="next"/.exec(headers.get("Link") ?? "")?.[1];
         // A trim may have moved the end meanwhile. The page would then leave a gap.
-        if (path === range.nextPath) range.addPage(value, !headers.get("Link")?.includes('rel="next"'));
+        if (path === range.nextPath) range.addPage(value, !next, new URLSearchParams(next).get("cursor"));
         // The page may be older than these changes.
         for (const change of changes.values()) range.apply(change);
         changes.clear();

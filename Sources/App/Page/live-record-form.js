@@ -1,8 +1,8 @@
 // The dialog that creates, changes and deletes a record. Its fields come from the declaration.
 
-import { byID, make } from "../../Operations/Page/page.js";
+import { button, byID, make } from "../../Operations/Page/page.js";
 import { parseExactly, valueText } from "./live-record-pages.js";
-import { patch } from "./live-view.js";
+import { durationText, patch } from "./live-view.js";
 
 function control(name, rule, text) {
     const attributes = { id: `page-field-${name}`, "aria-describedby": `page-fault-${name}` };
@@ -27,13 +27,22 @@ function typedValue(text, type) {
     }
 }
 
+function expiryText({ ttl }, record) {
+    return [
+        record?.expires_at && `Expires at ${record.expires_at}.`,
+        typeof ttl === "number" ? `A record lasts ${durationText(ttl)} from its last save.`
+            : record?.expires_at && "After a save, it no longer expires.",
+    ].filter(Boolean).join(" ");
+}
+
 export class RecordForm {
     #collection;
     #record;
     #fields = [];
 
-    constructor(node, onWritten) {
-        Object.assign(this, { node, onWritten });
+    /** `access` is the `RecordAccess`. `onWritten` gets the answer. */
+    constructor(access, onWritten) {
+        Object.assign(this, { access, onWritten });
         byID("record-form").addEventListener("submit", (event) => {
             event.preventDefault();
             this.#save();
@@ -57,6 +66,7 @@ export class RecordForm {
             element, make("p", { id: `page-fault-${name}`, class: "fault" }),
         ]));
         patch(byID("record-title"), record ? record.id : `New record in ${collection.name}`);
+        patch(byID("record-expiry"), expiryText(collection, record));
         patch(byID("record-fault"));
         patch(byID("record-delete"), "Delete");
         byID("record-delete").hidden = !record;
@@ -92,10 +102,14 @@ export class RecordForm {
 
     async #send(method, path, body) {
         try {
-            await this.node.request(method, path, body);
+            const answer = await this.access.request(this.#collection, method, path, body);
             byID("record").close();
-            this.onWritten();
+            this.onWritten(answer);
         } catch (fault) {
+            if (fault.isDenial) {
+                return this.#showFaults([], [this.access.denial(this.#collection, "write", fault), " ",
+                    button("Enter a token", () => this.access.ask())]);
+            }
             const isTaken = !this.#record && fault.status === 409;
             this.#showFaults(isTaken ? [{ location: "body.id", message: fault.message }] : fault.errors, fault.message);
         }

@@ -1,6 +1,8 @@
 // The records of one list, read page by page as far as the reader scrolls.
 
 const pageSize = 500;
+/** Steady writes make a page read its rows again at most this often. */
+const refreshMilliseconds = 250;
 
 /** Keeps the digits of each number, since a double cannot hold all integers. `JSON.stringify` writes them again. */
 export function parseExactly(text) {
@@ -10,7 +12,7 @@ export function parseExactly(text) {
 
 /** A value as the reader sees and types it. */
 export function valueText(value, type) {
-    if (value === null) return "";
+    if (value === null || value === undefined) return "";
     return typeof value === "string" && type !== "json" ? value : JSON.stringify(value);
 }
 
@@ -21,13 +23,15 @@ export class RecordPages {
     #fresh = new Set();
     #wanted = [0, 0];
     #isReading = false;
+    /** Set for a while after a refresh. `isDue` if another one was asked for meanwhile. */
+    #pause;
     /** `undefined` until the first answer. */
     count;
     fault;
 
-    /** `query` has the conditions and the order. */
-    constructor(node, collection, query, onChange) {
-        Object.assign(this, { node, path: `/api/${collection}`, onChange });
+    /** `query` has the conditions and the order. `read(query)` asks the node for a page. */
+    constructor(read, query, onChange) {
+        Object.assign(this, { read, onChange });
         this.#starts = [`${new URLSearchParams([...query, ["limit", pageSize], ["count", true]])}`];
     }
 
@@ -44,6 +48,16 @@ export class RecordPages {
 
     /** Records may have changed. The old ones stay in sight until their page is read again. */
     refresh() {
+        if (this.#pause) {
+            this.#pause.isDue = true;
+            return;
+        }
+        this.#pause = { isDue: false };
+        setTimeout(() => {
+            const { isDue } = this.#pause;
+            this.#pause = undefined;
+            if (isDue) this.refresh();
+        }, refreshMilliseconds);
         this.#fresh = new Set();
         this.fault = undefined;
         this.#read();
@@ -69,7 +83,7 @@ export class RecordPages {
 
     async #readPage(index) {
         const fresh = this.#fresh;
-        const { value, headers } = await this.node.request("GET", `${this.path}?${this.#starts[index]}`);
+        const { value, headers } = await this.read(this.#starts[index]);
         const next = /\?([^>]*)>/.exec(headers.get("Link") ?? "")?.[1];
         if (next !== this.#starts[index + 1]) {
             this.#starts.splice(index + 1, Infinity, ...(next ? [next] : []));

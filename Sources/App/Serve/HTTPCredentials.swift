@@ -13,6 +13,7 @@ struct HTTPCredentials: Sendable {
     let tokens: AccessTokens?
     /// `nil`: admin operations answer only over loopback.
     let adminTokens: AccessTokens?
+    let roles: [String: AccessTokens]
     private let settings: Settings.HTTP
     private let logger: Logger
     private let files: CredentialFiles
@@ -31,13 +32,21 @@ struct HTTPCredentials: Sendable {
         adminTokens = try settings.adminTokens.map {
             try AccessTokens(try Self.tokens($0, "admin_tokens", files, logger))
         }
+        roles = try Dictionary(
+            uniqueKeysWithValues: settings.roles.sorted { $0.key < $1.key }.map { role, source in
+                (role, try AccessTokens(try Self.tokens(source, "roles.\(role).tokens", files, logger)))
+            })
     }
 
     /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
     func warnOfExposure() {
-        if tokens != nil || adminTokens != nil, tls == nil, !settings.isLoopback {
+        if tokens != nil || adminTokens != nil || !roles.isEmpty, tls == nil, !settings.isLoopback {
             logger.warning(
                 "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
+        }
+        if !roles.isEmpty, tokens == nil, adminTokens == nil {
+            logger.warning(
+                "Roles without node.http.admin_token: any program on this machine can export all collections")
         }
         if tokens == nil, settings.tls?.clientCA == nil, !settings.isLoopback {
             logger.warning(
@@ -66,7 +75,9 @@ struct HTTPCredentials: Sendable {
                 certificate.value = (loaded.validity, false)
             }
         }
-        let sets = [("tokens", tokens, settings.tokens), ("admin_tokens", adminTokens, settings.adminTokens)]
+        let sets =
+            [("tokens", tokens, settings.tokens), ("admin_tokens", adminTokens, settings.adminTokens)]
+            + roles.keys.sorted().map { ("roles.\($0).tokens", roles[$0], settings.roles[$0]) }
         for case (let name, let tokens?, .file(let path)?) in sets {
             attempt(name) { try tokens.replace(with: try Self.tokens(.file(path), name, files, logger)) }
         }

@@ -1,5 +1,6 @@
 internal import Replication
 internal import Store
+internal import Transport
 
 /// The todos of a store that may not be open yet. The API refuses requests until then. A request that comes through all
 /// the same gets `closed`.
@@ -38,9 +39,12 @@ extension NodeParts: TodoService {
     }
 
     func page(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?) async throws -> [Todo] {
-        try await opened.page(after: cursor, limit: limit, isCompleted: isCompleted)
+        try await opened.page(
+            after: cursor, limit: limit, isCompleted: isCompleted, ties: isBalanced ? .byExternID : .byID)
     }
 
-    /// Includes the node's id, since the ids of todos differ from node to node.
-    var version: String { store.map { "\($0.nodeID)-\($0.summary.fingerprint)" } ?? "" }
+    var scope: TodoScope { isBalanced ? .cluster : .node(store?.nodeID.rawValue ?? 0) }
+
+    /// Includes the node's id, unless the ids of todos are of no use: they differ from node to node.
+    var version: String { store.map { (isBalanced ? "" : "\($0.nodeID)-") + $0.summary.fingerprint } ?? "" }
 }

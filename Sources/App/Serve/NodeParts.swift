@@ -4,9 +4,13 @@ internal import Store
 /// The node as its listeners see it: with the signals that stop its process.
 final class NodeParts: Sendable {
     let node: Node
+    /// See `Settings.HTTP.isBalanced`.
+    let isBalanced: Bool
     private let signals: StopSignals
 
-    init(_ node: Node, signals: StopSignals) { (self.node, self.signals) = (node, signals) }
+    init(_ node: Node, signals: StopSignals, isBalanced: Bool = false) {
+        (self.node, self.signals, self.isBalanced) = (node, signals, isBalanced)
+    }
 
     /// `nil` until the database is open.
     var store: Store? { node.store }

@@ -23,6 +23,7 @@ struct NodeService: Service {
         hooks.tags = { [ports] in tags(at: $0, httpPort: ports[0]) }
         hooks.onCommit = { [commits] in commits.record($0) }
         hooks.onTodoChanges = { [feed] in feed.note($0) }
+        hooks.onRecordChanges = { [feed] in feed.note(records: $0) }
         hooks.onMembershipEvent = { [feed] in feed.note($0) }
         try await parts.node.run(hooks)
     }

@@ -44,7 +44,7 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
 
     let (http, logging) = (settings.http, logger)
     let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
-    let parts = NodeParts(Node(settings.node, logger: logger), signals: signals)
+    let parts = NodeParts(Node(settings.node, logger: logger), signals: signals, isBalanced: http.isBalanced)
     do {
         try await run(settings, ReloadService(credentials: credentials, signals: hangups), parts, signals, tap, logger)
     } catch {
@@ -66,17 +66,20 @@ private func run(
     let (limits, credentials) = (try limits(settings.http.limits, logger), reload.credentials)
     let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
     let wantsToken = credentials.tokens != nil
-    let feed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
+    let records = RecordEndpoints(settings.collections, parts: parts, unsent: unsent, basePath: settings.http.basePath)
+    let feed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits), resources: records.resources)
     let operators = AdminEndpoints(parts: parts, collections: settings.collections.map(\.layout), logger: logger)
     var api = API.node(
         parts, health: health, further: [feed.endpoint] + operators.all, unsent: unsent,
         basePath: settings.http.basePath, isReady: { parts.isServing })
     api.endpoints +=
         KeyEndpoints(parts: parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]
-    let records = RecordEndpoints(settings.collections, parts: parts, unsent: unsent, basePath: settings.http.basePath)
-    api.endpoints += records.all
+    let consistency = Consistency(parts: parts, logger: logger)
+    api.endpoints = api.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
+    api.endpoints +=
+        records.all(consistency) + records.resources.map { consistency.around(feed.endpoint(of: $0, parts)) }
     api.tags = records.tags + api.tags + [AdminEndpoints.tag]
-    api.adminTokens = credentials.adminTokens
+    (api.adminTokens, api.roles) = (credentials.adminTokens, credentials.roles)
     api = api.documented(limits: limits, wantsToken: wantsToken)
     let figures = NodeFigures(
         http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
@@ -133,8 +136,8 @@ private func run(
             service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup,
             serviceName: "http"),
         .init(service: RateService(history: health.rates, http: figures.http, feed: feed), serviceName: "rates"),
-        // This service ends before the server, which would wait for the readers.
-        .init(service: feed.stream, serviceName: "events"),
+        // These services end before the server, which would wait for the readers.
+        .init(service: feed.stream, serviceName: "events"), .init(service: feed.records, serviceName: "live queries"),
     ]
     if let service = NotifyService(parts: parts) { services.append(.init(service: service, serviceName: "notify")) }
     var configuration = ServiceGroupConfiguration(services: services, logger: quiet(logger))

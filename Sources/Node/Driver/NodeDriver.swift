@@ -36,6 +36,7 @@ package actor NodeDriver {
     /// The exchanges that the core has at a time, and the seeds, bound the number of jobs.
     private let jobs = BatchQueue<Job>(maxCount: 8_192)
     private let saves = BatchQueue<[KnownMember]>(maxCount: 1)
+    private let sweeps = BatchQueue<Int64>(maxCount: 1)
     private let farewells = BatchQueue<Void>(maxCount: 1)
     private var watchers: [ObjectIdentifier: @Sendable (MembershipEvent) -> Void]
     /// Callers that wait for the end of a retirement.
@@ -45,6 +46,12 @@ package actor NodeDriver {
     /// The caller that waits for the end of a rollout.
     private var rollouts: BatchQueue<Result<KeyRollout, KeyRollout.Refusal>>?
     private var links: [ExchangeID: ExchangeLink] = [:]
+    /// The requests that wait, by the ids of their waits; `nil` after the end of `run`.
+    private var waiters: [UInt64: CheckedContinuation<Wait.End, Never>]? = [:]
+    private var waitCount: UInt64 = 0
+    /// As of the last input.
+    private var damageCount: Int = 0
+    nonisolated let positions: Positions = Positions()
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
     private var armedDeadline = EngineInstant.zero
@@ -78,6 +85,22 @@ package actor NodeDriver {
             group.addTask { await self.keepTime() }
             group.addTask { await self.keepMembers() }
             group.addTask { await self.runJobs() }
+            group.addTask { await self.sweep() }
+        }
+        positions.end()
+        for waiter in (waiters.take() ?? [:]).values { waiter.resume(returning: Wait.End(.timedOut)) }
+    }
+
+    /// The time of the engines.
+    nonisolated var now: EngineInstant { clock.now }
+
+    /// The core ends each wait within seconds.
+    func wait(_ wait: Wait) async -> Wait.End {
+        guard waiters != nil else { return Wait.End(.timedOut) }
+        waitCount += 1
+        return await withCheckedContinuation { [id = waitCount] continuation in
+            waiters?[id] = continuation
+            _ = take(.wait(wait, id: id))
         }
     }
 
@@ -147,7 +170,7 @@ package actor NodeDriver {
         return Moment(
             time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
             gc: gc, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
-            damageCount: damageCount, hasRecords: store.hasRecords)
+            damageCount: damageCount, hasRecords: store.hasRecords, nextExpiry: store.nextExpiry)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.
@@ -172,7 +195,21 @@ package actor NodeDriver {
     }
 
     private func announceCommits() async {
-        while let rows = await store.committed.next(limit: 4_096) { await feed(.committed(rows)) }
+        var (takenCount, droppedCount) = (0, 0)
+        while let rows = await store.committed.next(limit: 4_096) {
+            // The queue drops its oldest rows, so taken and dropped rows together are the first ones.
+            let dropped = store.committed.droppedCount
+            if dropped > droppedCount { await feed(.commitsDropped) }
+            await feed(.committed(rows))
+            (takenCount, droppedCount) = (takenCount + rows.count, dropped)
+            positions.noteNumbered(rowCount: takenCount + droppedCount, head: Self.ownHead(of: &core))
+        }
+    }
+
+    private func sweep() async {
+        while let time = await sweeps.next()?.last {
+            do { try await store.sweep(upTo: time) } catch { log.noteStoreFailure(error, at: clock.now) }
+        }
     }
 
     private func reportEvents() async {
@@ -237,6 +274,8 @@ package actor NodeDriver {
             case .collect(let request): jobs.append([.collect(request)])
             case .saveMembers(let members): saves.append([members])
             case .eviction(let answer): eviction = answer
+            case .waitEnded(let id, let end): waiters?.removeValue(forKey: id)?.resume(returning: end)
+            case .sweep(let time): sweeps.append([time])
             case .openAPI: gate.set(Self.closure(of: &core, at: moment))
             case .emit(let event):
                 if case .replication(.closed) = event { movesGate = true }
@@ -247,6 +286,8 @@ package actor NodeDriver {
                 log.note(event, at: clock.now)
             }
         }
+        if movesGate || moment.damageCount != damageCount { positions.forgetHeld() }
+        damageCount = moment.damageCount
         if movesGate { gate.set(Self.closure(of: &core, at: moment)) }
         let deadline = Self.nextDeadline(of: &core)
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
@@ -261,6 +302,9 @@ package actor NodeDriver {
     /// Without `inout` the compiler copies the whole core for this question.
     @inline(never)
     private static func nextDeadline(of core: inout NodeCore) -> EngineInstant { core.nextDeadline }
+
+    @inline(never)
+    private static func ownHead(of core: inout NodeCore) -> UInt64 { core.replication.ownHead.head }
 
     @inline(never)
     private static func closure(of core: inout NodeCore, at moment: Moment) -> Closure? { core.closure(at: moment) }

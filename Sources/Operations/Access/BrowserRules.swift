@@ -94,9 +94,9 @@ package struct BrowserRules: Sendable {
         return Response(
             status: .noContent,
             headers: [
-                .accessControlAllowMethods: "GET, HEAD, POST, PUT, DELETE",
+                .accessControlAllowMethods: "GET, HEAD, POST, PUT, PATCH, DELETE",
                 .accessControlAllowHeaders:
-                    "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID, traceparent, tracestate",
+                    "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID, Sync-Token, traceparent, tracestate",
                 .accessControlMaxAge: "600",
             ])
     }
@@ -110,7 +110,8 @@ package struct BrowserRules: Sendable {
             return
         }
         headers[.accessControlAllowOrigin] = origin
-        headers[.accessControlExposeHeaders] = "ETag, Link, Location, Retry-After"
+        headers[.accessControlExposeHeaders] =
+            "ETag, Link, Location, Retry-After, Sync-Replicas, Sync-Token, WWW-Authenticate, X-Total-Count"
     }
 
     /// The host name without the port.

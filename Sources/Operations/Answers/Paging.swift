@@ -14,7 +14,7 @@ extension Operation.Parameter {
     package static func pageCursor(_ pattern: Schema.Pattern) -> Operation.Parameter {
         Operation.Parameter(
             "cursor", in: .query, .string(pattern: pattern),
-            "The place where the page begins. Take it from the `Link` header of the previous page of this server.")
+            "The place where the page begins. Take it from the `Link` header of the previous page.")
     }
 }
 

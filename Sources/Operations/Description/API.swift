@@ -48,6 +48,8 @@ package struct API: Sendable {
     /// The tokens of operators. Admin operations accept no others. `nil`: admin operations answer only clients on this
     /// machine, which need the same token as for other operations.
     package var adminTokens: AccessTokens?
+    /// The tokens of each role. They open only operations whose `access` names the role.
+    package var roles: [String: AccessTokens] = [:]
     /// Members that problems of this API may have besides those of RFC 9457.
     package var problemMembers: [Schema.Property] = []
 
@@ -71,7 +73,8 @@ package struct API: Sendable {
 extension API {
     /// - Parameter wantsToken: whether the server asks for a token.
     func needsToken(_ operation: Operation, wantsToken: Bool) -> Bool {
-        wantsToken && !operation.isOpen || operation.isAdmin && adminTokens != nil
+        if let access = operation.access { return !access.isPublic && (wantsToken || !access.followsServer) }
+        return wantsToken && !operation.isOpen || operation.isAdmin && adminTokens != nil
     }
 
     /// Every problem that `operation` can answer with, except those that concern only the connection.
@@ -80,8 +83,9 @@ extension API {
     func problems(of operation: Operation, limits: HTTPLimits, wantsToken: Bool) -> [Problem] {
         var problems = operation.errors
         let browsers = BrowserRules(settings: browserSettings)
-        if needsToken(operation, wantsToken: wantsToken) {
+        if needsToken(operation, wantsToken: wantsToken) || operation.access != nil {
             problems += AccessTokens.Refusal.allCases.map { $0.problem(realm: title) }
+            if !roles.isEmpty || operation.access != nil { problems.append(Caller.forbidden(realm: title)) }
         }
         if !operation.isOpen, !wantsToken { problems.append(browsers.misdirected("a.example")) }
         if operation.isAdmin, adminTokens == nil { problems.append(.notLocal) }
@@ -109,7 +113,7 @@ extension API {
         let problems = problems(of: operation, limits: HTTPLimits(), wantsToken: wantsToken)
         let unchanged = operation.isConditional && operation.isRead ? [304] : []
         return Set(
-            [operation.answer, operation.otherAnswer].compactMap { $0?.status.code } + problems.map(\.status.code)
+            ([operation.answer] + operation.otherAnswers).map(\.status.code) + problems.map(\.status.code)
                 + unchanged)
     }
 }

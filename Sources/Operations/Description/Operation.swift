@@ -88,8 +88,10 @@ package struct Operation: Sendable {
     package var queryRule = QueryRule.ignored
     /// A limit for the body above that of the server; `nil`: the server's limit counts.
     package var maximumBodyBytes: Int?
-    /// A second successful answer, such as that of a `PUT` that has created something.
-    package var otherAnswer: Answer?
+    /// Further successful answers, such as that of a `PUT` that has created something.
+    package var otherAnswers: [Answer] = []
+    /// Who may use the operation; `nil`: the server's tokens decide.
+    package var access: Access?
 
     /// See the properties.
     package init(

@@ -18,6 +18,9 @@ package struct EventLimits: Sendable {
         keepAlive = min(.seconds(10), Duration(http.stallTimeout) / 2)
     }
 
+    /// The places of readers.
+    package func makeSeats() -> SharedRoom { SharedRoom(maximum: readerCount) }
+
     /// The pause after a round of writes. A write costs about the same for one event as for a hundred. So the pause keeps
     /// all readers together at about 4,000 writes a second. The first event after a silence does not wait.
     func pause(for readerCount: Int) -> Duration { max(.milliseconds(10), .microseconds(250) * readerCount) }

@@ -13,6 +13,7 @@ package actor EventStream<Event: ServerEvent>: Service {
         let bell: Bell
         var position: Int
         var isCommentDue = false
+        var isSnapshotDue = false
     }
 
     /// A place among the readers. The answer owns the seat, so an answer that is never sent frees it too.
@@ -27,6 +28,14 @@ package actor EventStream<Event: ServerEvent>: Service {
         deinit { share.give(1) }
     }
 
+    /// What a reader with a view sends next.
+    private enum Step {
+        case text(ByteBuffer)
+        case pieces([EventPiece<Event>])
+        /// `reset`, the view's snapshot, and then this `ready`.
+        case snapshot(ready: ByteBuffer)
+    }
+
     private enum Phase {
         case idle
         case recording
@@ -35,21 +44,26 @@ package actor EventStream<Event: ServerEvent>: Service {
 
     private let limits: EventLimits
     private let seats: SharedRoom
+    private let hasViews: Bool
     private let inbox: EventInbox<Event>
     private let firstReader = Bell()
     private var phase = Phase.idle
-    private var ring: EventRing
+    private var ring: EventRing<Event>
     private var readers: [ObjectIdentifier: Reader] = [:]
     private var lastLeft = ContinuousClock.now
     /// The current counts.
     package private(set) var figures = EventFigures()
 
     /// Readers get events only while `run` runs.
-    package init(_ limits: EventLimits) {
-        self.limits = limits
-        seats = SharedRoom(maximum: limits.readerCount)
+    ///
+    /// - Parameters:
+    ///   - seats: `EventLimits.makeSeats` of several streams that share their limit of readers.
+    ///   - hasViews: whether each reader has an `EventView`.
+    package init(_ limits: EventLimits, seats: SharedRoom? = nil, hasViews: Bool = false) {
+        (self.limits, self.hasViews) = (limits, hasViews)
+        self.seats = seats ?? limits.makeSeats()
         inbox = EventInbox(maxBytes: limits.ringBytes / 2)
-        ring = EventRing(maxBytes: limits.ringBytes)
+        ring = EventRing(maxBytes: limits.ringBytes, keepsEvents: hasViews)
     }
 
     /// Queues events for all readers, and returns at once. Call this after the changes have become visible: a new reader
@@ -61,7 +75,10 @@ package actor EventStream<Event: ServerEvent>: Service {
 
     /// The answer of an operation with `Answer.events` and the parameter `lastEventID`. Throws `crowded` if the client
     /// has too many readers.
-    package nonisolated func response(to arguments: Arguments) throws(Problem) -> Response {
+    package nonisolated func response(to arguments: Arguments, view: EventView<Event>? = nil) throws(Problem)
+        -> Response
+    {
+        precondition(hasViews == (view != nil), "either all readers of a stream have a view, or none")
         let network = arguments.client.address().flatMap { ClientNetwork($0) }
         guard let seat = Seat(seats.share(of: network)) else { throw .crowded }
         var headers: HTTPFields = [.contentType: Operation.Answer.eventsMediaType, .cacheControl: "no-store"]
@@ -71,9 +88,15 @@ package actor EventStream<Event: ServerEvent>: Service {
             let (id, bell) = (ObjectIdentifier(seat), Bell())
             defer { extendLifetime(seat) }
             do {
-                try await writer.write(await self.join(id, arguments, bell))
+                try await writer.write(await self.join(id, arguments, bell, view))
                 for await _ in bell.rings {
-                    while let bytes = await self.read(id) { try await writer.write(bytes) }
+                    if let view {
+                        while let step = await self.nextStep(id) {
+                            try await Self.send(step, of: view, to: &writer)
+                        }
+                    } else {
+                        while let bytes = await self.read(id) { try await writer.write(bytes) }
+                    }
                 }
             } catch {
                 await self.remove(id)
@@ -83,6 +106,31 @@ package actor EventStream<Event: ServerEvent>: Service {
             try await writer.finish(nil)
         }
         return Response(status: .ok, headers: headers, body: body)
+    }
+
+    @concurrent private static func send(
+        _ step: Step, of view: EventView<Event>, to writer: inout any ResponseBodyWriter
+    )
+        async throws
+    {
+        switch step {
+        case .text(let text): try await writer.write(text)
+        case .pieces(let pieces):
+            let text = view.text(of: pieces)
+            if text.readableBytes > 0 { try await writer.write(text) }
+        case .snapshot(let ready):
+            // This id resumes nothing, so a reader that is cut off within the snapshot begins anew.
+            try await writer.write(ByteBuffer(staticString: "id: snapshot\nevent: reset\ndata: {}\n\n"))
+            let next = view.snapshot()
+            do {
+                while let text = try await next() { if text.readableBytes > 0 { try await writer.write(text) } }
+            } catch let problem as Problem {
+                // The status is sent, so only a comment can tell the cause.
+                try await writer.write(ByteBuffer(string: ": \(problem.detail)\n"))
+                throw problem
+            }
+            try await writer.write(ready)
+        }
     }
 
     /// Runs until told to stop. Then all answers end, so stop the stream before its server.
@@ -98,14 +146,16 @@ package actor EventStream<Event: ServerEvent>: Service {
     }
 
     private func enter(_ new: Phase) {
-        (phase, ring) = (new, EventRing(maxBytes: limits.ringBytes))
+        (phase, ring) = (new, EventRing(maxBytes: limits.ringBytes, keepsEvents: hasViews))
         inbox.set(isOpen: new == .recording)
     }
 
     // MARK: Readers
 
     /// Adds a reader, and returns its first bytes.
-    private func join(_ id: ObjectIdentifier, _ arguments: Arguments, _ bell: Bell) -> ByteBuffer {
+    private func join(_ id: ObjectIdentifier, _ arguments: Arguments, _ bell: Bell, _ view: EventView<Event>?)
+        -> ByteBuffer
+    {
         var bytes = ByteBuffer(staticString: "retry: 1000\n")
         switch phase {
         case .ended:
@@ -118,8 +168,12 @@ package actor EventStream<Event: ServerEvent>: Service {
         }
         let lastID = arguments.text(Operation.Parameter.lastEventID.name) ?? ""
         let position = lastID.isEmpty ? ring.head : ring.position(of: lastID)
-        ring.write(position == nil ? StreamEvent.reset : .ready, at: position ?? ring.head, to: &bytes)
-        readers[id] = Reader(arguments: arguments, bell: bell, position: position ?? ring.head)
+        let isSnapshotDue = view.map { position == nil || (lastID.isEmpty && $0.beginsWithSnapshot) } ?? false
+        if !isSnapshotDue {
+            ring.write(position == nil ? StreamEvent.reset : .ready, at: position ?? ring.head, to: &bytes)
+        }
+        readers[id] = Reader(
+            arguments: arguments, bell: bell, position: position ?? ring.head, isSnapshotDue: isSnapshotDue)
         figures.readers = readers.count
         bell.ring()
         return bytes
@@ -133,6 +187,27 @@ package actor EventStream<Event: ServerEvent>: Service {
         return readers.values[index].isCommentDue ? ByteBuffer(staticString: ":\n\n") : nil
     }
 
+    /// The same for a reader with a view. A snapshot is read after its position was taken, so it misses no change.
+    private func nextStep(_ id: ObjectIdentifier) -> Step? {
+        guard let index = readers.index(forKey: id) else { return nil }
+        var pieces: [EventPiece<Event>] = []
+        while !readers.values[index].isSnapshotDue, pieces.count < 4,
+            let piece = ring.readEvents(after: &readers.values[index].position)
+        {
+            pieces.append(piece)
+            readers.values[index].isSnapshotDue = piece.items.isEmpty
+        }
+        if readers.values[index].isSnapshotDue {
+            (readers.values[index].isSnapshotDue, readers.values[index].position) = (false, ring.head)
+            var ready = ByteBuffer()
+            ring.write(StreamEvent.ready, at: ring.head, to: &ready)
+            return .snapshot(ready: ready)
+        }
+        guard pieces.isEmpty else { return .pieces(pieces) }
+        defer { readers.values[index].isCommentDue = false }
+        return readers.values[index].isCommentDue ? .text(ByteBuffer(staticString: ":\n\n")) : nil
+    }
+
     private func remove(_ id: ObjectIdentifier) {
         readers.removeValue(forKey: id)?.bell.finish()
         (figures.readers, lastLeft) = (readers.count, .now)
@@ -143,7 +218,7 @@ package actor EventStream<Event: ServerEvent>: Service {
     private func publish() async {
         for await _ in inbox.bell.rings {
             guard let batch = inbox.take() else { continue }
-            if batch.hasGap { ring.append([StreamEvent.reset]) }
+            if batch.hasGap { ring.appendReset() }
             ring.append(batch.events)
             figures.events += batch.events.count
             for (id, reader) in readers {

@@ -19,7 +19,7 @@ struct OpenAPIDocument {
         }
         var components = JSONObject()
         components.append("schemas", .object(writer.schemas.components))
-        if wantsToken || api.adminTokens != nil {
+        if wantsToken || api.adminTokens != nil || api.endpoints.contains(where: { $0.operation.access != nil }) {
             components.append("securitySchemes", [Writer.tokenScheme: ["type": "http", "scheme": "bearer"]])
         }
         var info = JSONObject([("title", .string(api.title)), ("version", .string(api.version))])
@@ -87,7 +87,7 @@ struct OpenAPIDocument {
 
         private mutating func responses(of operation: Operation) -> JSONObject {
             var responses = JSONObject()
-            for answer in [operation.answer, operation.otherAnswer].compactMap({ $0 }) {
+            for answer in [operation.answer] + operation.otherAnswers {
                 responses.append(String(answer.status.code), describe(answer))
             }
             if operation.isConditional, operation.isRead {

@@ -1,3 +1,4 @@
+package import HTTPTypes
 internal import Hummingbird
 
 /// The values of a request, checked against the description of its operation.
@@ -17,6 +18,10 @@ package struct Arguments: Sendable {
     package internal(set) var body = JSONObject()
     /// The sender of the request.
     package internal(set) var client = Client()
+    /// For an operation with `access`, which may check parts of its data by it.
+    package internal(set) var caller = Caller()
+    /// All headers, also those that the description lacks.
+    package internal(set) var headers = HTTPFields()
     /// For a stream of events: whether the server would still accept the request. Its token may have been withdrawn.
     var isStillAllowed: @Sendable () -> Bool = { true }
 

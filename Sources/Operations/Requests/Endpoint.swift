@@ -18,6 +18,14 @@ package final class Endpoint: Sendable {
         (self.operation, self.isBrief, body) = (operation, isBrief, run)
     }
 
+    /// An endpoint with another description, which runs this one's function through `wrap`.
+    package func wrapped(
+        as operation: Operation,
+        _ wrap: @escaping @Sendable (Arguments, @Sendable (Arguments) async throws -> Response) async throws -> Response
+    ) -> Endpoint {
+        Endpoint(operation, isBrief: isBrief) { [body] in try await wrap($0, body) }
+    }
+
     func run(_ arguments: Arguments) async throws -> Response {
         if isBrief { return try await body(arguments) }
         return try await withTaskExecutorPreference(globalConcurrentExecutor) { try await runOnPool(arguments) }

@@ -14,6 +14,7 @@ final class Responder: Sendable {
         let isGuest: Bool
         let refusal: Problem?
         var isBodyRead = false
+        var caller = Caller()
 
         init(
             _ request: HTTPRequest, _ body: RequestBody, _ match: RouteTable.Match, _ client: Client,
@@ -104,10 +105,11 @@ final class Responder: Sendable {
         if let answer = browsers.preflight(call.request) { return answer }
         let (endpoint, segments) = try admit(call)
         var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
-        var arguments = Arguments(client: call.client)
+        var arguments = Arguments(client: call.client, caller: call.caller, headers: call.request.headerFields)
         if !endpoint.operation.answer.events.isEmpty {
-            arguments.isStillAllowed = { [tokens, refusal = api.refusal, request = call.request] in
-                tokens?.refusal(of: request) == nil && refusal() == nil
+            arguments.isStillAllowed = { [self, request = call.request] in
+                let access = endpoint.operation.access ?? Access(followsServer: true)
+                return Caller(request, tokens: tokens, api: api).refusal(by: access) == nil && api.refusal() == nil
             }
         }
         var reader = ParameterReader(request: call.request, pathSegments: segments)
@@ -143,7 +145,11 @@ final class Responder: Sendable {
         if !match.isOpen { try browsers.checkHost(of: request) }
         try browsers.checkOrigin(of: request)
         // The token comes before 404 and 405, so a stranger cannot tell which paths exist.
-        if !match.isOpen { try checkAccess(of: request, call.client, isAdmin: match.isAdmin) }
+        if match.access != nil || !(api.roles.isEmpty || match.isOpen || match.isAdmin) {
+            try checkRoles(call)
+        } else if !match.isOpen {
+            try checkAccess(of: request, call.client, isAdmin: match.isAdmin)
+        }
         switch match {
         case .nothing: throw .notFound
         case .methodNotAllowed(let allow): throw .methodNotAllowed(allow: allow)
@@ -151,6 +157,16 @@ final class Responder: Sendable {
             if !endpoint.operation.isAlwaysServed, let refusal = api.refusal() { throw refusal }
             return (endpoint, segments)
         }
+    }
+
+    private func checkRoles(_ call: Call) throws(Problem) {
+        call.caller = Caller(call.request, tokens: tokens, api: api)
+        // A role is no stranger, and learns that a path does not exist.
+        guard call.match.route != nil || call.caller.roles.isEmpty,
+            let refusal = call.caller.refusal(by: call.match.access ?? Access(followsServer: true))
+        else { return }
+        if call.caller.fault == .unknown { observer?.tokenRefused(client: call.client.address()) }
+        throw refusal
     }
 
     private func checkAccess(of request: HTTPRequest, _ client: Client, isAdmin: Bool) throws(Problem) {

@@ -19,6 +19,8 @@ struct RouteTable: Sendable {
         var operationID: String { found?.operation.id ?? "" }
         /// Whether the request needs no token.
         var isOpen: Bool { found?.operation.isOpen == true }
+        var access: Access? { found?.operation.access }
+
         /// Whether the operation is for operators alone.
         var isAdmin: Bool { found?.operation.isAdmin == true }
         /// Whether the operation answers with a stream of events.

@@ -7,7 +7,7 @@
 package struct UserRecord: Hashable, Sendable {
     /// One named register.
     package struct Field: Hashable, Sendable {
-        /// ASCII: see `RowKey.isFieldName`.
+        /// ASCII: see `RowKey.isFieldName` and `expiryName`.
         package let name: ArraySlice<UInt8>
         /// What was written.
         package let value: FieldValue
@@ -68,7 +68,10 @@ package struct UserRecord: Hashable, Sendable {
     package var isValid: Bool {
         key.isRecordKey && latestStamp.time.milliseconds <= Stamp.maxMilliseconds
             && createdAtMilliseconds.map(Row.createdRange.contains) != false
-            && fields.allSatisfy { RowKey.isFieldName($0.name) && $0.value.bytes.count <= FieldValue.maxBytes }
+            && fields.allSatisfy {
+                (RowKey.isFieldName($0.name) || $0.name == Self.expiryName)
+                    && $0.value.bytes.count <= FieldValue.maxBytes
+            }
     }
 
     /// The value of a field; null if the record lacks it.

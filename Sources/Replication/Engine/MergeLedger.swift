@@ -27,6 +27,8 @@ struct MergeLedger: Sendable {
         }
     }
 
+    /// The messages for the next merge. Their streams have counted them already.
+    var batch = Batch()
     private var messages: [ReplicationEngine.MergeToken: [Message]] = [:]
     private var count: UInt64 = 0
     /// The oldest merge at the last call of `waitingTime`, and when that call first saw it.
@@ -37,7 +39,7 @@ struct MergeLedger: Sendable {
     /// For each stream, the lowest number that has arrived and is not in the store yet.
     var firstUnmerged: [StreamID: UInt64] {
         var first: [StreamID: UInt64] = [:]
-        for message in messages.values.joined() {
+        for message in messages.values.joined() + batch.messages {
             first[message.stream] = min(first[message.stream] ?? message.sequence, message.sequence)
         }
         return first
@@ -50,13 +52,14 @@ struct MergeLedger: Sendable {
         return oldest.map { now - $0.seenAt } ?? .zero
     }
 
-    /// Keeps the messages until the merge has ended; `nil`: there is nothing to merge.
-    mutating func begin(_ batch: Batch) -> ReplicationEngine.MergeToken? {
+    /// Keeps the messages of `batch` until their merge has ended; `nil`: there is nothing to merge.
+    mutating func begin() -> (token: ReplicationEngine.MergeToken, rows: [EncodedRow])? {
+        defer { batch = Batch() }
         guard !batch.rows.isEmpty else { return nil }
         count += 1
         let token = ReplicationEngine.MergeToken(number: count)
         messages[token] = batch.messages
-        return token
+        return (token, batch.rows)
     }
 
     /// The messages of a merge that has ended; none if no such merge is under way.

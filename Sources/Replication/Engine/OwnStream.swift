@@ -77,6 +77,12 @@ struct OwnStream: Sendable {
         return messages
     }
 
+    /// Gives the next number to no message.
+    mutating func skipNumber() {
+        head += 1
+        recent.append([], time: .zero)
+    }
+
     /// Forgets the messages that may have a collected todo. A peer without this floor would pull and show that todo.
     mutating func forget(under floor: Floor) { recent.remove(upTo: floor.time) }
 
@@ -84,7 +90,7 @@ struct OwnStream: Sendable {
     mutating func messages(for pull: ReplicationMessage.Pull, at now: EngineInstant) -> [[UInt8]] {
         var messages: [[UInt8]] = []
         for sequence in pull.ranges.joined() {
-            guard let message = recent[sequence] else { continue }
+            guard let message = recent[sequence], !message.isEmpty else { continue }
             guard pullBudget.take(message.count, of: maxPullBytesPerSecond, at: now) else { break }
             messages.append(message)
         }

@@ -70,6 +70,12 @@ struct PeerClocks: Sendable {
         return all.hold.isConfirmed ? all : verdict
     }
 
+    /// The earliest wall time that a majority of the present clocks allows; `nil`: there is no such majority.
+    func earliestAgreed(wallMilliseconds: Int64, at now: EngineInstant, isHere: (NodeID) -> Bool) -> Int64? {
+        let here = clocks.filter { now - $0.value.at < Self.memory && isHere($0.key) }.map { $0.value.value }
+        return Self.judge(Self.epoch(wallMilliseconds, at: now), here).hold.earliest.map { $0 + now.wholeMilliseconds }
+    }
+
     private static func judge(_ own: Int64, _ others: [Int64]) -> (hold: ClockHold, state: ClockState) {
         guard !others.isEmpty else { return (.none, .alone) }
         let all = (others + [own]).sorted()

@@ -76,6 +76,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart
+        case tokenWait, tokenWalks, confirmations, sweep, sweepProof, sweepClock
     }
 
     /// The defaults.

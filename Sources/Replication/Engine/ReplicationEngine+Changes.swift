@@ -12,28 +12,34 @@ extension ReplicationEngine {
         return effects
     }
 
+    /// Commits were dropped before `committed` got them. They take a number that no pull brings, so peers walk.
+    package mutating func commitsDropped(at now: EngineInstant) {
+        own.skipNumber()
+        own.hastenHeartbeat(to: now + configuration.tailHeartbeatDelay)
+    }
+
     /// Messages have come from the transport. All their rows go into one merge. `areFresh`: the messages have not
     /// waited in this process, so the clock readings in them are current.
     package mutating func receive(
         _ arrivals: [Arrival], areFresh: Bool = true, summary: TreeSummary, at now: EngineInstant
     ) -> [Effect] {
         var effects: [Effect] = []
-        var batch = MergeLedger.Batch()
         for arrival in arrivals where !isDuplicate(arrival.message) {
             do throws(ReplicationMessage.Failure) {
                 switch try ReplicationMessage.decode(arrival.message[...], speaking: versions) {
                 case .heartbeat(let heartbeat): effects += receive(heartbeat, isFresh: areFresh, summary, at: now)
                 case .pull(let pull): effects += receive(pull, from: arrival.sender, at: now)
+                case .question(let heads): effects += receive(question: heads, at: now)
+                case .answer(let heads): receive(answer: heads, at: now)
                 case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
                 case .changes(let changes):
                     let needsRelay = arrival.delivery == .broadcast(reachedEveryone: false)
                     collect(
-                        changes, relayed: needsRelay ? arrival.message : nil, from: arrival.sender, at: now,
-                        into: &batch)
+                        changes, relayed: needsRelay ? arrival.message : nil, from: arrival.sender, at: now)
                 }
             } catch { effects += note(error, from: arrival.sender) }
         }
-        return effects + merge(batch)
+        return effects + mergeBatch()
     }
 
     /// Changes have come by exchange, since they are too large for a broadcast. `error`: they cannot be decoded, and
@@ -41,7 +47,6 @@ extension ReplicationEngine {
     package mutating func receive(
         _ push: WalkMessage.Push, at now: EngineInstant
     ) -> (effects: [Effect], error: WalkError?) {
-        var batch = MergeLedger.Batch()
         let sender = table[push.sender]?.address
         do throws(ReplicationMessage.Failure) {
             guard case .changes(let changes) = try ReplicationMessage.decode(push.changes[...], speaking: versions)
@@ -49,9 +54,9 @@ extension ReplicationEngine {
                 throw .malformed
             }
             collect(
-                changes, relayed: push.reachedEveryone ? nil : push.changes, from: sender, at: now, into: &batch)
+                changes, relayed: push.reachedEveryone ? nil : push.changes, from: sender, at: now)
         } catch { return (note(error, from: sender), WalkError(error)) }
-        return (merge(batch), nil)
+        return (mergeBatch(), nil)
     }
 
     /// Counts a message that cannot be decoded, and reports the first one of each unknown version.
@@ -72,6 +77,7 @@ extension ReplicationEngine {
         var effects: [Effect] = []
         let messages = merges.end(token)
         guard !messages.isEmpty else { return [] }
+        if outcome.passedOverCount > 0 { waits.passedOverAt = now }
         stats.fencedRows += outcome.refused.count
         for message in messages where message.rows.upperBound <= outcome.isNews.count {
             let newsCount = outcome.isNews[message.rows].count { $0 }
@@ -109,8 +115,8 @@ extension ReplicationEngine {
         return true
     }
 
-    private mutating func merge(_ batch: MergeLedger.Batch) -> [Effect] {
-        merges.begin(batch).map { [.merge($0, batch.rows)] } ?? []
+    private mutating func mergeBatch() -> [Effect] {
+        merges.begin().map { [.merge($0.token, $0.rows)] } ?? []
     }
 
     /// Counts a message; `false`: it is of another cluster.
@@ -134,10 +140,9 @@ extension ReplicationEngine {
         noteGap(origin, at: now)
     }
 
-    /// Adds the rows of a message to `batch`. `relayed`: the message as it came, if its sender did not reach everyone.
+    /// Adds the rows of a message to the next merge. `relayed`: the message as it came, if its sender did not reach everyone.
     private mutating func collect(
-        _ changes: ReplicationMessage.Changes, relayed: [UInt8]?, from sender: PeerAddress?, at now: EngineInstant,
-        into batch: inout MergeLedger.Batch
+        _ changes: ReplicationMessage.Changes, relayed: [UInt8]?, from sender: PeerAddress?, at now: EngineInstant
     ) {
         guard admit(changes) else { return }
         guard changes.stream.origin != own.id.origin,
@@ -145,7 +150,7 @@ extension ReplicationEngine {
         else { return stats.duplicateMessages += 1 }
         stats.receivedRows += changes.rows.count
         // The relay leaves out the sender and the origin.
-        batch.append(
+        merges.batch.append(
             changes,
             relay: relayed.map { ($0, [sender, table[changes.stream.origin]?.address].compactMap { $0 }) })
     }
@@ -167,6 +172,7 @@ extension ReplicationEngine {
     /// until the donor tells how far its answer goes. On a node that opened without a donor it
     /// is followed from its beginning.
     mutating func openStream(_ id: StreamID, head: UInt64) {
+        keepHead(before: id)
         streams.open(id, head: head, isSyncing: !isReady)
     }
 

@@ -42,6 +42,7 @@ extension ReplicationEngine {
         if outcome.isProductive { stats.productiveWalks += 1 }
         stats.walkRoundTrips += outcome.roundTrips
         streams.update(node) { $0.walkEnded(walk) }
+        if !outcome.isWhole { waits.passedOverAt = now }
         if outcome.isWhole {
             noteCovered(walk.heads, at: now)
             if readiness.sync?.isAsking(node) == true { streams.noteAnswered() }
@@ -59,7 +60,12 @@ extension ReplicationEngine {
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
         if walk.reason == .handOver, outcome.isHandedOver { effects += endHandOver(.safe) }
         noteGap(node, at: now)
-        return effects + gcWalkEnded(with: node, outcome, began: walk.began, at: now)
+        // Another database may answer at the peer's address. Its own head comes first.
+        if outcome.isComplete, walk.heads.first?.stream.origin == node {
+            heldHeads.noteWalk(with: node, since: walk.began)
+            noteSweepWalk(with: node, since: walk.began)
+        }
+        return effects + gcWalkEnded(with: node, outcome, began: walk.began, at: now) + advanceSweep(at: now)
     }
 
     /// A walk that a peer led with this node has ended well. `began`: when it began.

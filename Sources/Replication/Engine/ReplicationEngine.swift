@@ -24,6 +24,10 @@ package struct ReplicationEngine: Sendable {
         case adopt(ClusterIdentity)
         /// Have the store carry out this request, then call `collected`.
         case collect(GCRequest)
+        /// The wait with this id is over.
+        case waitEnded(UInt64, Wait.End)
+        /// Have the store replace the records that expired up to this wall time by tombstones.
+        case sweep(upTo: Int64)
         case emit(ReplicationEvent)
     }
 
@@ -52,6 +56,9 @@ package struct ReplicationEngine: Sendable {
     var toldHeads: [NodeID: ToldHeads] = [:]
     var gc: GarbageCollection
     var copies: CopyWatch
+    var waits = Waits()
+    var heldHeads = HeldHeads()
+    var sweep = Sweep()
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
     package init(configuration: ReplicationConfiguration, nodeID: NodeID, start: UInt64, seed: UInt64) {
@@ -86,6 +93,8 @@ package struct ReplicationEngine: Sendable {
             Occupancy("streams that moved", streams.movedCount, limit: configuration.maxStreams),
             Occupancy("clocks of others", clocks.count, limit: PeerClocks.limit),
             Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
+            Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
+            Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
             Occupancy("walks led", walks.count, limit: configuration.maxLedWalks),
             Occupancy("walks in the queue", walks.queue.count, limit: table.count * 3),
             Occupancy("histories of walks", walks.historyCount, limit: table.count + 1),
@@ -99,6 +108,7 @@ package struct ReplicationEngine: Sendable {
         if let sync = readiness.sync, !isLeaving { earliest = min(earliest, sync.deadline(table, configuration)) }
         if let timer = table.earliestTimer { earliest = min(earliest, timer) }
         if let handOver, handOver.end == nil { earliest = min(earliest, handOver.deadline) }
+        if let ask = waits.nextAsk { earliest = min(earliest, ask) }
         if let wake = walks.wakeTime { earliest = min(earliest, wake) }
         return earliest
     }
@@ -111,6 +121,7 @@ package struct ReplicationEngine: Sendable {
             effects += lookForObstacles(at: now)
             effects.append(heartbeat(summary, at: now))
             effects += tellFirstPeer(summary, at: now) + advanceGC(at: now) + askCopy(at: now)
+            effects += advanceSweep(at: now)
         }
         effects += advanceSync(summary, at: now) + judgeProof()
         effects += advanceGaps(summary, at: now) + advanceQueue(summary, at: now)
@@ -134,7 +145,11 @@ package struct ReplicationEngine: Sendable {
         effects += change.leftOut.map { .emit(.versionLeftOut($0)) }
         // Such a peer may have handed its rows to one that this node had compared itself with before.
         if uncompared.contains(where: { change.gone.contains($0.nodeID) }) { proof.void(at: now) }
-        for node in change.gone { walks.forget(node) }
+        for node in change.gone {
+            walks.forget(node)
+            waits.forget(node)
+            heldHeads.forget(node)
+        }
         for node in change.newcomers {
             table.update(node) {
                 $0.report.began(at: now)

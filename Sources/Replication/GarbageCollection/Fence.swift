@@ -152,12 +152,15 @@ package struct Fence: Sendable {
         .Failure) -> Selection
     {
         var (selection, bytes) = (Selection(ticket: ticket, wall: wall, timelyBuried: timelyBuried), 0)
+        var count = 0
         try rows.tombstones(upTo: time) { tombstone in
             // A proposal is one message, so a tombstone with that many later fields stays.
             guard tombstone.record == nil || tombstone.bytes.count <= EncodedRow.maxPartBytes else { return true }
             selection.tombstones.append(tombstone)
             bytes += tombstone.bytes.count
-            selection.isFull = selection.tombstones.count >= Selection.maxCount || bytes >= Selection.maxBytes
+            // Records may expire in masses, and each round holds up the writes of all replicas.
+            count += tombstone.record == nil ? 1 : 4
+            selection.isFull = count >= Selection.maxCount || bytes >= Selection.maxBytes
             return !selection.isFull
         }
         return selection

@@ -18,6 +18,10 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
     case mark
     /// The other node may have this node's id.
     case copy
+    /// The peer holds writes that a client's token names.
+    case token
+    /// The peer may have renewed a record that has expired here.
+    case sweep
 
     /// Whether a walk has done its job, or is a miss. `outcome` is `nil` after a failure.
     func isServed(by outcome: WalkOutcome?) -> Bool {
@@ -27,6 +31,7 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
         case .hole: return outcome.isProductive
         case .handOver: return outcome.isHandedOver
         case .round: return outcome.isProof
+        case .token, .sweep: return outcome.isComplete
         // Only the peer's next heartbeat tells.
         case .mark: return false
         }
@@ -64,6 +69,9 @@ extension WalkReason {
         case .toldHead: WalkRule(maxWalks: 3, stagger: .milliseconds(250), interval: .seconds(1))
         case .handOver:
             WalkRule(maxWalks: 3, stagger: .milliseconds(400), backoff: .milliseconds(200) ... .milliseconds(200))
+        case .token:
+            WalkRule(maxWalks: 2, stagger: .milliseconds(250), backoff: .milliseconds(200) ... .seconds(2))
+        case .sweep: WalkRule(maxWalks: limit, isBackground: true, backoff: .seconds(2) ... .seconds(2))
         case .round: WalkRule(maxWalks: 4, backoff: .seconds(2) ... .seconds(2))
         // The peer's disk may be full, and every node would walk with it.
         case .mark: WalkRule(backoff: .milliseconds(100) ... .seconds(64))

@@ -1,4 +1,4 @@
-internal import Transport
+package import Transport
 
 /// Messages of replication outside of walks. Integers are big-endian. Each message begins
 /// with a version u8: the first version that has its layout.
@@ -6,6 +6,8 @@ internal import Transport
 ///     changes    kind u8 1, origin u64, start u64, sequence u64, cluster u64, rows (see `RowCodec`) to the end
 ///     heartbeat  kind u8 2, see `Heartbeat+Encoding`
 ///     pull       kind u8 3, origin u64, start u64, then per range of numbers: first u64, count u8
+///     question   kind u8 4, sender u64, then 1 to 15 heads: origin u64, start u64, head u64
+///     answer     kind u8 5, the same layout
 ///
 /// If a message has an unknown version, only the version is read.
 ///
@@ -17,6 +19,10 @@ package enum ReplicationMessage: Hashable, Sendable {
     case changes(Changes)
     case heartbeat(Heartbeat)
     case pull(Pull)
+    /// Asks whether the receiver's store has these streams up to these numbers.
+    case question(Heads)
+    /// The sender's store has these streams up to these numbers.
+    case answer(Heads)
 
     /// Rows that clients have committed at the origin.
     package struct Changes: Hashable, Sendable {
@@ -67,6 +73,17 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var stream: StreamID
         /// Its last known number.
         package var head: UInt64
+
+        /// Creates a head.
+        package init(stream: StreamID, head: UInt64) { (self.stream, self.head) = (stream, head) }
+    }
+
+    /// The content of a question or an answer.
+    package struct Heads: Hashable, Sendable {
+        /// The node that asks or answers.
+        package var sender: NodeID
+        /// 1 to `SyncToken.maxHeads`.
+        package var heads: [StreamHead]
     }
 
     /// Asks the origin for changes that were lost.
@@ -81,7 +98,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The second byte of each message.
-    package enum Kind: UInt8, Hashable, Sendable { case changes = 1, heartbeat, pull }
+    package enum Kind: UInt8, Hashable, Sendable { case changes = 1, heartbeat, pull, question, answer }
 
     /// Why a message cannot be decoded.
     package enum Failure: Error, Hashable, Sendable {
@@ -129,6 +146,14 @@ package enum ReplicationMessage: Hashable, Sendable {
         return bytes
     }
 
+    /// The bytes of a question or an answer.
+    package static func encode(_ heads: Heads, as kind: Kind) -> [UInt8] {
+        var bytes = [recordsVersion, kind.rawValue]
+        bytes.append(bigEndian: heads.sender.rawValue)
+        for head in heads.heads { head.append(to: &bytes) }
+        return bytes
+    }
+
     /// The stream and the number of a changes message, from its header alone; `nil` for any other message.
     package static func number(of bytes: ArraySlice<UInt8>) -> (stream: StreamID, sequence: UInt64)? {
         var reader = ByteReader(bytes)
@@ -173,8 +198,19 @@ package enum ReplicationMessage: Hashable, Sendable {
             return .changes(Changes(stream: stream, sequence: sequence, cluster: cluster, rows: rows))
         case .heartbeat: return .heartbeat(try Heartbeat(from: &reader, version: version))
         case .pull: return .pull(try readPull(&reader))
-        case nil: throw Failure.unknownKind
+        case .question where version >= recordsVersion: return .question(try readHeads(&reader))
+        case .answer where version >= recordsVersion: return .answer(try readHeads(&reader))
+        case .question, .answer, nil: throw Failure.unknownKind
         }
+    }
+
+    private static func readHeads(_ reader: inout ByteReader) throws -> Heads {
+        var heads = Heads(sender: NodeID(try reader.integer()), heads: [])
+        repeat {
+            guard heads.heads.count < SyncToken.maxHeads else { throw Failure.malformed }
+            heads.heads.append(try StreamHead(from: &reader))
+        } while !reader.isAtEnd
+        return heads
     }
 
     private static func readPull(_ reader: inout ByteReader) throws -> Pull {

@@ -48,6 +48,12 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case cutOff = "cut off"
         /// A change of the key has failed without a fault, or a node does not learn which key it lacks.
         case rotation
+        /// A node has served a request with a token, and lacks a write of that token.
+        case token
+        /// Fewer databases have a write than its answer says, or they are no majority.
+        case concern = "write concern"
+        /// A sweep has ended a record that was renewed in time, or that has not expired by the true time.
+        case expiry
         /// A queue holds more than its limit.
         case queueBound = "queue bound"
         /// A table of a core holds more than its limit.

@@ -38,6 +38,7 @@ final class MemoryDatabase: NodeDatabase {
 
     var damageCount: Int { 0 }
     var hasRecords: Bool { replica.hasRecords }
+    var nextExpiry: Int64? { replica.expiries.values.min() }
 
     func knownMembers() -> [KnownMember] { members }
 
@@ -55,7 +56,7 @@ final class MemoryDatabase: NodeDatabase {
             locals.append(work)
             localCount += 1
         case .save(let members): self.members = members
-        case .merge, .walkMerge, .adopt, .collect: merges.append((work, localCount))
+        case .merge, .walkMerge, .adopt, .collect, .sweep: merges.append((work, localCount))
         }
         return nil
     }
@@ -84,7 +85,7 @@ final class MemoryDatabase: NodeDatabase {
     private static func isGivenUpWhenBegun(_ work: DatabaseWork) -> Bool {
         switch work {
         case .write, .merge, .walkMerge: true
-        case .collect, .save, .adopt: false
+        case .collect, .save, .adopt, .sweep: false
         }
     }
 
@@ -97,8 +98,12 @@ final class MemoryDatabase: NodeDatabase {
         (batch, stall) = ([], StallWatch())
         if faults.isFull { return results }
         replica.commit()
-        committed.append(
-            results.compactMap { result in if case .written(let row, _) = result.outcome { row } else { nil } })
+        for result in results {
+            if case .written(let row, _) = result.outcome { committed.append([row]) }
+            if case .swept(let records) = result.outcome {
+                committed.append(records.map { EncodedRow($0.swept(by: nodeID)) })
+            }
+        }
         return results
     }
 
@@ -120,6 +125,7 @@ final class MemoryDatabase: NodeDatabase {
             return .merged(replica.merge(rows, from: floor, at: wall))
         case .collect(let request, _): return .collected(replica.collect(request, at: wall))
         case .save: return .saved
+        case .sweep(let time): return .swept(replica.sweep(upTo: time, at: wall))
         case .adopt(let cluster, _):
             replica.adopt(cluster)
             return .adopted
@@ -135,7 +141,7 @@ final class MemoryDatabase: NodeDatabase {
                 case .update: nil
                 case .delete: .deleted
                 }
-            return replica.write(key, presence, Things.values(of: write), at: wall)
+            return replica.write(key, presence, Things.values(of: write), write.timeToLive, at: wall)
         }
         return switch write.kind {
         case .create(let text): replica.create(write.key, text: ByteString(text), at: wall)

@@ -55,6 +55,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var damageCount: Int { get }
     /// See `Moment.hasRecords`.
     var hasRecords: Bool { get }
+    /// See `Moment.nextExpiry`.
+    var nextExpiry: Int64? { get }
     /// The faults of the disk under the database.
     var faults: DiskFaults { get set }
 
@@ -101,6 +103,7 @@ enum DatabaseWork {
     /// A request of a walk, or of the process itself.
     case collect(GCRequest, for: ExchangeID?)
     case save([KnownMember])
+    case sweep(upTo: Int64)
     /// Another identity, which a walk or the process itself has asked for.
     case adopt(ClusterIdentity, for: ExchangeID?)
 }
@@ -115,6 +118,8 @@ struct DatabaseResult {
         case merged(MergeOutcome)
         case collected(GCAnswer)
         case saved
+        /// The expired records that have become tombstones.
+        case swept([UserRecord])
         case adopted
         case failed(StoreError)
     }
@@ -167,6 +172,10 @@ struct ClientWrite: Sendable {
     var declaration = Things.Declaration.whole
     /// See `Mechanism.unknownFields`.
     var clearsUnknownFields = false
+    /// For a record.
+    var timeToLive: TimeToLive?
+    /// The number under which a session awaits the answer.
+    var request: UInt64?
 }
 
 /// The kinds of writes that clients ask for.

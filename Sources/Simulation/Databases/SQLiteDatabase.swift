@@ -168,6 +168,7 @@ final class SQLiteDatabase: NodeDatabase {
 
     var damageCount: Int { store?.damageCount ?? 0 }
 
+    var nextExpiry: Int64? { store?.nextExpiry }
     var hasRecords: Bool {
         hadRecords = store?.hasRecords ?? (hadRecords || rows.values.contains { $0.record != nil })
         return hadRecords
@@ -299,6 +300,14 @@ final class SQLiteDatabase: NodeDatabase {
                 contents.forget()
                 note(request, result) { _ in .adopted }
             }
+        case .sweep(let time):
+            store.sweep(upTo: time) { [unowned self] result, attempts in
+                for row in attempts.compactMap(\.after) { contents.noteChange(of: row.key.text) }
+                switch result {
+                case .success: note(request, .swept(attempts.compactMap { $0.before?.record }))
+                case .failure(let error): note(request, .failed(error), attempts)
+                }
+            }
         case .save(let members):
             store.saveKnownMembers(members) { [unowned self] result in note(request, result) { _ in .saved } }
         }
@@ -316,7 +325,9 @@ final class SQLiteDatabase: NodeDatabase {
                 case .update: .patch
                 case .delete: .delete
                 }
-            return store.write(RecordWrite(action, Things.key(write.key), Things.values(of: write)), arrival: arrival) {
+            var record = RecordWrite(action, Things.key(write.key), Things.values(of: write))
+            record.timeToLive = write.timeToLive
+            return store.write(record, arrival: arrival) {
                 [unowned self] in note(request, write.key, $0.map { _ in }, $1)
             }
         }

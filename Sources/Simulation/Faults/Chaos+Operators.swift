@@ -91,6 +91,7 @@ extension Chaos {
         world.discardDatabase(of: target, for: nil)
         world.nodes[target].replica = world.nodes[source].replica.copy(seed: world.diskGenerator.next())
         world.nodes[target].isCopy = true
+        world.sessions.rewound.insert(world.nodes[source].nodeID)
         world.start(target)
         world.perform(in: world.generator.duration(in: faults.downTime)) { world in
             if world.nodes[target].isCopy { world.replaceCopy(target) }

@@ -310,6 +310,7 @@ extension World {
         if isExempt { exempt(node.replica, of: index, replacement: replacement) }
         // A damaged file may lack rows that its process still had.
         if let lost = node.disk.lastContents { exempt(lost, of: index, replacement: replacement) }
+        if let replacement { sessions.rewound.insert(replacement.nodeID) }
         node.replica = replacement ?? makeDatabase(NodeID(generator.next() | 1), for: node.clusterName)
         (lastTimes[index], lastStarts[index]) = (nil, nil)
         node.disk = SimulatedDisk()

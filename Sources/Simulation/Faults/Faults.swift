@@ -131,6 +131,9 @@ package struct Faults: Hashable, Sendable {
     /// Share of the clients' keys that are those of records. Each start of a node then has another declaration,
     /// and some processes die while they make their tables.
     package var records = 0.0
+    /// A client that carries its token from node to node writes. Some of its writes wait for a majority, and some have a
+    /// time to live.
+    package var sessions = 0.0
     /// An operator adds a key, uses it, and removes the old one.
     package var keyRotations = 0.0
 
@@ -182,7 +185,7 @@ package struct Faults: Hashable, Sendable {
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
         "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
-        "chaos": chaos,
+        "sessions": sessions, "chaos": chaos,
     ]
 
     /// Faults whose rate can be set by name.
@@ -205,7 +208,7 @@ package struct Faults: Hashable, Sendable {
         "evictions": \.evictions, "retirements": \.retirements, "late-changes": \.lateChanges,
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
-        "key-rotations": \.keyRotations, "records": \.records,
+        "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
@@ -377,8 +380,23 @@ package struct Faults: Hashable, Sendable {
         $0.loss = 0.01
     }
 
+    /// Tokens, write concern and expiry, while nodes restart, disks get lost and clocks jump.
+    private static let sessions = Faults {
+        $0.sessions = 600
+        $0.records = 0.3
+        $0.quickGC = 0.5
+        $0.crashes = 6
+        $0.lostDisks = 1
+        $0.splits = 2
+        $0.bridgeCuts = 2
+        $0.clockJumps = 2
+        $0.wrongClocks = 0.3
+        $0.loss = 0.05
+    }
+
     private static let chaos = Faults {
         $0.records = 0.5
+        $0.sessions = 180
         $0.oldVersions = 0.15
         $0.upgrades = 4
         $0.oldNodes = 0.15

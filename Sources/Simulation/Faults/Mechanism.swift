@@ -124,4 +124,16 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case parts
     /// Triggers note the rows that other programs write to the table of a collection, with `StoreKind.sqlite`.
     case tableEdits
+    /// A request with a token waits until its node has the token's writes.
+    case tokenWait
+    /// A node walks with a peer that holds the writes of a token, if their stream does not bring them.
+    case tokenWalks
+    /// A write with a concern waits until peers confirm that they have stored it.
+    case confirmations
+    /// Expired records become tombstones.
+    case sweep
+    /// A sweep waits for a comparison with every replica.
+    case sweepProof
+    /// A sweep goes by the time that most clocks agree on.
+    case sweepClock
 }

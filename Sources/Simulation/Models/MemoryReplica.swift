@@ -11,6 +11,8 @@ package struct MemoryReplica: Replica, Sendable {
     package private(set) var rows: [ByteString: EncodedRow] = [:]
     /// Whether a record was ever stored.
     package private(set) var hasRecords = false
+    /// When the records with a time to live expire.
+    private(set) var expiries: [RowKey: Int64] = [:]
     /// The hash tree over all rows.
     package private(set) var tree = HashTree()
     /// The clock for the stamps of writes.
@@ -43,7 +45,10 @@ package struct MemoryReplica: Replica, Sendable {
 
     private subscript(key: RowKey) -> EncodedRow? {
         get { rows[key.text] }
-        set { (rows[key.text], hasRecords) = (newValue, hasRecords || key.kind == .record) }
+        set {
+            (rows[key.text], hasRecords) = (newValue, hasRecords || key.kind == .record)
+            if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
+        }
     }
 
     /// Root and count of the hash tree.
@@ -94,17 +99,31 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Writes fields of a record, and gives its row. `presence`: that of a create or a delete; `nil` for an update. Gives
     /// `nil` where a create meets a record, or another write meets none.
-    mutating func write(_ key: RowKey, _ presence: Presence?, _ values: [RecordWrite.Value], at wall: WallReading)
+    mutating func write(
+        _ key: RowKey, _ presence: Presence?, _ values: [RecordWrite.Value], _ timeToLive: TimeToLive? = nil,
+        at wall: WallReading
+    )
         -> EncodedRow?
     {
         let (old, isCreate) = (self[key]?.record, presence != nil && presence != .deleted)
-        guard isCreate == (old?.isDeleted ?? true) else { return nil }
-        let floor = isCreate ? fence.timeBeforeCreate(by: nodeID, at: wall) : .zero
+        guard isCreate != (old?.isAlive(at: wall.milliseconds) ?? false) else { return nil }
+        let floor = isCreate ? max(fence.timeBeforeCreate(by: nodeID, at: wall), old?.timeBeforeCreate ?? .zero) : .zero
+        let values = values + (timeToLive.flatMap { presence == .deleted ? nil : [$0.field(at: wall, clock)] } ?? [])
         let stamp = Stamp(time: clock.next(wall, after: max(old?.latestStamp.time ?? .zero, floor)), origin: nodeID)
         let fields = values.map { UserRecord.Field(name: $0.name, value: $0.value, stamp: stamp) }
         guard let presence else { return old.map { put(EncodedRow($0.writing(fields))) } }
         if let old { fence.bury(old.header, at: wall) }
         return put(EncodedRow(UserRecord(key: key, presence: Register(presence, stamp), fields: fields)))
+    }
+
+    /// Replaces the records that expired up to `time` by tombstones, and gives them.
+    mutating func sweep(upTo time: Int64, at wall: WallReading) -> [UserRecord] {
+        let expired = expiries.filter { $0.value <= time }.keys.sorted().compactMap { self[$0]?.record }
+        for record in expired {
+            fence.bury(record.header, at: wall)
+            put(EncodedRow(record.swept(by: nodeID)))
+        }
+        return expired
     }
 
     /// Answers any question of a walk.

@@ -115,6 +115,8 @@ package struct MutationCheck: Sendable {
         Scene(.keyRetries, "none", .zmq, nodes: 3, writes: 1, rates: ["key-rotations": 10]),
         // A node must be down during a whole rotation, and no later command may tell it the name.
         Scene(.keyWatch, "none", .udp, nodes: 9, seconds: 240, writes: 1, rates: ["key-rotations": 3, "leaves": 20]),
+        Scene(.tokenWait, "sessions", .udp, nodes: 3, writes: 2),
+        Scene(.confirmations, "sessions", .zmq, nodes: 3, writes: 2),
         Scene(.unknownFields, "none", .udp, nodes: 3, rates: ["records": 1, "crashes": 10]),
         Scene(
             .tableEdits, "none", .udp, nodes: 3, seconds: 10, writes: 5, store: .sqlite,

@@ -69,6 +69,7 @@ package struct Run {
         let end = world.now + plan.chaosTime
         Chaos(faults: plan.options.faults, end: end).begin(in: world)
         Workload(plan: plan, end: end).schedule(in: world)
+        Sessions(end: end).schedule(in: world)
         while world.now < end {
             world.run(until: min(end, world.now + .seconds(1)))
             world.checkBounds()

@@ -13,7 +13,8 @@ extension World {
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
             rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount,
-            hasRecords: node.replica.hasRecords && !options.without.contains(.recordVersion))
+            hasRecords: node.replica.hasRecords && !options.without.contains(.recordVersion),
+            nextExpiry: node.replica.nextExpiry)
     }
 
     /// The wall time that a node stamps with: that of its own clock, within the hold that its core has asked for.
@@ -113,6 +114,9 @@ extension World {
         case .resolve(let seed): resolve(seed, for: index)
         case .saveMembers(let members): commit(.save(members), on: index)
         case .adopt(let cluster): commit(.adopt(cluster, for: nil), on: index)
+        case .waitEnded(let id, let end): sessions.waits.removeValue(forKey: id)?(self, end)
+        // The last checks need replicas that have stopped writing.
+        case .sweep(let time): if !isMended { commit(.sweep(upTo: time), on: index) }
         case .openAPI: open(index)
         case .emit(let event): note(event, of: index)
         }

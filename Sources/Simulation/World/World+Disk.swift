@@ -9,6 +9,12 @@ extension World {
     /// A client writes. `false` when the node does not take the write.
     @discardableResult
     package func write(_ kind: WriteKind, key: String, on index: Int) -> Bool {
+        write(kind, key: key, on: index, timeToLive: nil)
+    }
+
+    /// `request`: see `ClientWrite.request`.
+    @discardableResult
+    func write(_ kind: WriteKind, key: String, on index: Int, timeToLive: TimeToLive?, request: UInt64? = nil) -> Bool {
         guard isServing(index), Things.key(ByteString(key)).kind == .todo || takesRecord(kind, on: nodes[index]) else {
             return false
         }
@@ -19,7 +25,8 @@ extension World {
         let write = ClientWrite(
             key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now,
             arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]),
-            declaration: nodes[index].declaration, clearsUnknownFields: options.without.contains(.unknownFields))
+            declaration: nodes[index].declaration, clearsUnknownFields: options.without.contains(.unknownFields),
+            timeToLive: timeToLive, request: request)
         return commit(.write(write), on: index)
     }
 
@@ -106,6 +113,8 @@ extension World {
             if case .write(let write) = result.work { checkUnnamedFields(of: write, before, encoded.todo, on: node) }
             ledger.noteTime(encoded.todo.latestStamp.time.milliseconds)
             spread?.committed(encoded.key.text, at: now)
+            noteRenewal(encoded)
+        case (.sweep, .swept(let records)): for record in records { checkSweep(of: record, on: node) }
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.todo.key, at: now) }
         case (_, .failed(let error)): noteFailure(error, of: node.index)
@@ -140,7 +149,8 @@ extension World {
         guard !result.isLate else { return }
         if case .write(let write) = result.work { checkAnswerTime(of: write, on: nodes[index]) }
         switch (result.work, result.outcome) {
-        case (.write, .written(let encoded, _)):
+        case (.write(let write), .written(let encoded, _)):
+            write.request.flatMap { sessions.writes.removeValue(forKey: $0) }?(self, encoded)
             checkWritten(encoded, on: nodes[index])
             expectSoon([encoded], from: index)
         case (.merge(let token, _, _), .merged(let merge)): feed(.merged(token, merge), to: index)
@@ -154,13 +164,14 @@ extension World {
             feed(.exchange(id, .storeFailed), to: index)
         case (.collect(let request, for: nil), .collected(let answer)): feed(.collected(request, answer), to: index)
         case (.collect(let request, for: nil), _): feed(.collected(request, nil), to: index)
-        case (.write, _), (.save, _), (.adopt(_, for: nil), _): break
+        case (.write, _), (.save, _), (.sweep, _), (.adopt(_, for: nil), _): break
         }
     }
 
     /// Enters a client's write into the ledger: an acknowledged one, or one that may be durable although the client got
     /// no answer.
     func note(_ result: DatabaseResult, isAcknowledged: Bool, on node: SimulatedNode) {
+        if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
         func note(_ row: Row, _ isTimely: Bool, _ isAcknowledged: Bool) {
             let span = ClientLedger.Span(

@@ -76,6 +76,8 @@ package final class World {
     package internal(set) var ledger = ClientLedger()
     /// What was collected, for the checkers of data.
     var graveyard = Graveyard()
+    /// The requests of clients with tokens, and what the checkers know of them.
+    var sessions: SessionLedger
     /// How fast writes spread; `nil` where that is not measured.
     package internal(set) var spread: Spread?
     /// How members have judged each other; `nil` where that is not recorded.
@@ -127,6 +129,7 @@ package final class World {
         generator = SeededGenerator(seed: seed)
         diskGenerator = SeededGenerator(seed: ~seed)
         outsideGenerator = SeededGenerator(seed: seed ^ 0x6f75_7473_6964_6521)
+        sessions = SessionLedger(generator: SeededGenerator(seed: seed ^ 0x7365_7373_696f_6e73))
         network = Network(count: options.nodeCount, hasConnections: options.transport == .zmq)
         for index in 0..<options.nodeCount {
             let name = options.clusterNames[index % options.clusterNames.count]

@@ -8,6 +8,8 @@ package struct CollectionLayout: Hashable, Sendable {
         package static let id = Column(builtIn: "id", .string)
         /// The time of the record's create.
         package static let createdAt = Column(builtIn: "created_at", .timestamp)
+        /// The last of the `fields` in a collection with a time to live.
+        package static let expiresAt = Column(builtIn: "expires_at", .timestamp, storedAs: UserRecord.expiryName)
 
         /// A valid name of a field, and so safe in SQL between double quotes.
         package let name: String
@@ -22,7 +24,9 @@ package struct CollectionLayout: Hashable, Sendable {
             guard RowKey.isFieldName(name.utf8), RowKey.isFieldName(storedName) else { return nil }
         }
 
-        private init(builtIn name: String, _ type: FieldType) { (self.name, storedName, self.type) = (name, [], type) }
+        private init(builtIn name: String, _ type: FieldType, storedAs stored: ArraySlice<UInt8> = []) {
+            (self.name, storedName, self.type) = (name, stored, type)
+        }
 
         var quoted: String { "\"\(name)\"" }
     }
@@ -43,7 +47,7 @@ package struct CollectionLayout: Hashable, Sendable {
         let all = [Column.id, .createdAt] + fields
         (self.name, self.fields) = (name, fields)
         self.indexes = indexes.map { $0.compactMap { name in all.first { $0.name == name } } }
-        guard RowKey.isCollectionName(name.utf8), fields.count <= Self.maxFieldCount,
+        guard RowKey.isCollectionName(name.utf8), fields.count(where: { $0 != .expiresAt }) <= Self.maxFieldCount,
             Set(all.map { $0.name.lowercased() }).count == all.count,
             Set(fields.map(\.storedName)).count == fields.count,
             zip(indexes, self.indexes).allSatisfy({ !$0.isEmpty && $0.count == $1.count })
@@ -60,6 +64,9 @@ package struct CollectionLayout: Hashable, Sendable {
     /// All columns, in the order of the table.
     package var columns: [Column] { [.id, .createdAt] + fields }
 
+    /// Whether the table shows when its records expire.
+    package var hasExpiry: Bool { fields.last == .expiresAt }
+
     var quoted: String { "\"\(name)\"" }
 
     /// The fields as `acs_tables` keeps them: a line of name, stored name and tag for each.
@@ -72,7 +79,8 @@ package struct CollectionLayout: Hashable, Sendable {
         var fields: [Column] = []
         for words in text.split(separator: "\n").map({ $0.split(separator: " ").map(String.init) }) {
             guard words.count == 3, let type = UInt8(words[2]).flatMap(FieldType.init),
-                let column = Column(words[0], type, storedAs: words[1])
+                let column = words[1].utf8.elementsEqual(UserRecord.expiryName)
+                    ? .expiresAt : Column(words[0], type, storedAs: words[1])
             else { return nil }
             fields.append(column)
         }

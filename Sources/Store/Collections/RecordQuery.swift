@@ -51,6 +51,8 @@ package struct RecordQuery: Sendable {
     package var limit = 1_000
     /// The page ends early once its texts have this many bytes.
     package var maxBytes = Int.max
+    /// Records that expired up to this wall time are left out; `nil`: none are.
+    var expiredUpTo: Int64?
 
     /// All records, by id.
     package init(_ layout: CollectionLayout) { (self.layout, columns) = (layout, layout.columns) }
@@ -72,6 +74,22 @@ package struct RecordQuery: Sendable {
         }
         let all = equal + (order.isEmpty ? Array(ranges.prefix(1)) : order.map(\.column))
         return all.indices.filter { all[$0] != .id && !all[..<$0].contains(all[$0]) }.map { all[$0] }
+    }
+
+    /// An order in which the best declared index has the matching records, so that no page has to sort them all. Empty
+    /// if no index serves a condition.
+    package var cheapestOrder: [SortKey] {
+        let equal = conditions.filter(\.test.isEquality).map(\.column)
+        var narrowing = RecordQuery(layout)
+        narrowing.conditions = conditions
+        let ranged = narrowing.helpfulIndex
+        var best: (score: Int, rest: ArraySlice<Column>) = (0, [])
+        for index in layout.indexes {
+            let rest = index.drop(while: equal.contains)
+            let score = 2 * (index.count - rest.count) + (rest.first.map(ranged.contains) == true ? 1 : 0)
+            if score > best.score { best = (score, rest) }
+        }
+        return best.rest.map { ($0, false) }
     }
 
     /// The only key before `id`, if it descends and an index has it after the columns with equal values.

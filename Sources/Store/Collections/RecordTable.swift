@@ -8,6 +8,13 @@ struct StoredRecord {
     let encoded: EncodedRow
 }
 
+/// A place in the order in which records expire.
+struct ExpiryPlace: Sendable {
+    let milliseconds: Int64
+    /// By default after all records of that time.
+    var id: Int64 = .max
+}
+
 /// Loads and stores the encoded records of all collections, declared or not. They are the truth; a `CollectionTable` is
 /// made from them. For the thread of its connection. Writes run within the caller's transaction.
 final class RecordTable {
@@ -30,12 +37,22 @@ final class RecordTable {
     private let update: Statement
     private let putRescued: Statement
     private let markStale: Statement
+    private let expiring: Statement
+    private let firstExpiry: Statement
     let oldTombstones: RowScanner
 
     init(on connection: borrowing Connection) throws(StoreError) {
         living = try Space(.records, on: connection)
         deleted = try Space(.recordTombstones, on: connection)
-        update = try Statement("UPDATE acs_records SET bytes = ?3, checksum = ?4 WHERE id = ?1", on: connection)
+        update = try Statement(
+            "UPDATE acs_records SET bytes = ?3, checksum = ?4, presence_time = ?5 WHERE id = ?1", on: connection)
+        expiring = try Statement(
+            """
+            SELECT id, extern_id, bytes, checksum, presence_time FROM acs_records
+              WHERE presence_time BETWEEN ?1 AND ?3 AND (presence_time > ?1 OR id > ?2) ORDER BY presence_time, id
+            """, on: connection)
+        firstExpiry = try Statement(
+            "SELECT min(presence_time) FROM acs_records WHERE presence_time NOTNULL", on: connection)
         putRescued = try Statement(
             "REPLACE INTO acs_rescued SELECT extern_id, bytes FROM acs_records WHERE id = ?1", on: connection)
         markStale = try Statement("UPDATE acs_tables SET is_stale = 1", on: connection)
@@ -57,6 +74,7 @@ final class RecordTable {
         if let id, space == .records {
             try update.bind(id, at: 1)
             try bindEncoding(of: row, to: update)
+            try update.bind(row.record?.expiresAtMilliseconds, at: 5)
             try update.run()
             return RowReference(space, id)
         }
@@ -64,13 +82,41 @@ final class RecordTable {
         try table.put.bind(id, at: 1)
         try table.put.bind(header.key.text.string, at: 2)
         try bindEncoding(of: row, to: table.put)
-        try table.put.bind(header.isDeleted ? header.presenceStamp.time.rawValue : nil, at: 5)
+        let time = Int64(bitPattern: header.presenceStamp.time.rawValue)
+        try table.put.bind(header.isDeleted ? time : row.record?.expiresAtMilliseconds, at: 5)
         return RowReference(space, try table.put.insertedID())
     }
 
     private func bindEncoding(of row: EncodedRow, to statement: borrowing Statement) throws(StoreError) {
         try statement.bind(Blob(bytes: row.bytes), at: 3)
         try statement.bind(RowChecksum.of(row), at: 4)
+    }
+
+    /// See `Store.nextExpiry`.
+    func nextExpiry() throws(StoreError) -> Int64? {
+        defer { firstExpiry.reset() }
+        return try firstExpiry.step() && !firstExpiry.isNull(0) ? firstExpiry.integer(0) : nil
+    }
+
+    /// The first records that expire after `start` and up to `end`: a few milliseconds of work. A damaged one has no
+    /// `record`. Empty at the end.
+    func expiring(after start: ExpiryPlace, upTo end: Int64) throws(StoreError)
+        -> [(place: ExpiryPlace, record: StoredRecord?)]
+    {
+        defer { expiring.reset() }
+        for (value, index) in zip([start.milliseconds, start.id, end], Int32(1)...) {
+            try expiring.bind(value, at: index)
+        }
+        var (found, bytes) = ([(place: ExpiryPlace, record: StoredRecord?)](), 0)
+        while found.count < 256, bytes < 1 << 20, try expiring.step() {
+            let (id, row) = (expiring.integer(0), expiring.verifiedRecord(in: .records))
+            let stored = row.flatMap { row in
+                row.record.map { StoredRecord(reference: RowReference(.records, id), record: $0, encoded: row) }
+            }
+            found.append((ExpiryPlace(milliseconds: expiring.integer(4), id: id), stored))
+            bytes += row?.bytes.count ?? 0
+        }
+        return found
     }
 
     func remove(_ row: RowReference) throws(StoreError) {
@@ -95,7 +141,14 @@ extension RecordTable {
     static let rescuedByKey = "SELECT bytes FROM acs_rescued WHERE extern_id = ?1"
     static let deleteRescued = "DELETE FROM acs_rescued WHERE extern_id = ?1"
 
-    /// Makes the tables that the file lacks. Only a tombstone has a `presence_time`.
+    /// Whether the record of the table's present row has expired by the time in the next parameter.
+    static func hasExpired(in layout: CollectionLayout) -> String {
+        let key = "'\(layout.name)/' || \(layout.quoted).id"
+        return "EXISTS (SELECT 1 FROM acs_records _r WHERE _r.extern_id = \(key) AND +_r.presence_time <= ?)"
+    }
+
+    /// Makes the tables that the file lacks. `presence_time` is the time of a tombstone's delete, and that of a living
+    /// record's expiry.
     static func install(_ connection: borrowing Connection) throws(StoreError) {
         for space in [RowSpace.records, .recordTombstones] {
             try connection.execute(
@@ -106,6 +159,7 @@ extension RecordTable {
         }
         try connection.execute(
             """
+            CREATE INDEX IF NOT EXISTS acs_expiries ON acs_records (presence_time) WHERE presence_time NOTNULL;
             CREATE TABLE IF NOT EXISTS acs_rescued (extern_id TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID;
             CREATE TABLE IF NOT EXISTS acs_tables (name TEXT PRIMARY KEY, layout TEXT NOT NULL, is_stale INTEGER NOT NULL,
               mistyped INTEGER NOT NULL) WITHOUT ROWID;

@@ -38,6 +38,8 @@ package struct RecordWrite: Sendable {
     let values: [Value]
     /// The `created_at` of a new record; `nil`: now.
     package var createdAtMilliseconds: Int64?
+    /// `nil`: the write leaves the expiry as it is, or has it among its values.
+    package var timeToLive: TimeToLive?
     /// Replaces the values where the record exists. Runs on the writer's thread.
     package var valuesForRecord: (@Sendable (UserRecord) -> [Value])?
     /// Gets the living record, or `nil`. The write fails unless this holds.

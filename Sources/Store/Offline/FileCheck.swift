@@ -1,5 +1,6 @@
 internal import Glibc
 package import Replication
+internal import Runtime
 package import Transport
 
 /// The state of a database file: pages, schema, stamps and hash tree. The check only reads, and a node may run meanwhile.
@@ -94,7 +95,8 @@ package struct FileCheck: Sendable {
         let layout = try connection.layout(of: collection)
         var last: String?
         while true {
-            let rows = try connection.records(in: collection, afterID: last, maxBytes: 64 << 10)
+            let rows = try connection.records(
+                in: collection, afterID: last, maxBytes: 64 << 10, at: WallClock.milliseconds())
             guard let next = rows.last else { return last != nil || layout != nil }
             try take(rows, layout)
             last = next.key.id

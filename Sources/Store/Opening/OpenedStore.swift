@@ -62,6 +62,7 @@ struct OpenedStore {
             opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes, fence: rows.fence,
             rescuedCount: try connection.rescuedCount())
         if rows.hasRecords { shared.noteRecords() }
+        shared.nextExpiry = try rows.table.records.nextExpiry()
         var readers: [ReaderSlot] = []
         for _ in 0..<readerCount { readers.append(ReaderSlot(try Reader(files))) }
         self.readers = readers
@@ -76,7 +77,8 @@ struct OpenedStore {
             recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
-                onTodoChanges: configuration.onTodoChanges, onOutsideChanges: configuration.onOutsideChanges),
+                onTodoChanges: configuration.onTodoChanges, onRecordChanges: configuration.onRecordChanges,
+                onOutsideChanges: configuration.onOutsideChanges),
             queue: queue)
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart

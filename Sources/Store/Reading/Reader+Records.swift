@@ -46,7 +46,7 @@ extension Reader {
                     ranges.insert(rest, at: ranges.startIndex)
                 }
                 let limit = query.limit - page.rows.count + 1
-                let rows = try prepare(select, query.layout, query.conditions + range, order + " LIMIT ?", limit)
+                let rows = try prepare(select, query, query.conditions + range, order + " LIMIT ?", limit)
                 defer { rows.statement.reset() }
                 while try rows.statement.step() {
                     guard page.rows.count < query.limit, bytes < query.maxBytes else {
@@ -72,7 +72,7 @@ extension Reader {
         guard let key = query.descendingIndexKey, !range.contains(where: { $0.column == key && $0.test.isEquality })
         else { return nil }
         let end = " ORDER BY \(key.quoted) DESC LIMIT 1 OFFSET ?"
-        let last = try prepare("SELECT \(key.quoted)", query.layout, query.conditions + range, end, query.limit)
+        let last = try prepare("SELECT \(key.quoted)", query, query.conditions + range, end, query.limit)
         defer { last.statement.reset() }
         guard try last.statement.step() else { return nil }
         let value = last.statement.content(0, as: key.type == .timestamp ? .string : key.type)
@@ -84,7 +84,7 @@ extension Reader {
     /// The number of all records that meet the query's conditions. Throws like `page`.
     func count(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> Int {
         try limited(to: timeLimit) { () throws(StoreError) in
-            let count = try prepare("SELECT count(*)", query.layout, query.conditions)
+            let count = try prepare("SELECT count(*)", query, query.conditions)
             defer { count.statement.reset() }
             return try count.statement.step() ? Int(count.statement.integer(0)) : 0
         }
@@ -103,19 +103,35 @@ extension Reader {
 
     /// A statement with its values. `number` is that of the parameter in `end`. Reset the statement after use.
     private func prepare(
-        _ select: String, _ layout: CollectionLayout, _ conditions: [RecordQuery.Condition], _ end: String = "",
+        _ select: String, _ source: RecordQuery, _ conditions: [RecordQuery.Condition], _ end: String = "",
         _ number: Int? = nil
     ) throws(StoreError) -> PreparedQuery {
-        let terms = conditions.map { $0.test.sql(on: $0.column.quoted) }
+        let layout = source.layout
+        let terms =
+            conditions.map { $0.test.sql(on: $0.column.quoted) }
+            + (source.expiredUpTo.map { [layout.unexpired(at: $0)] } ?? [])
         let filter = terms.isEmpty ? "" : " WHERE " + terms.map(\.text).joined(separator: " AND ")
-        let sql = select + " FROM " + layout.quoted + filter + end
-        if !queries.contains(where: { $0.sql == sql }) {
-            queries = queries.suffix(PreparedQuery.keptCount - 1) + [try PreparedQuery(sql, on: connection)]
-        }
-        let query = queries[queries.firstIndex { $0.sql == sql } ?? 0]
+        let query = try prepared(select + " FROM " + layout.quoted + filter + end)
         try query.statement.bind(
             terms.flatMap(\.values) + (number.map { [.integer(Int64($0))] } ?? []) as [FieldValue.Content])
         return query
+    }
+
+    func prepared(_ sql: String) throws(StoreError) -> PreparedQuery {
+        if let known = queries.first(where: { $0.sql == sql }) { return known }
+        let query = try PreparedQuery(sql, on: connection)
+        queries = queries.suffix(PreparedQuery.keptCount - 1) + [query]
+        return query
+    }
+}
+
+extension CollectionLayout {
+    /// The condition for rows that have not expired. Nodes with other declarations may have given records a time to live.
+    fileprivate func unexpired(at time: Int64) -> (text: String, values: [FieldValue.Content]) {
+        guard !hasExpiry else {
+            return ("coalesce(\(Column.expiresAt.quoted) > ?, 1)", [.timestamp(milliseconds: time)])
+        }
+        return ("NOT " + RecordTable.hasExpired(in: self), [.integer(time)])
     }
 }
 
@@ -133,14 +149,17 @@ final class PreparedQuery {
 }
 
 extension Connection {
-    /// The living records of a collection after this id, with all their fields, until they take about `maxBytes`.
-    func records(in collection: String, afterID id: String?, maxBytes: Int) throws(StoreError) -> [EncodedRow] {
+    /// The records of a collection after this id that live at that wall time, with all their fields, until they take
+    /// about `maxBytes`.
+    func records(in collection: String, afterID id: String?, maxBytes: Int, at time: Int64) throws(StoreError)
+        -> [EncodedRow]
+    {
         let (records, prefix) = (try RowScanner(.records, .fromKey, on: self), collection + "/")
         try records.statement.bind(prefix + (id.map { $0 + "\0" } ?? ""), at: 1)
         var (rows, bytes) = ([EncodedRow](), 0)
         while bytes < maxBytes, try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) })
         {
-            guard let row = records.verifiedRow() else { continue }
+            guard let row = records.verifiedRow(), row.record?.isAlive(at: time) == true else { continue }
             rows.append(row)
             bytes += row.bytes.count
         }
@@ -170,7 +189,7 @@ extension Statement {
 }
 
 extension RecordQuery.Test {
-    fileprivate var isEquality: Bool { if case .compare(.equal, _) = self { true } else { self == .isNull(true) } }
+    var isEquality: Bool { if case .compare(.equal, _) = self { true } else { self == .isNull(true) } }
 
     fileprivate func sql(on column: String) -> (text: String, values: [FieldValue.Content]) {
         switch self {

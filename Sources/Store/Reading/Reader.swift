@@ -123,6 +123,16 @@ final class Reader {
         }
     }
 
+    /// See `TodoCursor.Ties.byExternID`.
+    func todosByExternID(after cursor: TodoCursor?, _ limit: Int, _ isCompleted: Bool?) throws(StoreError) -> [Todo] {
+        let query = try prepared(RowTable.sharedList(isCompleted: isCompleted, hasCursor: cursor != nil))
+        if let cursor {
+            try query.statement.bind(Timestamp.format(cursor.createdAtMilliseconds), at: 1)
+            try query.statement.bind(cursor.externID, at: 2)
+        }
+        return try todos(query.statement, nil, limit)
+    }
+
     private func page(
         _ lists: Lists, _ cursor: TodoCursor?, _ limit: Int
     ) throws(StoreError) -> [Todo] {

@@ -26,6 +26,14 @@ extension RowTable {
         )
     }
 
+    /// A list whose order is the same on every node: from the start, or after the time ?1 and the key ?2.
+    static func sharedList(isCompleted: Bool?, hasCursor: Bool) -> String {
+        let conditions = isCompleted.map { [$0 ? "completed" : "NOT completed"] } ?? ["completed", "NOT completed"]
+        let place = hasCursor ? " AND created_at <= ?1 AND (created_at < ?1 OR +extern_id < ?2)" : ""
+        return conditions.map { values + " WHERE \($0)" + place }.joined(separator: " UNION ALL ")
+            + " ORDER BY created_at DESC, extern_id DESC"
+    }
+
     // MARK: Indexes
 
     /// Has a row if the index leads from the key ?1 to the id ?2. `+` keeps SQLite from looking up the id in the table.

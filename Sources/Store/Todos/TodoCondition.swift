@@ -20,6 +20,8 @@ package struct TodoCondition: Hashable, Sendable {
 
     /// The client's values of the members that no write changes.
     package var fixed: FixedMembers
+    /// Whether the versions are those of `Todo.sharedVersion`.
+    package var hasSharedVersions: Bool = false
 
     /// By default every todo meets the condition.
     package init(
@@ -36,7 +38,7 @@ package struct TodoCondition: Hashable, Sendable {
         guard fixed.agree(with: todo) else { throw .unlike(todo) }
         // Without any version to compare with, the writer's thread need not compute that of the todo.
         if demanded == .all, excluded == .some([]) { return }
-        let version = todo.version
+        let version = hasSharedVersions ? todo.sharedVersion : todo.version
         guard demanded.contains(version), !excluded.contains(version) else { throw .refused }
     }
 }

@@ -12,10 +12,10 @@ package struct TodoVersion: Hashable, Sendable {
     /// Takes a version that a client sent back.
     package init(digest: UInt128) { self.digest = digest }
 
-    init(of todo: Todo) {
+    init(of todo: Todo, id: Int64) {
         var (externID, text) = (todo.externID, todo.text)
         digest = externID.withUTF8 { externID in
-            text.withUTF8 { text in Self.digest(todo, externID, text) }
+            text.withUTF8 { text in Self.digest(todo, id, externID, text) }
         }
     }
 
@@ -23,11 +23,11 @@ package struct TodoVersion: Hashable, Sendable {
     ///
     ///     id  8    created at  8    length of extern_id  4    completed  1    extern_id    todo        (little-endian)
     private static func digest(
-        _ todo: Todo, _ externID: UnsafeBufferPointer<UInt8>, _ text: UnsafeBufferPointer<UInt8>
+        _ todo: Todo, _ id: Int64, _ externID: UnsafeBufferPointer<UInt8>, _ text: UnsafeBufferPointer<UInt8>
     ) -> UInt128 {
         let textStart = 21 + externID.count
         return withUnsafeTemporaryAllocation(byteCount: textStart + text.count, alignment: 8) { bytes in
-            bytes.storeBytes(of: todo.id.littleEndian, as: Int64.self)
+            bytes.storeBytes(of: id.littleEndian, as: Int64.self)
             bytes.storeBytes(of: todo.createdAtMilliseconds.littleEndian, toByteOffset: 8, as: Int64.self)
             bytes.storeBytes(of: UInt32(externID.count).littleEndian, toByteOffset: 16, as: UInt32.self)
             bytes[20] = todo.isCompleted ? 1 : 0
@@ -41,5 +41,8 @@ package struct TodoVersion: Hashable, Sendable {
 
 extension Todo {
     /// Computed at each call, in about 0.1 µs.
-    package var version: TodoVersion { TodoVersion(of: self) }
+    package var version: TodoVersion { TodoVersion(of: self, id: id) }
+
+    /// A version without the local id. It is the same on every node.
+    package var sharedVersion: TodoVersion { TodoVersion(of: self, id: 0) }
 }

@@ -1,5 +1,6 @@
 internal import class Foundation.NSLock
 internal import Replication
+internal import Runtime
 
 /// The tree index and the counters. The writer changes them after each commit, other threads read them.
 ///
@@ -17,6 +18,9 @@ final class SharedIndex: @unchecked Sendable {
     private var isRecordHolder = false
     private var commits = 0
     private var mistyped: [String: Int] = [:]
+    private var earliestExpiry: Int64?
+    /// See `Store.committedRowCount`.
+    let committedRows = AtomicCount()
 
     /// `changes`: the numbers from the first reading of the rows.
     init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges, fence: Fence, rescuedCount: Int) {
@@ -37,6 +41,10 @@ final class SharedIndex: @unchecked Sendable {
     var commitCount: Int { lock.withLock { commits } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
+    var nextExpiry: Int64? {
+        get { lock.withLock { earliestExpiry } }
+        set { lock.withLock { earliestExpiry = newValue } }
+    }
     var mistypedCounts: [String: Int] {
         get { lock.withLock { mistyped } }
         set { lock.withLock { mistyped = newValue } }

@@ -1,4 +1,5 @@
 internal import Replication
+internal import Runtime
 internal import Transport
 
 /// Publishes commits: it updates the tree, queues rows for the broadcast, and reports.
@@ -13,6 +14,7 @@ struct CommitNews {
         var rescuedCount: Int?
         /// `nil`: they have not changed.
         var mistypedCounts: [String: Int]?
+        var nextExpiry: Int64?
         var spoiltCount: Int
         var changes: RowWriter.Changes
         var duration: Duration
@@ -22,6 +24,7 @@ struct CommitNews {
     let committed: BatchQueue<EncodedRow>
     let onCommit: @Sendable (CommitReport) -> Void
     let onTodoChanges: @Sendable ([TodoChange]?) -> Void
+    let onRecordChanges: @Sendable ([RecordChange]?) -> Void
     let onOutsideChanges: @Sendable (OutsideChanges) -> Void
 
     /// Counts and reports findings that belong to no transaction.
@@ -37,12 +40,18 @@ struct CommitNews {
         }
         if item.changes.hasRecords { shared.noteRecords() }
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
+        shared.nextExpiry = item.nextExpiry
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         if item.changes.outside != OutsideChanges() { publish(item.changes.outside) }
         if !item.changes.tree.isEmpty {
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))
         }
-        if !item.changes.local.isEmpty { committed.append(item.changes.local) }
+        if !item.changes.local.isEmpty {
+            committed.append(item.changes.local)
+            shared.committedRows.add(item.changes.local.count)
+        }
+        if item.reloaded != nil { onRecordChanges(nil) }
+        if item.changes.records?.isEmpty != true { onRecordChanges(item.changes.records) }
         if item.reloaded != nil || item.changes.isReset { onTodoChanges(nil) }
         if !item.changes.todos.isEmpty { onTodoChanges(item.changes.todos) }
     }

@@ -24,7 +24,7 @@ extension RowWriter {
             let place = places[write.key]
             let stored = place == nil ? try table.records.record(key: write.key) : nil
             let old = place.map { planned[$0].new } ?? stored?.encoded
-            let (outcome, new) = try plan(write, over: old)
+            let (outcome, new) = try plan(write, over: old, isEdit: false)
             bytes += max(old?.bytes.count ?? 0, new?.bytes.count ?? 0)
             outcomes.append(outcome)
             if mode != .separate, outcome.isFailure { return outcomes }
@@ -47,18 +47,23 @@ extension RowWriter {
         return outcomes
     }
 
-    /// The outcome of a write, and the row that it makes.
-    private func plan(_ write: RecordWrite, over old: EncodedRow?) throws(StoreError) -> (RecordOutcome, EncodedRow?) {
-        let living = old?.record?.isDeleted == false ? old : nil
+    /// The outcome of a write, and the row that it makes. `isEdit`: another program has written, which sees expired rows.
+    private func plan(_ write: RecordWrite, over old: EncodedRow?, isEdit: Bool) throws(StoreError)
+        -> (RecordOutcome, EncodedRow?)
+    {
+        let living = old?.record?.isAlive(at: isEdit ? .min : wallReading.milliseconds) == true ? old : nil
         if living == nil, write.action == .patch || write.action == .delete { return (.missing, nil) }
         guard write.condition?(living) != false else { return (.refused, nil) }
         guard let living, let record = living.record else {
-            let row = try encoded(created(write, after: old?.header.latestStamp.time))
+            let row = try encoded(created(write, after: old?.record?.timeBeforeCreate))
             return (.created(row), row)
         }
         guard write.action != .create else { return (.exists(living), nil) }
         var values = write.valuesForRecord?(record) ?? write.values
         if write.action == .sync { values.removeAll { record[$0.name] == $0.value } }
+        if write.action != .sync || !values.isEmpty {
+            values += expiry(of: write).filter { $0.value != .null || record[$0.name] != .null }
+        }
         guard write.action == .delete || !values.isEmpty else { return (.unchanged(living), nil) }
         let stamp = try nextStamp(after: record.latestStamp.time)
         guard write.action != .delete else {
@@ -68,10 +73,14 @@ extension RowWriter {
         return (.updated(row), row)
     }
 
+    private func expiry(of write: RecordWrite) -> [RecordWrite.Value] {
+        write.timeToLive.map { [$0.field(at: wallReading, clock)] } ?? []
+    }
+
     /// A field that a record lacks is null, so a create leaves such fields out.
     private func created(_ write: RecordWrite, after earlier: HybridTime?) throws(StoreError) -> UserRecord {
         let (shown, stamp) = try nextCreate(after: earlier, atMilliseconds: write.createdAtMilliseconds)
-        let fields = write.values.filter { $0.value != .null }.map {
+        let fields = (write.values + expiry(of: write)).filter { $0.value != .null }.map {
             UserRecord.Field(name: $0.name, value: $0.value, stamp: stamp)
         }
         return UserRecord(key: write.key, presence: Register(.created(atMilliseconds: shown), stamp), fields: fields)
@@ -97,7 +106,8 @@ extension RowWriter {
         let merged = old?.record.merged(with: record) ?? record
         guard merged != old?.record else { return .known }
         noteMerge(of: header, over: stored, trust, at: wall)
-        try write(old == nil || merged == record ? encoded : EncodedRow(merged), over: old)
+        try write(
+            old == nil || merged == record ? encoded : EncodedRow(merged), over: old, from: header.latestStamp.origin)
         return .news(over: stored?.latestStamp)
     }
 
@@ -109,6 +119,7 @@ extension RowWriter {
         } else {
             try table.records.rescue(stored.reference)
             if try table.collections.show(nil, after: stored.record, key: key) { changes.hasMistypedChanged = true }
+            noteChange(from: stored.record, to: nil, origin: nil, bytes: stored.encoded.bytes.count)
             noteRescuedChange()
         }
         changes.tree.append(RowChange(old: entry(stored.encoded, stored.reference), new: nil))
@@ -135,7 +146,8 @@ extension RowWriter {
         try table.collections.takeEdits { (collection, id) throws(StoreError) in
             guard let key = RowKey(collection: collection.layout.name, id: id) else { return }
             let old = try table.records.record(key: key)
-            guard let new = try plan(edit(of: key, in: collection, old?.record), over: old?.encoded).1 else {
+            guard let new = try plan(edit(of: key, in: collection, old?.record), over: old?.encoded, isEdit: true).1
+            else {
                 // The row may differ from the record in its form alone.
                 return try collection.show(old?.record, id: id)
             }
@@ -171,15 +183,17 @@ extension RowWriter {
 
     // MARK: Rows
 
-    private func writeLocal(_ row: EncodedRow, over old: StoredRecord?) throws(StoreError) {
-        try write(row, over: old)
+    func writeLocal(_ row: EncodedRow, over old: StoredRecord?) throws(StoreError) {
+        try write(row, over: old, from: nil)
         if let old = old?.record.header, old.presenceStamp != row.header.presenceStamp { bury(old) }
     }
 
-    private func write(_ row: EncodedRow, over old: StoredRecord?) throws(StoreError) {
+    private func write(_ row: EncodedRow, over old: StoredRecord?, from origin: NodeID?) throws(StoreError) {
         let (key, reference) = (row.key, try table.records.store(row, replacing: old?.reference))
         if try table.collections.show(row.record, after: old?.record, key: key) { changes.hasMistypedChanged = true }
         changes.tree.append(RowChange(old: old.map { entry($0.encoded, $0.reference) }, new: entry(row, reference)))
+        noteChange(
+            from: old?.record, to: row.record, origin: origin, bytes: row.bytes.count + (old?.encoded.bytes.count ?? 0))
         changes.hasRecords = true
     }
 }

@@ -15,6 +15,10 @@ final class RowWriter {
         var todos: [TodoChange] = []
         /// Further todos may have changed.
         var isReset = false
+        /// The same for records; `nil`: too many have changed.
+        var records: [RecordChange]? = []
+        var recordBytes = 0
+        var hasExpiryChanged = false
         var hasRescuedChanged = false
         var hasMistypedChanged = false
         var hasRecords = false
@@ -27,7 +31,7 @@ final class RowWriter {
     var table: RowTable
     /// The wall time at which the running request arrived: see `WallReading.forWrite`.
     var arrival: Int64?
-    private let nodeID: NodeID
+    let nodeID: NodeID
     private var hasher: RowHasher
     private let wallClock: @Sendable () -> WallReading
     /// Does not go back when a transaction is rolled back.
@@ -42,6 +46,8 @@ final class RowWriter {
     var hasRecords: Bool
     /// Other programs have written to the tables of collections while records were not admitted.
     var hasWaitingEdits = false
+    /// Readers of changes know of all expiries up to here.
+    var reportedExpiry: ExpiryPlace
     private let isAdmitting: @Sendable () -> Bool
     /// A buffer for encodings that are only hashed.
     private var scratch: [UInt8] = []
@@ -57,6 +63,7 @@ final class RowWriter {
         (wallClock, self.clock) = (configuration.wallClock, clock)
         (collections, isAdmitting) = (configuration.collections, configuration.admitsRecords)
         hasRecords = try RecordTable.hasRecords(connection)
+        reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
     }
 
     var admitsRecords: Bool { hasRecords || changes.hasRecords || isAdmitting() }

@@ -200,6 +200,13 @@ final class WriterCore {
         news.publish(try transaction([], .readAll))
     }
 
+    /// See `Store.reportExpiries`. Returns whether more may follow. Runs between transactions.
+    func reportExpiries() throws(StoreError) -> Bool {
+        let (changes, hasMore) = try rows.takeExpiries()
+        if changes?.isEmpty != true { news.onRecordChanges(changes) }
+        return hasMore
+    }
+
     /// See `WriterConnection.shrink`. Runs between transactions.
     func shrink(isRepeated: Bool) throws(StoreError) -> Bool {
         try takeOutsideChanges()
@@ -350,6 +357,9 @@ final class WriterCore {
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
             let mistypedCounts = rows.changes.hasMistypedChanged ? try database.connection.mistypedCounts() : nil
+            let nextExpiry =
+                rows.changes.hasExpiryChanged || reloaded != nil
+                ? try rows.table.records.nextExpiry() : news.shared.nextExpiry
             let bound = rows.reserveTime()
             if bound != database.clockBound.durable || readsAll { try database.clockBound.store(bound) }
             try database.checkLogLength()
@@ -362,7 +372,7 @@ final class WriterCore {
             adoption = nil
             return CommitNews.Item(
                 reloaded: reloaded, cluster: cluster, fence: rows.fence, rescuedCount: rescuedCount,
-                mistypedCounts: mistypedCounts, spoiltCount: keeper.spoilt.count,
+                mistypedCounts: mistypedCounts, nextExpiry: nextExpiry, spoiltCount: keeper.spoilt.count,
                 changes: rows.takeChanges(), duration: .now - start)
         } catch {
             database.connection.rollBack()

@@ -126,12 +126,12 @@ extension FuzzTarget {
         for parameter in Operation.listTodos.parameters {
             arguments.parameters.append((parameter.name, reader.read(parameter, &faults)))
         }
-        guard faults.list.isEmpty else { return }
-        let list = TodoList(arguments)
+        let scope: TodoScope = input.contains(UInt8(ascii: "-")) ? .cluster : .node(1)
+        guard faults.list.isEmpty, let list = try? TodoList(arguments, in: scope) else { return }
         try require(
             (1...TodoList.maximumLimit).contains(Int64(list.limit ?? 1)), "a limit of \(list.limit ?? 0) passes")
         guard let cursor = list.cursor else { return }
-        try require(TodoCursor(text: cursor.text) == cursor, "\(cursor) has another text than it came with")
+        try require(scope.cursor(scope.text(of: cursor)) == cursor, "\(cursor) has another text than it came with")
     }
 
     /// Tags stay the same when they are written and read again.
@@ -227,8 +227,11 @@ extension RandomValues {
         (0..<100).map { _ in
             let cursor = TodoCursor(
                 createdAtMilliseconds: Int64(bitPattern: number(UInt64.self)),
-                id: Int64(bitPattern: number(UInt64.self)))
-            let items = ["limit=\(int(1_200))", "cursor=\(cursor.text)", "completed=\(bool())", "x=\(text(upTo: 5))"]
+                id: Int64(bitPattern: number(UInt64.self)), externID: "key")
+            let scope: TodoScope = bool() ? .cluster : .node(1)
+            let items = [
+                "limit=\(int(1_200))", "cursor=\(scope.text(of: cursor))", "completed=\(bool())", "x=\(text(upTo: 5))",
+            ]
             return Array(items.filter { _ in bool() }.joined(separator: "&").utf8)
         }
     }

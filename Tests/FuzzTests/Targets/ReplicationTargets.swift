@@ -34,7 +34,12 @@ extension FuzzTarget {
             }),
         FuzzTarget(
             name: "replication-messages",
-            samples: { random in (0..<200).map { _ in random.replicationMessage() } },
+            samples: { random in
+                let heads = ReplicationMessage.Heads(
+                    sender: NodeID(2), heads: [.init(stream: StreamID(origin: NodeID(1), start: 1), head: 1)])
+                return (0..<200).map { _ in random.replicationMessage() }
+                    + [.question, .answer].map { ReplicationMessage.encode(heads, as: $0) }
+            },
             check: { input in
                 guard let message = try? ReplicationMessage.decode(input[...]) else { return }
                 switch message {
@@ -47,6 +52,10 @@ extension FuzzTarget {
                     let again = try ReplicationMessage.decode(
                         ReplicationMessage.encode(heartbeat, version: input[0])[...])
                     try require(again == message, "a heartbeat is read as another")
+                case .question(let heads):
+                    try require(ReplicationMessage.encode(heads, as: .question) == input, "two forms")
+                case .answer(let heads):
+                    try require(ReplicationMessage.encode(heads, as: .answer) == input, "two forms")
                 case .pull(let pull):
                     try require(ReplicationMessage.encode(pull)[1...] == input[1...], "a pull has two forms")
                     let count = pull.ranges.reduce(0) { $0 + $1.count }

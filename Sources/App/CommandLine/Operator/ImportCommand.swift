@@ -3,6 +3,7 @@ internal import Commands
 internal import NIOCore
 internal import Operations
 internal import Replication
+internal import Store
 
 /// Creates records or todos on a running node from a file.
 struct ImportCommand: AsyncParsableCommand {
@@ -78,7 +79,7 @@ struct ImportCommand: AsyncParsableCommand {
 
     private func importRecords(into collection: String, from input: InputFile, _ client: NodeClient) async throws {
         let declaration = try await client.declaration(of: collection)
-        let fields = declaration.fields.map { ($0.name, $0.type) }
+        let fields = declaration.layout.fields.map { ($0.name, $0.type) }
         var importer = CollectionImporter(client, into: declaration, updates: updates || replaces)
         do {
             let names = CollectionFile.names(of: collection, fields: fields.map(\.0), idColumn: id)
@@ -86,6 +87,7 @@ struct ImportCommand: AsyncParsableCommand {
                 try text.reader(of: input, names: names), fields: fields, idColumn: id, dateOrder: dateOrder)
             (records.needsIDs, records.clearsMissingFields) = (id != nil || updates || replaces, replaces)
             (records.collection, records.decimalMark) = (collection, decimalMark)
+            records.hasExpiry = declaration.layout.hasExpiry
             defer { records.notes.forEach(TerminalProgress.warn) }
             try await importer.run(&records)
             // A failed command leaves such a file.

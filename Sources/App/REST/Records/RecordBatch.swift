@@ -1,5 +1,6 @@
 internal import HTTPTypes
 internal import Operations
+internal import Replication
 internal import Store
 
 /// The requests of a batch, each judged as if it had come alone.
@@ -28,7 +29,13 @@ struct RecordBatch {
     /// The problem of that request. An earlier write may fail first.
     private(set) var problem: Problem?
 
-    init(_ body: JSONObject, _ all: [String: RecordResource], basePath: String) {
+    private let caller: Caller
+
+    /// The write concerns of the collections.
+    var concerns: [WriteConcern] { Array(Set(resources.compactMap(\.declaration.writeConcern))) }
+
+    init(_ body: JSONObject, _ all: [String: RecordResource], basePath: String, caller: Caller = Caller()) {
+        self.caller = caller
         do throws(Problem) {
             for request in body.objects("requests") { try add(request, all, basePath) }
         } catch { problem = Self.placed(error, at: writes.count) }
@@ -37,13 +44,16 @@ struct RecordBatch {
     private mutating func add(_ request: JSONObject, _ all: [String: RecordResource], _ basePath: String)
         throws(Problem)
     {
-        var url = (request.string("url") ?? "")[...].utf8
+        let target = (request.string("url") ?? "")[...].utf8
+        var url = target.prefix { $0 != UInt8(ascii: "?") }
+        let query = target.dropFirst(url.count + 1)
         if url.starts(with: "\(basePath)/api/".utf8) { url = url.dropFirst(basePath.utf8.count) }
         let parts = url.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).map(
             PercentEncoding.decode)
-        guard (3...4).contains(parts.count), parts[..<2] == ["", "api"], !url.contains(UInt8(ascii: "?")),
+        guard (3...4).contains(parts.count), parts[..<2] == ["", "api"],
             let resource = parts[2].flatMap({ all[$0] }), !parts.contains(nil)
         else { throw Problem(status: .notFound, detail: "the url is not that of a collection or a record") }
+        if let refusal = caller.refusal(by: resource.declaration.writers) { throw refusal }
         let id = parts.count == 4 && parts[3] != "" ? parts[3] : nil
         guard let method = request.string("method").flatMap({ HTTPRequest.Method($0) }),
             (method == .post) == (id == nil)
@@ -54,6 +64,11 @@ struct RecordBatch {
             .post: resource.create, .put: resource.replace, .patch: resource.patch,
         ]
         schemas[method]?.check(request["body"] ?? .null, at: "body", &faults)
+        let ttl =
+            query.starts(with: "ttl=".utf8) ? PercentEncoding.decode(query.dropFirst(4)).flatMap(TimeToLive.init) : nil
+        if ttl == nil, !query.isEmpty {
+            faults.add("expected no other query than ttl, with \(TimeToLive.expectation)", at: "url", nil)
+        }
         // A misspelt condition must not become a write without one.
         for (name, _) in request.object("headers").pairs where !Self.headers.contains(name.lowercased()) {
             faults.add("unknown header", at: "headers.\(name.prefix(100))", nil)
@@ -62,7 +77,7 @@ struct RecordBatch {
         let conditions = try Preconditions(headers: request.object("headers"))
         writes.append(
             try resource.write(
-                method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions))
+                method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions, ttl: ttl))
         resources.append(resource)
     }
 
@@ -71,8 +86,10 @@ struct RecordBatch {
         var responses: [JSONValue] = []
         for (resource, outcome) in zip(resources, outcomes) {
             let answer: RecordResource.Answer
-            do { answer = try resource.answer(to: outcome) } catch { throw Self.placed(error, at: responses.count) }
-            responses.append(["status": .integer(answer.status.code), "body": answer.row.map(resource.json) ?? .null])
+            do { answer = try resource.answer(to: outcome, for: caller) } catch {
+                throw Self.placed(error, at: responses.count)
+            }
+            responses.append(["status": .integer(answer.status.code), "body": resource.body(of: answer)])
         }
         if let problem { throw problem }
         return ["responses": .array(responses)]

@@ -30,7 +30,7 @@ struct RecordEndpoints: Sendable {
 
     private let lastList = LockedBox<LastList?>(nil)
     private let parts: NodeParts
-    private let resources: [RecordResource]
+    let resources: [RecordResource]
     private let unsent: SharedRoom
     private let basePath: String
 
@@ -45,11 +45,18 @@ struct RecordEndpoints: Sendable {
             + resources.map(\.declaration.name).map { API.Tag("/api/\($0)", "The records of the collection `\($0)`.") }
     }
 
-    var all: [Endpoint] {
+    func all(_ consistency: Consistency) -> [Endpoint] {
         let byName = Dictionary(uniqueKeysWithValues: resources.map { ($0.declaration.name, $0) })
+        let hasConcerns = resources.contains { $0.declaration.writeConcern != nil }
+        let batch: @Sendable (Arguments) -> RecordBatch = {
+            RecordBatch($0.body, byName, basePath: basePath, caller: $0.caller)
+        }
         let common = [
-            Endpoint(.listCollections) { _ in try await listCollections() },
-            Endpoint(.batch) { try await write(RecordBatch($0.body, byName, basePath: basePath)) },
+            consistency.around(
+                Endpoint(.listCollections.open(to: anyone(\.readers))) { try await listCollections($0.caller) }),
+            consistency.around(
+                Endpoint(.batch.open(to: anyone(\.writers))) { try await write(batch($0)) },
+                concerns: { hasConcerns ? batch($0).concerns : [] }),
             Endpoint(.importRecords()) { arguments in
                 guard let resource = byName[arguments.text("collection") ?? ""] else { throw Problem.noSuchCollection }
                 var work = try RecordImport(arguments.body, into: resource)
@@ -60,27 +67,42 @@ struct RecordEndpoints: Sendable {
         return common
             + resources.flatMap { resource in
                 let operations = resource.operations
-                return [
-                    Endpoint(operations.list, isBrief: true) { try await list(resource, $0) },
-                    Endpoint(operations.get, isBrief: true) { try await get(resource, $0) },
-                ]
+                let concerns = resource.declaration.writeConcern.map { [$0] } ?? []
+                let endpoints =
+                    [
+                        Endpoint(operations.list, isBrief: true) { try await list(resource, $0) },
+                        Endpoint(operations.get, isBrief: true) { try await get(resource, $0) },
+                    ]
                     + operations.writes.map { operation in
                         Endpoint(operation, isBrief: true) { [method = operation.method] in
                             try await write(method, resource, $0)
                         }
                     }
+                return endpoints.map { consistency.around($0) { _ in concerns } }
             }
     }
 
-    private func listCollections() async throws -> Response {
-        var all: [JSONValue] = []
+    /// Admits those that have this right for some collection.
+    private func anyone(_ right: KeyPath<CollectionDeclaration, Access>) -> Access {
+        resources.reduce(Access(followsServer: resources.isEmpty)) { $0.union($1.declaration[keyPath: right]) }
+    }
+
+    private func listCollections(_ caller: Caller) async throws -> Response {
+        var (all, challenge) = ([JSONValue](), String?.none)
         for declaration in resources.map(\.declaration) {
+            if let refusal = caller.refusal(by: declaration.readers) {
+                challenge = refusal.headers[.wwwAuthenticate]
+                continue
+            }
             let count = try await count(RecordQuery(declaration.layout))
             all.append(
                 .object(
                     JSONObject([("name", .string(declaration.name)), ("count", .integer(count))] + declaration.json)))
         }
-        return .json(.ok, .array(all))
+        var response = Response.json(.ok, .array(all))
+        // Another token would show more (RFC 9110 §11.6.1).
+        response.headers[.wwwAuthenticate] = challenge
+        return response
     }
 
     private func count(_ query: RecordQuery) async throws -> Int {
@@ -95,9 +117,12 @@ struct RecordEndpoints: Sendable {
         if let (id, _) = list.cursorRecord {
             try list.completeCursor(from: await store.record(resource.key(id))?.record)
         }
-        let key = LastList.Key(commitCount: store.commitCount, path: resource.path, query: arguments.query)
+        let commitCount = store.commitCount
+        // An expiry changes a list without a commit. So the time counts too, until the sweep.
+        let time = store.nextExpiry.flatMap { $0 <= store.wallMilliseconds ? "-\(store.wallMilliseconds)" : nil } ?? ""
+        let key = LastList.Key(commitCount: commitCount, path: resource.path + time, query: arguments.query)
         // The tag is taken before the first read, so the list is never older than its tag.
-        let tag = EntityTag(isWeak: true, opaque: store.summary.fingerprint + resource.digest)
+        let tag = EntityTag(isWeak: true, opaque: store.summary.fingerprint + resource.digest + time)
         var headers = HTTPFields.json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
         if let last = lastList.value, last.key == key {
@@ -126,9 +151,12 @@ struct RecordEndpoints: Sendable {
     private func write(_ method: HTTPRequest.Method, _ resource: RecordResource, _ arguments: Arguments) async throws
         -> Response
     {
-        let write = try resource.write(method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments))
+        let write = try resource.write(
+            method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments),
+            ttl: arguments.text(TimeToLive.parameter.name).flatMap(TimeToLive.init))
         guard let outcome = try await run([write], .atomic).first else { throw Problem.unexpected }
-        let answer = try resource.answer(to: outcome)
+        let answer = try resource.answer(to: outcome, for: arguments.caller)
+        guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }
         return answer.row.map { response(answer.status, $0, resource) } ?? Response(status: answer.status)
     }
 

@@ -39,14 +39,17 @@ struct RecordList: Sendable {
     private let columns: [Column]
     private var faults = RequestFaults()
 
-    /// Throws a 422 with all faults.
-    init(_ arguments: Arguments, _ layout: CollectionLayout) throws(Problem) {
+    /// Throws a 422 with all faults. `isLive`: the query of a stream, which has only conditions and `snapshot`.
+    init(_ arguments: Arguments, _ layout: CollectionLayout, isLive: Bool = false) throws(Problem) {
         (query, items, columns) = (RecordQuery(layout), arguments.query, layout.columns)
         isPaged = arguments.integer("limit") != nil
         query.limit = arguments.integer("limit").map { Int($0) } ?? query.limit
         wantsCount = arguments.boolean("count") == true
         for (name, value) in items {
             switch name {
+            case "snapshot" where isLive: break
+            case _ where isLive && Self.parameters.contains(where: { $0.name == name }):
+                faults.add("does not apply to a live query", at: Self.location(name), nil)
             case "limit", "count", "cursor": break
             case "sort": readOrder(value)
             case "fields":
@@ -57,6 +60,9 @@ struct RecordList: Sendable {
         }
         if query.conditions.count > Self.maximumConditionCount {
             faults.add("expected at most \(Self.maximumConditionCount) conditions", at: "query", nil)
+        }
+        for case (let column, .contains) in query.conditions where isLive && column.type == .number {
+            faults.add("does not apply to a number in a live query", at: "query.\(column.name):contains", nil)
         }
         if let text = arguments.text("cursor"), faults.list.isEmpty { readCursor(text) }
         guard faults.list.isEmpty else { throw .invalid(faults) }

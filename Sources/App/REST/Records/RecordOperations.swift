@@ -67,13 +67,14 @@ extension Operation {
         id: "list-collections", method: .get, path: "/api", tag: collectionsTag,
         summary: "List the declared collections",
         answer: Answer(
-            status: .ok, note: "The collections of this node's configuration.",
+            status: .ok, note: "The collections of this node's configuration that the caller may read.",
             schema: .array(
                 of: .object(
                     named: "DeclaredCollection",
                     [
                         .required("name", .string()), .required("count", .integer(0...Int64.max)),
                         .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
+                        .optional("ttl", .any), .optional("write_concern", .string()), .optional("access", .any),
                     ])))
     ).onRecords()
 
@@ -99,6 +100,12 @@ extension Operation {
         errors: [.noSuchRecord, .wrongBatchMethod, .duplicateRecord, .preconditionFailed]
     ).onRecords()
 
+    func open(to access: Access) -> Self {
+        var operation = self
+        operation.access = access == Access(followsServer: true) ? nil : access
+        return operation
+    }
+
     /// Such an operation takes large bodies, and no parameter that it does not know.
     func onRecords(query: QueryRule = .closed) -> Self {
         var operation = self
@@ -108,12 +115,16 @@ extension Operation {
 }
 
 extension RecordResource {
+    /// A record in an answer.
+    var shown: Schema {
+        let fields = declaration.layout.fields.map { Schema.Property.optional($0.name, $0.type.schema.orNull) }
+        return .object(
+            named: declaration.name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
+    }
+
     /// The operations of the collection.
     var operations: (list: Operation, get: Operation, writes: [Operation]) {
-        let name = declaration.name
-        let fields = declaration.fields.map { Schema.Property.optional($0.name, $0.type.schema.orNull) }
-        let record = Schema.object(
-            named: name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
+        let (name, record) = (declaration.name, self.shown)
         let tag = Operation.Header(name: .eTag, note: "The strong tag of this version, on every node that has it.")
         let location = Operation.Header(name: .location, note: "The path of the new record.")
         let shown = Operation.Answer(status: .ok, note: "The record as it is now.", schema: record, headers: [tag])
@@ -134,7 +145,7 @@ extension RecordResource {
             ).onRecords()
         }
         var put = one("put", .put, "Create a record, or replace its declared fields", replace, shown)
-        put.otherAnswer = created
+        put.otherAnswers = [created]
         let post = Operation(
             id: "create-\(name)-record", method: .post, path: "/api/\(name)", tag: "/api/\(name)",
             summary: "Create a record",
@@ -151,6 +162,13 @@ extension RecordResource {
             post, put, one("patch", .patch, "Write the named fields; null clears one", patch, shown),
             one("delete", .delete, "Delete a record", nil, .init(status: .noContent, note: "The record was deleted.")),
         ]
-        return (list, one("get", .get, "Get a record", nil, shown), writes)
+        let guarded = writes.map { write in
+            var write = write.open(to: declaration.writers)
+            // Also without a declared ttl, so that the refusal can say what to declare.
+            if write.method != .delete { write.parameters.append(TimeToLive.parameter) }
+            return write
+        }
+        let get = one("get", .get, "Get a record", nil, shown)
+        return (list.open(to: declaration.readers), get.open(to: declaration.readers), guarded)
     }
 }

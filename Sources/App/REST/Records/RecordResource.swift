@@ -12,6 +12,8 @@ final class RecordResource: Sendable {
         let status: HTTPResponse.Status
         /// `nil` after a delete.
         var row: EncodedRow?
+        /// The caller may not read, and gets only the id of a record that others may have written.
+        var isHidden = false
     }
 
     let declaration: CollectionDeclaration
@@ -23,7 +25,7 @@ final class RecordResource: Sendable {
     let replace: Schema
     let patch: Schema
     private let columns: [CollectionLayout.Column]
-    private let form: RecordForm
+    let form: RecordForm
 
     init(_ declaration: CollectionDeclaration, basePath: String) {
         (self.declaration, path) = (declaration, "\(basePath)/api/\(declaration.name)")
@@ -37,9 +39,10 @@ final class RecordResource: Sendable {
         let changes = fields.map { field -> Schema.Property in
             field.isRequired ? .notNull(field.name, field.schema) : .optional(field.name, field.schema)
         }
-        let repeated: [Schema.Property] = [
-            .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
-        ]
+        let repeated: [Schema.Property] =
+            [
+                .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
+            ] + (declaration.layout.hasExpiry ? [.optional("expires_at", .timestamp.readOnly)] : [])
         create =
             .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
             .locatingMissingMembers
@@ -56,10 +59,17 @@ final class RecordResource: Sendable {
 
     // MARK: Writes
 
-    /// `id`: that in the path. The body must have passed the schema of its method.
-    func write(_ method: HTTPRequest.Method, id: String?, _ body: JSONObject, if conditions: Preconditions)
+    /// `id`: that in the path. The body must have passed the schema of its method. `ttl`: that of the query.
+    func write(
+        _ method: HTTPRequest.Method, id: String?, _ body: JSONObject, if conditions: Preconditions,
+        ttl: TimeToLive? = nil
+    )
         throws(Problem) -> RecordWrite
     {
+        guard ttl == nil || declaration.timeToLive != nil else {
+            let message = "the collection declares no ttl; declare `ttl: never` to give one to single records"
+            throw .invalid(RequestFaults(list: [.init(message: message, location: "query.ttl")]))
+        }
         let given = body["id"]?.recordID
         if let id, let given, ByteString(id) != ByteString(given) {
             throw .invalid(
@@ -75,7 +85,7 @@ final class RecordResource: Sendable {
             case .patch: patch(key, body)
             default: RecordWrite(.delete, key)
             }
-        write.createdAtMilliseconds = Self.createdAt(in: body)
+        (write.createdAtMilliseconds, write.timeToLive) = (Self.createdAt(in: body), ttl ?? declaration.timeToLive)
         if method == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true)) }
         if !conditions.isEmpty { write.condition = { conditions.allowWrite(over: $0.map { EntityTag($0) }) } }
         return write
@@ -84,9 +94,13 @@ final class RecordResource: Sendable {
     /// A record that has passed `replace`. `updates`: where it exists, the fields that it names are written if they differ.
     func imported(_ record: JSONObject, updates: Bool) throws(Problem) -> RecordWrite {
         let key = try key(record["id"]?.recordID ?? Self.newID())
-        var write = RecordWrite(updates ? .sync : .create, key, values(in: record, isWhole: true))
+        // An exported record keeps its expiry. Null stands for none.
+        let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
+        let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
+        var write = RecordWrite(updates ? .sync : .create, key, values(in: record, isWhole: true) + expiry)
         write.createdAtMilliseconds = Self.createdAt(in: record)
-        if updates { write.valuesForRecord = keepingHidden(values(in: record, isWhole: false)) }
+        if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
+        if updates { write.valuesForRecord = keepingHidden(values(in: record, isWhole: false) + expiry) }
         return write
     }
 
@@ -141,25 +155,34 @@ final class RecordResource: Sendable {
 
     // MARK: Answers
 
-    func answer(to outcome: RecordOutcome) throws(Problem) -> Answer {
+    func answer(to outcome: RecordOutcome, for caller: Caller = Caller()) throws(Problem) -> Answer {
+        let isHidden = caller.refusal(by: declaration.readers) != nil
         switch outcome {
         case .created(let row): return Answer(status: .created, row: row)
-        case .updated(let row), .unchanged(let row): return Answer(status: .ok, row: row)
+        case .updated(let row), .unchanged(let row): return Answer(status: .ok, row: row, isHidden: isHidden)
         case .deleted: return Answer(status: .noContent)
         case .missing: throw .noSuchRecord
         case .refused: throw .preconditionFailed
         case .exists(let row):
             var problem = Problem.duplicateRecord
-            (problem.members, problem.headers[.location]) = (JSONObject([("record", json(row))]), location(of: row))
+            problem.headers[.location] = location(of: row)
+            if !isHidden { problem.members = JSONObject([("record", json(row))]) }
             throw problem
         }
+    }
+
+    /// What `form` takes.
+    func values(of record: UserRecord) -> [FieldValue.Content] { columns.map(record.content) }
+
+    func body(of answer: Answer) -> JSONValue {
+        answer.row.map { answer.isHidden ? ["id": .string($0.key.id)] : json($0) } ?? .null
     }
 
     /// The text of `json`.
     func text(_ row: EncodedRow) -> ByteBuffer {
         var text = ByteBuffer()
         guard let record = row.record else { return text }
-        let values = columns.map(record.content)
+        let values = values(of: record)
         text.reserveCapacity(row.bytes.count + 32 * values.count)
         form.write(values, to: &text)
         return text

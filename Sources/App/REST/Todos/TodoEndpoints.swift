@@ -33,7 +33,7 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
     }
 
     private func list(_ arguments: Arguments) async throws -> Response {
-        let list = TodoList(arguments)
+        let list = try TodoList(arguments, in: service.scope)
         // The tag is weak, since a long list is read in parts. It is taken before the first read, so the list is never
         // older than its tag.
         let tag = EntityTag(isWeak: true, opaque: service.version)
@@ -52,59 +52,67 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
         switch try await service.create(externID: externID, text: text, isCompleted: isCompleted) {
         case .exists(let todo): throw Problem.duplicate(of: todo, at: todo.map(path))
         case .created(let todo):
-            var headers = HTTPFields.json(EntityTag(todo.version))
+            var headers = HTTPFields.json(service.scope.tag(of: todo))
             headers.append(HTTPField(name: .location, value: path(of: todo)))
             return .json(.created, .json(todo), headers)
         }
     }
 
-    private func path(of todo: Todo) -> String { "\(basePath)/todos/\(todo.id)" }
+    private func path(of todo: Todo) -> String { basePath + service.scope.path(of: todo) }
 
     private func get(_ arguments: Arguments) async throws -> Response {
         let todo =
-            switch try arguments.address {
+            switch try address(arguments) {
             case .id(let id): try await service.todo(id: id)
             case .externID(let externID): try await service.todo(externID: externID)
             }
         guard let todo else { throw Problem.noSuchTodo }
-        let tag = EntityTag(todo.version)
+        let tag = service.scope.tag(of: todo)
         let headers = HTTPFields.json(tag)
         return try Preconditions(arguments).answer(for: tag, headers) ?? .json(.ok, .json(todo), headers)
     }
 
     private func update(_ arguments: Arguments) async throws -> Response {
-        let fixed = FixedMembers(arguments.body)
-        var condition = try Preconditions(arguments).condition
+        var fixed = FixedMembers(arguments.body)
+        // The client may have read the todo on another node.
+        if service.scope == .cluster { fixed.id = nil }
+        var condition = try condition(arguments)
         if fixed != FixedMembers() { condition = condition ?? TodoCondition() }
         condition?.fixed = fixed
         do {
             let todo = try await service.update(
-                try arguments.address, text: arguments.body.string("todo"),
+                try address(arguments), text: arguments.body.string("todo"),
                 isCompleted: arguments.body.boolean("completed"), if: condition)
             guard let todo else { throw Problem.noSuchTodo }
-            return .json(.ok, .json(todo), .json(EntityTag(todo.version)))
+            return .json(.ok, .json(todo), .json(service.scope.tag(of: todo)))
         } catch StoreError.unlike(let todo) {
             throw Problem.invalid(fixed.faults(against: todo, in: arguments.body))
         }
     }
 
     private func delete(_ arguments: Arguments) async throws -> Response {
-        guard try await service.delete(try arguments.address, if: try Preconditions(arguments).condition) else {
+        guard try await service.delete(try address(arguments), if: try condition(arguments)) else {
             throw Problem.noSuchTodo
         }
         return Response(status: .noContent)
     }
-}
 
-extension Arguments {
+    private func condition(_ arguments: Arguments) throws -> TodoCondition? {
+        var condition = try Preconditions(arguments).condition
+        condition?.hasSharedVersions = service.scope == .cluster
+        return condition
+    }
+
     /// The todo that the first parameter names.
-    fileprivate var address: TodoAddress {
-        get throws {
-            switch parameters.first?.value {
-            case .integer(let id): .id(id)
-            case .text(let externID): .externID(externID)
-            case .boolean, nil: throw Problem.unexpected
-            }
+    private func address(_ arguments: Arguments) throws -> TodoAddress {
+        switch arguments.parameters.first?.value {
+        case .integer(let id):
+            guard service.scope == .cluster else { return .id(id) }
+            let message =
+                "behind a balancer an id names another todo on each node; use \(basePath)/todos/by-extern-id/{extern_id}"
+            throw Problem.invalid(RequestFaults(list: [.init(message: message, location: "path.id")]))
+        case .text(let externID): return .externID(externID)
+        case .boolean, nil: throw Problem.unexpected
         }
     }
 }

@@ -22,15 +22,18 @@ struct TodoList: Sendable {
     var cursor: TodoCursor?
     var isCompleted: Bool?
 
-    init(_ arguments: Arguments) {
+    let scope: TodoScope
+
+    init(_ arguments: Arguments, in scope: TodoScope) throws(Problem) {
+        self.scope = scope
         limit = arguments.integer(Operation.Parameter.limit.name).map { Int($0) }
-        cursor = arguments.text(Operation.Parameter.cursor.name).flatMap { TodoCursor(text: $0) }
+        cursor = try arguments.text(Operation.Parameter.cursor.name).map(scope.cursor)
         isCompleted = arguments.boolean(Operation.Parameter.completed.name)
     }
 
     /// The path of the page after `cursor`.
     func path(behind cursor: TodoCursor) -> String {
-        var path = "\(Operation.listTodos.path)?cursor=\(cursor.text)"
+        var path = "\(Operation.listTodos.path)?cursor=\(scope.text(of: cursor))"
         if let limit { path += "&limit=\(limit)" }
         if let isCompleted { path += "&completed=\(isCompleted)" }
         return path
@@ -39,31 +42,14 @@ struct TodoList: Sendable {
 
 extension Operation.Parameter {
     static let limit = pageLimit(upTo: TodoList.maximumLimit, items: "todos")
-    static let cursor = pageCursor(TodoCursor.pattern)
+    static let cursor = pageCursor(TodoScope.cursorPattern)
     static let completed = Operation.Parameter(
         "completed", in: .query, .boolean,
         "Only completed todos, or only open ones. Any letter case is read, and so are 1 and 0.")
 }
 
 extension TodoCursor {
-    /// Both numbers have all their digits. So each cursor has one text, and each text that fits is a cursor.
-    static let pattern = Schema.Pattern(expression: "^[0-9a-f]{32}$") { TodoCursor(text: $0) != nil }
-
-    init(after todo: Todo) { self.init(createdAtMilliseconds: todo.createdAtMilliseconds, id: todo.id) }
-
-    init?(text: String) {
-        let digits = text.utf8
-        guard digits.count == 32,
-            digits.allSatisfy({ ("0"..."9").contains(Unicode.Scalar($0)) || ("a"..."f").contains(Unicode.Scalar($0)) }),
-            let time = UInt64(text.prefix(16), radix: 16), let id = UInt64(text.suffix(16), radix: 16)
-        else { return nil }
-        self.init(createdAtMilliseconds: Int64(bitPattern: time), id: Int64(bitPattern: id))
-    }
-
-    var text: String {
-        [UInt64(bitPattern: createdAtMilliseconds), UInt64(bitPattern: id)].map { number in
-            let digits = String(number, radix: 16)
-            return String(repeating: "0", count: 16 - digits.utf8.count) + digits
-        }.joined()
+    init(after todo: Todo) {
+        self.init(createdAtMilliseconds: todo.createdAtMilliseconds, id: todo.id, externID: todo.externID)
     }
 }

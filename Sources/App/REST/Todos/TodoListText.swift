@@ -102,7 +102,7 @@ final class TodoListText<Service: TodoService>: AsyncSequence, AsyncIteratorProt
         guard let places else { return }
         let wanted = Set(places)
         todos.removeAll { !wanted.contains(TodoCursor(after: $0)) }
-        if let last, let end = places.last, !last.isBefore(end) { cursor = nil }
+        if let last, let end = places.last, !list.scope.isOrdered(last, end) { cursor = nil }
     }
 
     private func read(after cursor: TodoCursor?, _ limit: Int) async throws {
@@ -167,12 +167,5 @@ extension [Todo] {
     /// The approximate memory of the todos.
     fileprivate var heldBytes: Int {
         indices.reduce(0) { $0 + 200 + self[$1].externID.utf8.count + self[$1].text.utf8.count }
-    }
-}
-
-extension TodoCursor {
-    /// Whether this place comes before `other` in the list, which shows the newest todo first.
-    fileprivate func isBefore(_ other: TodoCursor) -> Bool {
-        (createdAtMilliseconds, id) > (other.createdAtMilliseconds, other.id)
     }
 }

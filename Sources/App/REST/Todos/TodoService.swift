@@ -16,9 +16,11 @@ protocol TodoService: Sendable {
     ) async throws -> Todo?
     /// Returns `false` if there is no such todo. `condition` works as in `update`.
     func delete(_ address: TodoAddress, if condition: TodoCondition?) async throws -> Bool
-    /// Up to `limit` todos that come after `cursor`: newest `created_at` first, then the greater id first; only
+    /// Up to `limit` todos that come after `cursor`: newest `created_at` first, then as `scope` says; only
     /// completed or only open ones if `isCompleted` is given.
     func page(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?) async throws -> [Todo]
+    var scope: TodoScope { get }
+
     /// Names the current state of the list on this node. It changes with every change of the list. A list that is read
     /// later has at least that state. Printable ASCII without quotes. Cheap.
     var version: String { get }

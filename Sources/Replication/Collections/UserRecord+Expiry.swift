@@ -1,0 +1,43 @@
+package import Transport
+
+/// How long a record lives after a write.
+package enum TimeToLive: Hashable, Sendable {
+    case never
+    case milliseconds(Int64)
+
+    /// The field that a write at this time adds. An unconfirmed time may be too early, which would end the record early.
+    /// So the latest of this node's times counts then.
+    package func field(at wall: WallReading, _ clock: HybridClock) -> (name: ArraySlice<UInt8>, value: FieldValue) {
+        guard case .milliseconds(let duration) = self else { return (UserRecord.expiryName, .null) }
+        let now =
+            wall.isConfirmed
+            ? wall.milliseconds : max(wall.milliseconds, wall.shownMilliseconds, clock.latest.milliseconds)
+        let time = min(max(now, 0) + duration, Row.createdRange.upperBound)
+        return (UserRecord.expiryName, FieldValue(.timestamp(milliseconds: time)))
+    }
+}
+
+/// The time of expiry is a field, and merges like any other. See DESIGN.md, "Expiry".
+extension UserRecord {
+    /// No declaration can have this name.
+    package static let expiryName: ArraySlice<UInt8> = ArraySlice("_expires".utf8)
+
+    /// Milliseconds since 1970; `nil` for a tombstone, and for a record without a time to live.
+    package var expiresAtMilliseconds: Int64? {
+        guard !isDeleted, case .timestamp(let time) = self[Self.expiryName].content(as: .timestamp) else { return nil }
+        return time
+    }
+
+    /// Whether clients see the record at this wall time.
+    package func isAlive(at milliseconds: @autoclosure () -> Int64) -> Bool {
+        !isDeleted && expiresAtMilliseconds.map { $0 > milliseconds() } != false
+    }
+
+    /// The tombstone of an expired record. It has the least stamp that ends the record, so it ends no later create.
+    package func swept(by node: NodeID) -> UserRecord {
+        UserRecord(key: key, presence: Register(.deleted, Stamp(time: latestStamp.time.successor, origin: node)))
+    }
+
+    /// The time that a create has to follow which takes the place of this tombstone, or of this expired record.
+    package var timeBeforeCreate: HybridTime { isDeleted ? latestStamp.time : latestStamp.time.successor }
+}

@@ -1,0 +1,48 @@
+internal import Transport
+
+/// The heads that this node holds although it does not follow their streams that far: those of earlier starts, of
+/// nodes that are down, and of nodes that it does not reach.
+///
+/// A peer offers a head when it holds it. A whole walk with that peer which begins afterwards makes it a head of this
+/// node too.
+struct HeldHeads: Sendable {
+    static let limit: Int = 4_096
+    private static let maxOffersPerPeer: Int = 64
+
+    private var held: [StreamID: UInt64] = [:]
+    private var offers: [NodeID: [StreamID: (head: UInt64, at: EngineInstant)]] = [:]
+
+    var count: Int { held.count }
+
+    subscript(stream: StreamID) -> UInt64 { held[stream] ?? 0 }
+
+    /// A full table begins anew. Its heads are then asked for again.
+    mutating func hold(_ head: UInt64, of stream: StreamID) {
+        if held.count >= Self.limit, held[stream] == nil { held = [:] }
+        held[stream] = max(self[stream], head)
+    }
+
+    /// An offer beyond `held` stays until its walk, since a walk that is under way counts only for earlier offers.
+    mutating func note(_ offer: ReplicationMessage.StreamHead, from node: NodeID, held: UInt64, at now: EngineInstant) {
+        guard offer.head > held, offers[node]?[offer.stream]?.head ?? 0 <= held else { return }
+        if offers[node]?.count == Self.maxOffersPerPeer { offers[node] = nil }
+        offers[node, default: [:]][offer.stream] = (offer.head, now)
+    }
+
+    func offer(of node: NodeID, in stream: StreamID) -> UInt64 { offers[node]?[stream]?.head ?? 0 }
+
+    /// All that `node` had at `began` is here.
+    mutating func noteWalk(with node: NodeID, since began: EngineInstant) {
+        let earlier = (offers[node] ?? [:]).filter { $0.value.at <= began }
+        for (stream, offer) in earlier.sorted(by: { $0.key.precedes($1.key) }) {
+            hold(offer.head, of: stream)
+            offers[node]?[stream] = nil
+        }
+    }
+
+    mutating func forget(_ node: NodeID) { offers[node] = nil }
+}
+
+extension StreamID {
+    func precedes(_ other: StreamID) -> Bool { (origin, start) < (other.origin, other.start) }
+}

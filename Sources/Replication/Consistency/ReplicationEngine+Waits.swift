@@ -1,0 +1,161 @@
+package import Transport
+
+/// Tokens and write concern. Both ask how far a node holds a stream. See DESIGN.md, "Tokens and write concern".
+extension ReplicationEngine {
+    private typealias Head = ReplicationMessage.StreamHead
+
+    /// How long broadcasts and pulls get to bring a peer's write, before a token leads to a walk.
+    private static let streamPatience: Duration = .milliseconds(500)
+
+    /// Covers all commits that `committed` was given.
+    package var ownHead: ReplicationMessage.StreamHead { .init(stream: own.id, head: own.head) }
+
+    /// Whether `advanceWaits` has anything to look at.
+    package var hasWaits: Bool { !waits.entries.isEmpty || !waits.debts.isEmpty }
+
+    /// Begins a wait, which ends with `.waitEnded`.
+    package mutating func begin(_ wait: Wait, id: UInt64, at now: EngineInstant) -> [Effect] {
+        guard waits.entries.count < Wait.maxCount else { return [.waitEnded(id, Wait.End(.crowded))] }
+        waits.entries.append(Waits.Entry(id: id, wait: wait, began: now))
+        return []
+    }
+
+    /// Ends the waits that are over, and sends questions and confirmations. Call this after each input.
+    package mutating func advanceWaits(at now: EngineInstant) -> [Effect] {
+        let holding = Holding(unmerged: merges.firstUnmerged, now: now)
+        var effects = payDebts(holding)
+        guard !waits.entries.isEmpty else { return effects }
+        let replicas = otherReplicas.map(\.nodeID)
+        var lacking: [StreamID: UInt64] = [:]
+        var unconfirmed: UInt64 = 0
+        waits.entries = waits.entries.filter { entry in
+            let isOverdue = now - entry.began >= entry.wait.timeout
+            let end: Wait.End?
+            switch entry.wait {
+            case .token(let token):
+                let missing = token.heads.filter { held($0.stream, holding) < $0.head && uses(.tokenWait) }
+                let isGone = isOverdue && missing.contains { gc.state.roster.isOut($0.stream.origin) }
+                end = missing.isEmpty ? .init(.met) : isOverdue ? .init(isGone ? .writerGone : .timedOut) : nil
+                for head in missing where now - entry.began >= Self.streamPatience || !isArriving(head.stream) {
+                    lacking[head.stream] = min(lacking[head.stream] ?? .max, head.head)
+                }
+            case .replicas(let concerns, let head):
+                // The head is 0 if the first request of a start changes nothing.
+                let count = 1 + replicas.count { waits.confirmed[$0] ?? 0 >= max(head, 1) || !uses(.confirmations) }
+                let isMet = concerns.allSatisfy { count >= $0.needed(of: replicas.count + 1) }
+                end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
+                if end == nil { unconfirmed = max(unconfirmed, head) }
+            }
+            if let end { effects.append(.waitEnded(entry.id, end)) }
+            return end == nil
+        }
+        let isDue = waits.nextAsk.map { $0 <= now } ?? true
+        if isDue || waits.entries.isEmpty { waits.nextAsk = waits.entries.isEmpty ? nil : now + Waits.askInterval }
+        if unconfirmed > (isDue ? 0 : waits.askedHead) {
+            waits.askedHead = own.head
+            effects += ask(replicas.filter { waits.confirmed[$0] ?? 0 < unconfirmed }, for: [ownHead])
+        }
+        guard !lacking.isEmpty, uses(.tokenWalks) else { return effects }
+        return effects + seek(lacking, asks: isDue, holding)
+    }
+
+    /// A peer asks how far this node holds some streams.
+    mutating func receive(question: ReplicationMessage.Heads, at now: EngineInstant) -> [Effect] {
+        guard let peer = table[question.sender] else { return [] }
+        let holding = Holding(unmerged: merges.firstUnmerged, now: now)
+        var answer: [Head] = []
+        for wanted in question.heads {
+            let head = held(wanted.stream, holding)
+            if head >= wanted.head {
+                answer.append(Head(stream: wanted.stream, head: head))
+            } else if wanted.stream.origin == peer.nodeID {
+                waits.debts[peer.nodeID] = Waits.Debt(wanted: wanted)
+            }
+        }
+        return answer.isEmpty ? [] : [tell(peer, answer)]
+    }
+
+    /// A peer holds these heads.
+    mutating func receive(answer: ReplicationMessage.Heads, at now: EngineInstant) {
+        guard table.has(answer.sender) else { return }
+        let holding = Holding(unmerged: merges.firstUnmerged, now: now)
+        for told in answer.heads {
+            if told.stream == own.id {
+                waits.confirmed[answer.sender] = max(waits.confirmed[answer.sender] ?? 0, min(told.head, own.head))
+            } else {
+                heldHeads.note(told, from: answer.sender, held: held(told.stream, holding), at: now)
+            }
+        }
+    }
+
+    /// A later start of the origin is about to replace its stream. Tokens may still name the earlier one.
+    mutating func keepHead(before id: StreamID) {
+        guard isReady, streams[id.origin].map({ $0.start < id.start }) == true,
+            let stored = storedHead(of: id.origin, merges.firstUnmerged),
+            stored.head > 0
+        else { return }
+        heldHeads.hold(stored.head, of: stored.stream)
+    }
+
+    // MARK: Heads
+
+    /// What `held` needs besides the engine, found once for many streams.
+    private struct Holding {
+        let unmerged: [StreamID: UInt64]
+        let now: EngineInstant
+    }
+
+    /// The number up to which all writes of the stream are in the store.
+    private func held(_ stream: StreamID, _ holding: Holding) -> UInt64 {
+        guard isReady else { return 0 }
+        if stream == own.id { return own.head }
+        if stream == own.id.wholeStore { return holding.now.nanoseconds }
+        if stream.origin == own.id.origin { return stream.broadcasts.start < own.id.start ? .max : 0 }
+        let followed = storedHead(of: stream.origin, holding.unmerged)
+        return max(heldHeads[stream], followed.flatMap { $0.stream == stream ? $0.head : nil } ?? 0)
+    }
+
+    private func storedHead(of origin: NodeID, _ unmerged: [StreamID: UInt64]) -> Head? {
+        if let since = waits.passedOverAt, table.state(origin).standing.coveredUntil ?? .zero <= since { return nil }
+        return streams.storedHeads(of: [origin], firstUnmerged: unmerged).first
+    }
+
+    private func isArriving(_ stream: StreamID) -> Bool {
+        table.has(stream.origin) && streams[stream.origin]?.start == stream.start
+    }
+
+    private mutating func payDebts(_ holding: Holding) -> [Effect] {
+        var effects: [Effect] = []
+        for (node, debt) in waits.debts.sorted(by: { $0.key < $1.key }) {
+            let head = held(debt.wanted.stream, holding)
+            guard head > debt.told, let peer = table[node] else { continue }
+            waits.debts[node] = head < debt.wanted.head ? Waits.Debt(wanted: debt.wanted, told: head) : nil
+            effects.append(tell(peer, [Head(stream: debt.wanted.stream, head: head)]))
+        }
+        return effects
+    }
+
+    /// Walks with a peer that has offered one of the heads, and asks the peers for offers.
+    private mutating func seek(_ lacking: [StreamID: UInt64], asks: Bool, _ holding: Holding) -> [Effect] {
+        let streams = lacking.keys.sorted { $0.precedes($1) }
+        let holders = peers.filter { peer in
+            streams.contains { heldHeads.offer(of: peer.nodeID, in: $0) > held($0, holding) }
+        }
+        let walks = begin(request(.token, with: holders), at: holding.now).map(Effect.walk)
+        guard asks else { return walks }
+        let heads = streams.shuffled(using: &generator).prefix(SyncToken.maxHeads).map {
+            Head(stream: $0, head: lacking[$0] ?? 0)
+        }
+        let others = peers.map(\.nodeID).shuffled(using: &generator).prefix(8)
+        return walks + ask(Set(others + heads.map(\.stream.origin)).sorted(), for: heads)
+    }
+
+    private func ask(_ nodes: [NodeID], for heads: [Head]) -> [Effect] {
+        let message = ReplicationMessage.encode(.init(sender: own.id.origin, heads: heads), as: .question)
+        return nodes.compactMap { table[$0] }.filter(\.versions.carriesRecords).map { .send(message, to: $0.address) }
+    }
+
+    private func tell(_ peer: ReplicationPeer, _ heads: [Head]) -> Effect {
+        .send(ReplicationMessage.encode(.init(sender: own.id.origin, heads: heads), as: .answer), to: peer.address)
+    }
+}

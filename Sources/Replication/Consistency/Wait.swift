@@ -1,0 +1,46 @@
+/// How many replicas must have a write on their disks before its answer, the writer among them.
+package enum WriteConcern: Hashable, Sendable {
+    case count(Int)
+    case majority, all
+
+    func needed(of replicaCount: Int) -> Int {
+        switch self {
+        case .count(let count): count
+        case .majority: replicaCount / 2 + 1
+        case .all: replicaCount
+        }
+    }
+}
+
+/// What a client's request waits for.
+package enum Wait: Hashable, Sendable {
+    /// This node has the writes of the token.
+    case token(SyncToken)
+    /// Enough replicas for each concern have this node's stream up to that number.
+    case replicas([WriteConcern], upTo: UInt64)
+
+    /// The result of a wait.
+    package struct End: Hashable, Sendable {
+        /// Why the wait is over.
+        package enum Cause: Sendable {
+            case met, timedOut
+            /// The time is over, and a node of the token has left the roster.
+            case writerGone
+            /// Too many requests wait.
+            case crowded
+        }
+
+        /// Why the wait is over.
+        package let cause: Cause
+        /// For `replicas`: those that have the write.
+        package let replicaCount: Int
+
+        /// Creates a result.
+        package init(_ cause: Cause, replicaCount: Int = 1) { (self.cause, self.replicaCount) = (cause, replicaCount) }
+    }
+
+    /// Most waits of one node.
+    package static let maxCount: Int = 4_096
+
+    var timeout: Duration { if case .token = self { .seconds(2) } else { .seconds(5) } }
+}

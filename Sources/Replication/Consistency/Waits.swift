@@ -1,0 +1,32 @@
+internal import Transport
+
+/// The requests that wait at this node, and the confirmations of writes that it gets and owes.
+struct Waits: Sendable {
+    struct Entry: Sendable {
+        let id: UInt64
+        let wait: Wait
+        let began: EngineInstant
+    }
+
+    /// A writer wants to know when its stream is in this node's store.
+    struct Debt: Sendable {
+        let wanted: ReplicationMessage.StreamHead
+        var told: UInt64 = 0
+    }
+
+    /// Questions and answers may get lost.
+    static let askInterval: Duration = .milliseconds(100)
+
+    var entries: [Entry] = []
+    /// How far each peer has stored this node's stream.
+    var confirmed: [NodeID: UInt64] = [:]
+    var debts: [NodeID: Debt] = [:]
+    /// The head of this node's stream in the last question for confirmations.
+    var askedHead: UInt64 = 0
+    /// When the questions are repeated; `nil`: nothing waits. Time-outs are noticed then too.
+    var nextAsk: EngineInstant?
+    /// When the store last passed a row over. The streams have counted it, so they prove nothing until a later comparison.
+    var passedOverAt: EngineInstant?
+
+    mutating func forget(_ node: NodeID) { (confirmed[node], debts[node]) = (nil, nil) }
+}

@@ -1,0 +1,94 @@
+internal import Cluster
+internal import Replication
+internal import Transport
+
+/// Clients behind a balancer: each request goes to any node, with the token of the client's earlier writes.
+struct Sessions {
+    /// What one client has written.
+    struct Chain {
+        var token: SyncToken = SyncToken()
+        /// The latest writes.
+        var rows: [EncodedRow] = []
+        var writers: Set<NodeID> = []
+    }
+
+    private final class Client { var chain: Chain = Chain() }
+
+    let end: EngineInstant
+    private let clients: [Client] = (0..<3).map { _ in Client() }
+
+    init(end: EngineInstant) { self.end = end }
+
+    /// Schedules the next request, which schedules the one after it.
+    func schedule(in world: World) {
+        guard world.options.faults.sessions > 0 else { return }
+        let wait = world.sessions.generator.duration(in: .zero ... .seconds(120 / world.options.faults.sessions))
+        guard world.now + wait < end else { return }
+        world.perform(in: wait) { world in
+            request(of: clients[world.sessions.pick(clients.count)], on: world.sessions.pick(world.nodes.count), world)
+            schedule(in: world)
+        }
+    }
+
+    private func request(of client: Client, on index: Int, _ world: World) {
+        // The checkers promise nothing for such a chain.
+        if !client.chain.writers.isDisjoint(with: world.sessions.rewound) { client.chain = Chain() }
+        let chain = client.chain
+        world.wait(for: .token(chain.token), on: index) { world, end in
+            guard end.cause == .met else {
+                if end.cause == .writerGone || world.sessions.pick(10) == 0 { client.chain = Chain() }
+                return
+            }
+            world.checkToken(of: chain, on: world.nodes[index])
+            world.perform(in: .zero, whileRunning: index) { write(after: chain, of: client, on: index, $0) }
+        }
+    }
+
+    private func write(after chain: Chain, of client: Client, on index: Int, _ world: World) {
+        let (began, number) = (world.now, world.sessions.nextRequest())
+        let isLease = world.sessions.pick(2) == 0
+        let key = isLease ? "\(Things.name)/lease-\(world.sessions.pick(12))" : "session-\(number)"
+        let kind: WriteKind =
+            isLease && world.sessions.pick(3) > 0
+            ? .update(text: "s\(number)", completed: nil) : .create(text: "s\(number)")
+        let timeToLive = isLease ? TimeToLive.milliseconds(Int64(500 + world.sessions.pick(8_000))) : nil
+        world.sessions.writes[number] = { world, row in
+            world.awaitNumber(on: index) { world, head in
+                var chain = chain
+                chain.token.add(head, at: world.now)
+                chain.rows = chain.rows.suffix(15) + [row]
+                chain.writers.insert(head.stream.origin)
+                client.chain = chain
+                guard world.sessions.pick(2) == 0 else { return }
+                world.wait(for: .replicas([.majority], upTo: head.head), on: index) { world, end in
+                    world.checkConcern(end, of: row, since: began, on: world.nodes[index])
+                }
+            }
+        }
+        world.write(kind, key: key, on: index, timeToLive: timeToLive, request: number)
+    }
+}
+
+extension World {
+    /// A request waits at a node that serves. `then` runs within the effects of the core, and not if the process ends.
+    func wait(for wait: Wait, on index: Int, then: @escaping (World, Wait.End) -> Void) {
+        guard isServing(index) else { return }
+        let id = sessions.nextRequest()
+        sessions.waits[id] = then
+        order(.wait(wait, id: id), on: index)
+    }
+
+    /// Gives the head of the node's stream, once its core has numbered all commits so far.
+    func awaitNumber(on index: Int, then: @escaping (World, ReplicationMessage.StreamHead) -> Void) {
+        perform(in: .microseconds(200), whileRunning: index) { world in
+            guard let process = world.nodes[index].process else { return }
+            guard world.nodes[index].replica.committed.waiting.count == 0, process.held.isEmpty, !process.isPaused
+            else {
+                return world.perform(in: .milliseconds(10), whileRunning: index) {
+                    $0.awaitNumber(on: index, then: then)
+                }
+            }
+            then(world, process.withCore { $0.replication.ownHead })
+        }
+    }
+}

@@ -1,0 +1,38 @@
+internal import Replication
+
+/// Records with a time to live. Reads hide them from their expiry on, and a sweep removes them later.
+extension Store {
+    /// The earliest expiry of a stored record, in milliseconds since 1970; `nil`: none has a time to live. Read from
+    /// memory.
+    package var nextExpiry: Int64? { rows.shared.nextExpiry }
+
+    /// The wall time by which reads judge expiry.
+    package var wallMilliseconds: Int64 { wallClock().milliseconds }
+
+    /// Reports the records that have expired since the last call to `StoreConfiguration.onRecordChanges`.
+    package func reportExpiries() async throws(StoreError) {
+        guard nextExpiry != nil else { return }
+        while try await chore({ (core) throws(StoreError) in try core.reportExpiries() }) {
+            // Readers and clients need the processor too.
+            guard (try? await Task.sleep(for: .milliseconds(2))) != nil else { return }
+        }
+    }
+
+    /// Replaces the records that expired up to this time by tombstones. Takes a third of the writer's time at most, so
+    /// that clients and the merges of peers keep up.
+    package func sweep(upTo time: Int64) async throws(StoreError) {
+        var place: ExpiryPlace? = ExpiryPlace(milliseconds: .min)
+        while let start = place, !Task.isCancelled {
+            let began = ContinuousClock.now
+            place = try await write { (core) throws(StoreError) in try core.rows.sweep(after: start, upTo: time) }
+            if place != nil { try? await Task.sleep(for: min((.now - began) * 2, .milliseconds(100))) }
+        }
+    }
+
+    /// The query without the records that have expired.
+    func hidingExpired(_ query: RecordQuery) -> RecordQuery {
+        var query = query
+        if query.layout.hasExpiry || nextExpiry != nil { query.expiredUpTo = wallMilliseconds }
+        return query
+    }
+}

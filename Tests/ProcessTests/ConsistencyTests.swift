@@ -1,0 +1,175 @@
+import Foundation
+import Testing
+
+@Suite("Tokens, write concern and balanced nodes", .serialized, .timeLimit(.minutes(2)))
+struct ConsistencyTests {
+    private static let body = #"{"text": "tea"}"#
+    private static let todo = #"{"extern_id": "a", "todo": "tea"}"#
+
+    private func cluster(_ count: Int = 2) throws -> TestCluster {
+        let cluster = try TestCluster(count, transport: "udp", joinTimeout: 1)
+        try cluster.declare("{notes: {fields: {text: string}}, orders: {fields: {text: string}, write_concern: all}}")
+        return cluster
+    }
+
+    /// Starts the nodes, and waits until a write concern counts all of them.
+    private func startWithRoster(_ cluster: TestCluster) async throws {
+        try await cluster.startAll()
+        for index in cluster.members.indices {
+            try await cluster.eventually("the roster is complete") {
+                try await cluster[index].info().collection.roster.count == cluster.members.count
+            }
+        }
+    }
+
+    @Test("every write has a token, with which the other node shows the whole chain")
+    func chain() async throws {
+        let cluster = try cluster()
+        try await cluster.startAll()
+        let batch = #"{"requests": [{"method": "PUT", "url": "/api/notes/b", "body": {"text": "batch"}}]}"#
+        let steps: [(method: String, path: String, body: String?, read: String, shows: String)] = [
+            ("POST", "/todos", Self.todo, "/todos", "tea"),
+            ("PUT", "/todos/by-extern-id/a", #"{"todo": "milk"}"#, "/todos/by-extern-id/a", "milk"),
+            ("POST", "/api/notes", #"{"id": "a", "text": "new"}"#, "/api/notes/a", "new"),
+            ("PUT", "/api/notes/a", #"{"text": "replaced"}"#, "/api/notes", "replaced"),
+            ("PATCH", "/api/notes/a", #"{"text": "patched"}"#, "/api/notes/a", "patched"),
+            ("DELETE", "/api/notes/a", nil, "/api/notes", "[]"),
+            ("POST", "/api/_batch", batch, "/api/notes/b", "batch"),
+            ("DELETE", "/todos/by-extern-id/a", nil, "/todos", "[]"),
+        ]
+        var fields: [String] = []
+        for (number, step) in steps.enumerated() {
+            let written = try await cluster[number % 2].client.send(step.method, step.path, step.body, fields: fields)
+            try #require((200..<300).contains(written.status), "\(step): \(written.text)")
+            let token = try #require(written["sync-token"], "\(step)")
+            #expect(token.utf8.count <= 512 && written["sync-replicas"] == nil)
+            fields = ["Sync-Token: \(token)"]
+            let read = try await cluster[1 - number % 2].client.get(step.read, fields)
+            #expect(read.status == 200 && read.text.contains(step.shows), "\(step): \(read.text)")
+        }
+    }
+
+    @Test("a token that is garbled, altered or of another cluster is refused, and its write is not made")
+    func wrongTokens() async throws {
+        let (own, other) = (try cluster(1), try cluster(1))
+        try other.configure(0, replacing: "cluster:", with: "cluster:\n  name: other")
+        let tokens = try await [own, other].asyncMap { cluster in
+            try await cluster.startAll()
+            return try #require(await cluster[0].client.create("a")["sync-token"])
+        }
+        var altered = Array(tokens[0])
+        altered[altered.count / 2] = altered[altered.count / 2] == "A" ? "B" : "A"
+        let client = own[0].client
+        for token in ["rubbish", String(tokens[0].dropLast(4)), String(altered), tokens[1]] {
+            let fields = ["Sync-Token: \(token)"]
+            #expect(try await client.get("/todos", fields).isProblem(422), "\(token)")
+            #expect(try await client.send("PUT", "/api/notes/a", Self.body, fields: fields).isProblem(422), "\(token)")
+        }
+        #expect(try await client.get("/api/notes/a", ["Sync-Token: \(tokens[0])"]).status == 404)
+        extendLifetime(own)
+    }
+
+    @Test("a write with a concern is in the other node's file at its answer")
+    func concern() async throws {
+        let cluster = try cluster()
+        try await startWithRoster(cluster)
+        let client = cluster[0].client
+        for (table, id, query) in [
+            ("notes", "a", "?w=2"), ("notes", "b", "?w=majority"), ("notes", "c", "?w=all"), ("orders", "d", ""),
+        ] {
+            let answer = try await client.send("PUT", "/api/\(table)/\(id)\(query)", Self.body)
+            #expect(answer.status == 201 && answer["sync-replicas"] == "2", "\(table)\(query)")
+            #expect(try cluster.database(1).rows("SELECT text FROM \(table) WHERE id = '\(id)'") == ["tea"])
+        }
+        for value in ["0", "-1", "most", ""] {
+            for (path, body) in [("/todos", Self.todo), ("/api/notes", Self.body)] {
+                let answer = try await client.send("POST", "\(path)?w=\(value)", body)
+                #expect(answer.isProblem(422) && answer.locations == ["query.w"], "\(path)?w=\(value)")
+            }
+        }
+        let todo = try await client.send("POST", "/todos?w=all", Self.todo)
+        #expect(todo.status == 201 && todo["sync-replicas"] == "2")
+        #expect(try cluster.database(1).rows("SELECT extern_id FROM todos") == ["a"])
+    }
+
+    @Test("a write that one node alone has is 202; its token is 503 elsewhere, and 410 after that node's eviction")
+    func lostWrite() async throws {
+        let cluster = try cluster()
+        try await startWithRoster(cluster)
+        // Otherwise the empty node would begin another cluster at its next start.
+        try await cluster.founded(0..<2)
+        cluster.crash(1)
+        let written = try await cluster[0].client.send("PUT", "/api/orders/a", Self.body)
+        #expect(written.status == 202 && written["sync-replicas"] == "1" && written.json?["text"]?.text == "tea")
+        let fields = [try #require(written.tokenField)]
+        #expect(try await cluster[0].client.get("/api/orders/a", fields).status == 200)
+        cluster.crash(0)
+
+        try cluster.start(1)
+        try await cluster.ready(1)
+        let client = cluster[1].client
+        let waited = try await client.get("/api/orders/a", fields)
+        #expect(waited.isProblem(503) && waited["retry-after"] != nil)
+        #expect(try await client.get("/api/orders/a").status == 404)
+        try cluster.directory.command("evict node-1 --force \(client.urlOption)")
+        try await cluster.eventually("the token is void", within: .seconds(20)) {
+            try await client.get("/api/orders/a", fields).isProblem(410)
+        }
+    }
+
+    @Test("balanced nodes give locations, tags and cursors that hold on each of them")
+    func balanced() async throws {
+        let cluster = try cluster()
+        try cluster.setBalanced()
+        let tied = try cluster.dealTiedTodos(10)
+        try await cluster.startAll()
+        try await cluster.converged(count: tied.count, within: .seconds(20))
+        let (first, second) = (cluster[0].client, cluster[1].client)
+
+        var (next, names) = (Optional("/todos?limit=3"), [String]())
+        for turn in 0..<tied.count {
+            guard let page = next else { break }
+            let answer = try await cluster[turn % 2].client.get(page)
+            names += answer.texts("extern_id")
+            next = answer.nextPage
+        }
+        #expect(names == tied.sorted() || names == tied.sorted(by: >))
+        #expect(try await second.get("/todos").texts("extern_id") == names)
+
+        let path = "/todos/by-extern-id/tied-0"
+        let (here, there) = (try await first.get(path), try await second.get(path))
+        try #require(here.id != there.id)
+        let tag = try #require(here["etag"])
+        #expect(there["etag"] == tag)
+        let edited = here.text.replacingOccurrences(of: #""text""#, with: #""edited""#)
+        let put = try await second.send("PUT", path, edited, fields: ["If-Match: \(tag)"])
+        #expect(put.status == 200 && put.id == there.id && put.json?["todo"]?.text == "edited")
+
+        for (method, body) in [("GET", nil), ("PUT", #"{"todo": "x"}"#), ("DELETE", nil)] {
+            let answer = try await first.send(method, "/todos/1", body)
+            #expect(answer.isProblem(422) && answer.text.contains("/todos/by-extern-id/"), "\(method)")
+        }
+        #expect(try await first.create("a b/c")["location"] == "/todos/by-extern-id/a%20b%2Fc")
+        #expect(try await first.get("/todos", ["X-Forwarded-For: 127.0.0.1"]).texts("extern_id").count == 11)
+        #expect(try !cluster.process(0).hasLogged("node.http.balanced"))
+    }
+
+    @Test("other nodes refuse a foreign cursor, and warn once of a balancer")
+    func notBalanced() async throws {
+        let cluster = try cluster()
+        let tied = try cluster.dealTiedTodos(4)
+        try await cluster.startAll()
+        try await cluster.converged(count: tied.count, within: .seconds(20))
+        let next = try #require(await cluster[0].client.get("/todos?limit=2").nextPage)
+        #expect(try await cluster[0].client.get(next).texts("extern_id").count == 2)
+        let refused = try await cluster[1].client.get(next)
+        #expect(refused.isProblem(422) && refused.locations == ["query.cursor"])
+
+        for (index, field) in ["X-Forwarded-For: 127.0.0.1", "Forwarded: for=127.0.0.1"].enumerated() {
+            for _ in 0..<3 { #expect(try await cluster[index].client.get("/todos", [field]).status == 200) }
+            let process = try cluster.process(index)
+            process.stop()
+            #expect(process.output.split(separator: "\n").count { $0.contains("node.http.balanced") } == 1, "\(field)")
+        }
+    }
+}

@@ -1,0 +1,110 @@
+@testable import Replication
+import TestSupport
+import Testing
+import Transport
+
+@Suite("Tokens and waits")
+struct SyncTokenTests {
+    private let cluster = ClusterIdentity(madeAt: 0, key0: 1, key1: 2)
+
+    private func token(nodes: ClosedRange<UInt64>, head: UInt64 = 1) -> SyncToken {
+        var token = SyncToken()
+        for node in nodes {
+            token.add(.init(stream: StreamID(origin: NodeID(node), start: 1), head: head), at: milliseconds(5))
+        }
+        return token
+    }
+
+    private func engine(node: UInt64, peers: [UInt64]) -> TestedEngine {
+        var engine = TestedEngine(nodeID: NodeID(node))
+        _ = engine.open(isSynced: true, at: .zero)
+        _ = engine.setPeers(peers.map { ReplicationPeer(nodeID: NodeID($0), address: address(1)) }, at: .zero)
+        return engine
+    }
+
+    private func ends(_ effects: [ReplicationEngine.Effect]) -> [Wait.End] {
+        effects.compactMap { if case .waitEnded(_, let end) = $0 { end } else { nil } }
+    }
+
+    @Test("a token has at most 512 characters, however many nodes took its writes")
+    func size() throws {
+        for count in 1...40 as ClosedRange<UInt64> {
+            let bytes = token(nodes: 1...count).encoded(for: cluster)
+            #expect((bytes.count + 2) / 3 * 4 <= 512)
+            #expect(try SyncToken(bytes, of: cluster) == token(nodes: 1...count))
+        }
+    }
+
+    @Test("no changed, cut or foreign token is read")
+    func forged() {
+        let bytes = token(nodes: 1...2).encoded(for: cluster)
+        for bit in 0..<(bytes.count * 8) {
+            var changed = bytes
+            changed[bit / 8] ^= 1 << (bit % 8)
+            #expect(throws: SyncToken.Failure.self) { try SyncToken(changed, of: cluster) }
+        }
+        for count in bytes.indices {
+            #expect(throws: SyncToken.Failure.invalid) { try SyncToken(Array(bytes.prefix(count)), of: cluster) }
+        }
+        #expect(throws: SyncToken.Failure.otherCluster) { try SyncToken(bytes, of: cluster.branched(1)) }
+    }
+
+    @Test("a request beyond the limit is refused at once, and the others end after 2 s")
+    func bound() {
+        var node = engine(node: 1, peers: [2]).engine
+        let wait = Wait.token(token(nodes: 2...2))
+        for id in 0..<Wait.maxCount { #expect(node.begin(wait, id: UInt64(id), at: .zero) == []) }
+        #expect(ends(node.begin(wait, id: .max, at: .zero)) == [Wait.End(.crowded)])
+        #expect(ends(node.advanceWaits(at: milliseconds(1_999))) == [])
+        #expect(ends(node.advanceWaits(at: milliseconds(2_000))).count { $0.cause == .timedOut } == Wait.maxCount)
+        #expect(!node.hasWaits)
+    }
+
+    @Test("a write that comes together with its question is confirmed only when it is stored", arguments: [0, 1])
+    func confirmation(passedOverCount: Int) {
+        var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))
+        var messages: [[UInt8]] = []
+        for case .broadcast(let message, _) in origin.committed([row("a")], at: .zero) { messages.append(message) }
+        messages.append(ReplicationMessage.encode(.init(sender: NodeID(1), heads: [origin.ownHead]), as: .question))
+        let effects = receiver.receive(
+            messages.map { Arrival(message: $0, sender: address(1), delivery: .unicast) }, at: .zero)
+        #expect(effects.count == 1 && receiver.engine.advanceWaits(at: .zero) == [])
+        for case .merge(let merge, _) in effects {
+            _ = receiver.merged(merge, MergeOutcome(isNews: [true], passedOverCount: passedOverCount), at: .zero)
+        }
+        let answer = ReplicationMessage.encode(.init(sender: NodeID(2), heads: [origin.ownHead]), as: .answer)
+        #expect(receiver.engine.advanceWaits(at: .zero) == (passedOverCount > 0 ? [] : [.send(answer, to: address(1))]))
+    }
+
+    @Test("a silent replica confirms nothing, even before the first write")
+    func nothingWritten() {
+        var node = engine(node: 1, peers: [2])
+        node.knows([2])
+        _ = node.engine.begin(.replicas([.all], upTo: 0), id: 1, at: .zero)
+        #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [Wait.End(.timedOut)])
+    }
+
+    @Test("a node without other clocks sweeps by a jump of its own only after a day")
+    func steadyClock() {
+        var clock = SteadyClock()
+        let readings: [(wall: Int64, at: Int)] = [
+            (5_000, 0), (9_000_000, 1), (7_000, 2), (9_000_000, 3), (99_000_000, 86_402),
+        ]
+        let times = readings.map { clock.time(wallMilliseconds: $0.wall, at: .zero + .seconds($0.at)) }
+        #expect(times == [5_000, 6_000, 7_000, 8_000, 99_000_000])
+    }
+
+    @Test("a write that was dropped before its broadcast keeps a token waiting", arguments: [true, false])
+    func dropped(isDropped: Bool) {
+        var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))
+        if isDropped { origin.engine.commitsDropped(at: .zero) }
+        for case .broadcast(let message, _) in origin.committed([row("later")], at: .zero) {
+            let arrival = Arrival(message: message, sender: address(1), delivery: .unicast)
+            for case .merge(let merge, _) in receiver.receive([arrival], at: .zero) {
+                _ = receiver.merged(merge, MergeOutcome(isNews: [true]), at: .zero)
+            }
+        }
+        _ = receiver.engine.begin(.token(token(nodes: 1...1, head: origin.ownHead.head)), id: 1, at: .zero)
+        #expect(ends(receiver.engine.advanceWaits(at: milliseconds(2_000))) == [Wait.End(isDropped ? .timedOut : .met)])
+    }
+}

@@ -1,0 +1,90 @@
+import Cluster
+import Replication
+@testable import Simulation
+import Transport
+
+extension Script {
+    static let sessions: [Script] = [
+        Script(.tokenWalks, nodes: 3, "a restarted node takes the token of a node that is down") { world in
+            world.found(0..<3)
+            let token = world.token(afterWriteOn: 0)
+            world.run(seconds: 1)
+            for index in [0, 2] { world.kill(index) }
+            world.run(seconds: 20)
+            world.start(2)
+            world.require("an open node") { $0.isServing(2) }
+            return world.end(of: .token(token), on: 2)?.cause == .met
+        },
+        Script(.tokenWalks, nodes: 3, "a token of many starts stays small, and holds on every node") { world in
+            world.found(0..<3)
+            var token = SyncToken()
+            for _ in 0...SyncToken.maxHeads {
+                world.kill(0)
+                world.start(0)
+                world.require("an open node") { $0.isServing(0) }
+                guard world.end(of: .token(token), on: 0)?.cause == .met else { return false }
+                token = world.token(afterWriteOn: 0, adding: token)
+            }
+            return token.heads.count == 1 && [1, 2].allSatisfy { world.end(of: .token(token), on: $0)?.cause == .met }
+        },
+        Script(.confirmations, nodes: 3, "a write that has reached a majority survives the loss of its disk") { world in
+            world.found(0..<3)
+            world.cut([0])
+            let wait = Wait.replicas([.majority], upTo: world.token(afterWriteOn: 0).heads[0].head)
+            guard world.end(of: wait, on: 0) == Wait.End(.timedOut, replicaCount: 1) else { return false }
+            world.mend([0])
+            world.require("a whole cluster") { $0.isWhole }
+            guard world.end(of: wait, on: 0)?.cause == .met else { return false }
+            world.discardDatabase(of: 0, for: nil)
+            world.start(0)
+            return world.reach(within: .seconds(30)) { $0.haveAll("written-1") }
+        },
+        Script(.sweep, nodes: 3, store: .sqlite, "the rows of an expired record go") { world in
+            world.leaseRecord()
+            return world.reach(within: .seconds(40), every: .milliseconds(200)) { world in
+                world.nodes.allSatisfy { $0.replica.rows["things/lease"] == nil }
+            }
+        },
+        Script(.sweepProof, nodes: 3, "a renewal behind a cut wins over the expiry") { world in
+            world.leaseRecord()
+            world.cut([2])
+            world.write(
+                .update(text: "y", completed: nil), key: "things/lease", on: 2, timeToLive: .milliseconds(600_000))
+            world.run(seconds: 40)
+            world.mend([2])
+            world.require("equal replicas") { $0.isWhole && $0.areEqual }
+            return world.holds(seconds: 10) { $0.haveAll("things/lease") }
+        },
+        Script(.sweepClock, nodes: 3, "a clock that jumps ahead deletes nothing") { world in
+            world.leaseRecord(milliseconds: 600_000)
+            world.nodes.min { $0.nodeID < $1.nodeID }?.clock.offsetMilliseconds += World.day
+            return world.holds(seconds: 20) { $0.haveAll("things/lease") }
+        },
+    ]
+}
+
+extension World {
+    /// A cluster in which each node has the record `things/lease`.
+    fileprivate func leaseRecord(milliseconds: Int64 = 3_000) {
+        for node in nodes { node.files?.declaration.next = .whole }
+        found(0..<3)
+        write(.create(text: "x"), key: "things/lease", on: 0, timeToLive: .milliseconds(milliseconds))
+        require("the record") { $0.haveAll("things/lease") }
+    }
+
+    fileprivate func token(afterWriteOn index: Int, adding earlier: SyncToken = SyncToken()) -> SyncToken {
+        writeCount += 1
+        write(.create(text: "x"), key: "written-\(writeCount)", on: index)
+        run(seconds: 0.1)
+        var token = earlier
+        if let head = nodes[index].process?.core.replication.ownHead { token.add(head, at: now) }
+        return token
+    }
+
+    fileprivate func end(of wait: Wait, on index: Int) -> Wait.End? {
+        var end: Wait.End?
+        self.wait(for: wait, on: index) { end = $1 }
+        _ = reach(within: .seconds(6)) { _ in end != nil }
+        return end
+    }
+}

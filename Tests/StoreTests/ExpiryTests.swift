@@ -1,0 +1,96 @@
+import Replication
+import Runtime
+@testable import Store
+import Testing
+import Transport
+
+@Suite("Records with a time to live")
+struct ExpiryTests {
+    private let directory: TemporaryDirectory
+    private let time = LockedBox<Int64>(1_800_000_000_000)
+    private let events = LockedBox<[String]>([])
+
+    init() throws { directory = try TemporaryDirectory() }
+
+    private func open(showsExpiry: Bool = true) throws -> (Store, RecordQuery) {
+        let layout = try #require(
+            CollectionLayout("products", fields: try Shop.layout().fields + (showsExpiry ? [.expiresAt] : [])))
+        var configuration = StoreConfiguration.test(directory.file())
+        configuration.collections = [layout]
+        configuration.wallClock = { [time] in WallReading(milliseconds: time.value) }
+        configuration.onRecordChanges = { [events] changes in
+            events.value +=
+                changes?.map { $0.old == nil ? "created" : $0.new == nil ? "deleted" : "updated" } ?? ["reset"]
+        }
+        return (try Store.open(configuration), RecordQuery(layout))
+    }
+
+    @discardableResult
+    private func write(_ action: RecordWrite.Action, _ id: String, _ ttl: TimeToLive, to store: Store) async throws
+        -> RecordOutcome
+    {
+        var write = product(action, id)
+        write.timeToLive = ttl
+        return try await store.write([write])[0]
+    }
+
+    @Test("no read shows an expired record, whatever the node declares", arguments: [true, false])
+    func hidden(showsExpiry: Bool) async throws {
+        let (store, query) = try open(showsExpiry: showsExpiry)
+        for id in ["short", "renewed", "kept"] { try await write(.create, id, .milliseconds(1_000), to: store) }
+        time.value += 999
+        try await write(.patch, "renewed", .milliseconds(1_000), to: store)
+        try await write(.patch, "kept", .never, to: store)
+        #expect(try await store.count(query, timeLimit: .seconds(60)) == 3)
+        time.value += 1
+        #expect(try await store.record(productKey("short")) == nil)
+        #expect(
+            try await store.page(query, timeLimit: .seconds(60)).rows.map { $0[0] } == [
+                .string("kept"), .string("renewed"),
+            ])
+        #expect(try await store.records(in: "products", afterID: nil, maxBytes: 1 << 20).count == 2)
+        #expect(try await write(.patch, "short", .never, to: store) == .missing)
+        await store.close()
+    }
+
+    @Test("an expiry is reported once, and a clock that goes back over it resets the readers")
+    func reports() async throws {
+        let (store, _) = try open()
+        try await write(.create, "a", .milliseconds(1_000), to: store)
+        for step in [2_000, 10, -1_500, 1_500] as [Int64] {
+            time.value += step
+            try await store.reportExpiries()
+        }
+        try await store.sweep(upTo: time.value)
+        #expect(events.value == ["created", "deleted", "reset", "deleted"])
+        #expect(store.nextExpiry == nil && store.recordCount == 0)
+        await store.close()
+    }
+
+    @Test("a sweep after a restart takes all expired records, and no other")
+    func sweep() async throws {
+        var (store, _) = try open()
+        var writes = (0..<700).map { product(.create, "\($0)") }
+        for index in writes.indices { writes[index].timeToLive = .milliseconds(index < 600 ? 5 : 6) }
+        _ = try await store.write(writes)
+        await store.close()
+        store = try open().0
+        #expect(store.nextExpiry == time.value + 5)
+        try await store.sweep(upTo: time.value + 5)
+        #expect(store.nextExpiry == time.value + 6)
+        #expect(try OtherProgram(directory.file()).rows("SELECT count(*) FROM products") == ["100"])
+        await store.close()
+    }
+
+    @Test("a create over an expired record wins over the tombstone of another node's sweep")
+    func createdAgain() async throws {
+        let (store, _) = try open()
+        try await write(.create, "a", .milliseconds(1), to: store)
+        let old = try #require(try await store.record(productKey("a"))?.record)
+        time.value += 1
+        try await write(.create, "a", .never, to: store)
+        _ = try await store.merge([EncodedRow(old.swept(by: .init(.max)))])
+        #expect(try await store.record(productKey("a")) != nil)
+        await store.close()
+    }
+}
