@@ -1,10 +1,13 @@
 """The tab of a collection on the live page."""
 import json
+import pathlib
+import signal
+import subprocess
 from typing import Any
 
-from .checks import MARKUP, check_looks, check_names, expect
-from .live_page import DESK, TELEPHONE, LivePage
-from .nodes import Node
+from .checks import MARKUP, check, check_looks, check_names, expect
+from .live_page import DESK, TELEPHONE, LivePage, row
+from .nodes import Node, executable
 
 COUNT = 50_000
 FIELDS = {
@@ -14,14 +17,33 @@ FIELDS = {
     "details": "json",
 }
 IDS = "#page-grid-rows button"
+TABS = "#page-tabs a"
+TOKENS = {name: f"the-token-of-{name}-0123456789" for name in ["till", "office", "node", "nobody"]}
+GUARDED = {
+    "menu": {"fields": {"name": "string"}, "access": {"read": ["public"], "write": ["office"]}},
+    "notes": {"fields": {"name": "string"}},
+    "orders": {"fields": {"name": "string"}, "access": {"read": ["till", "office"], "write": ["office"]}},
+    "wages": {"fields": {"name": "string"}, "access": {"read": ["office"], "write": ["office"]}},
+}
+
+
+def declared(walk: Any, collections: dict[str, Any], token: str | None = None, **http: Any) -> Any:
+    """A node that stands alone. It is not started yet."""
+    node = Node(walk.stage.directory, "shop", token=token)
+    settings = json.loads(node.configuration.read_text())
+    settings["node"]["http"] |= http
+    node.configuration.write_text(json.dumps(settings | ({"collections": collections} if collections else {})))
+    return node
+
+
+def requested(page: Any, part: str) -> list[str]:
+    urls = [event["request"]["url"] for event in page.events_named("Network.requestWillBeSent")]
+    return [url for url in urls if part in url]
 
 
 def start(walk: Any) -> Any:
-    """A node that stands alone, with many records."""
-    node = Node(walk.stage.directory, "shop")
-    settings = json.loads(node.configuration.read_text())
-    node.configuration.write_text(json.dumps(settings | {"collections": {"products": {"fields": FIELDS}}}))
-    walk.stage.enter_context(node)
+    """A node with many records."""
+    node = walk.stage.enter_context(declared(walk, {"products": {"fields": FIELDS}}))
     for first in range(0, COUNT, 1_000):
         rows = [{"id": f"{n:05}", "name": f"Tea {n}" if n else MARKUP, "order": n} for n in range(first, first + 1_000)]
         node.ask("POST", "/admin/import/products", {"records": rows})
@@ -41,6 +63,19 @@ def records(walk: Any) -> None:
     page.click('[title="order: integer"]')
     page.click('[title="order: integer"]')
     expect("it filters and sorts", lambda: page.shown(IDS), ["00002", "00001", "00000"])
+    expect("it follows the filter", lambda: requested(page, "/events/products")[-1:],
+           [f"{node.url}/events/products?order%3Alt=3"])
+    page.expect_live()
+    # Without the health, only the live query can tell the page of changes.
+    page.run("""window.realFetch = fetch, window.fetch = (url, options) =>
+        url.endsWith("/health/info") ? new Promise((go) => { window.resume = () => go(realFetch(url)); })
+            : realFetch(url, options)""")
+    page.wait("window.resume")
+    node.ask("PATCH", "/api/products/00001", {"order": 7})
+    expect("a record that matches no longer goes", lambda: page.shown(IDS), ["00002", "00000"])
+    node.ask("PATCH", "/api/products/00001", {"order": 1})
+    expect("and comes back", lambda: page.shown(IDS), ["00002", "00001", "00000"])
+    page.run("window.fetch = realFetch, resume()")
     node.ask("DELETE", "/api/products/00001")
     expect("a write of another client shows", lambda: page.shown(IDS), ["00002", "00000"])
     node.ask("PATCH", "/api/products/00002", {"details": {"old": 1}})
@@ -66,8 +101,148 @@ def records(walk: Any) -> None:
     page.fill("#page-field-name", "Again")
     page.press("Enter")
     page.expect("a taken id is named", "#page-fault-id", "already exists")
-    page.check_quiet("422", "409")
+    page.click("#page-record-cancel")
+    node.kill()
+    node.start()
+    node.ask("DELETE", "/api/products/00002")
+    expect("the table outlasts a restart", lambda: page.shown(IDS)[:1], [f"{COUNT - 1}"])
+    page.expect_live()
+    resumed = [event for event in page.events_named("Network.requestWillBeSent")
+               if "/events/" in event["request"]["url"] and "Last-Event-ID" in event["request"]["headers"]]
+    check("the page never asks for the whole collection", not resumed and not requested(page, "snapshot"), resumed)
+    node.add("Added behind the table")
+    page.click('#page-tabs [href="#/"]')
+    expect("the todos catch up", page.todos, ["Added behind the table"])
+    page.check_quiet("422", "409", "503", "net::ERR_")
     page.close()
+    node.kill()
+
+
+def expiry(walk: Any) -> None:
+    with declared(walk, {"carts": {"fields": {"name": "string"}, "ttl": "30m"}}) as node:
+        record = node.ask("PUT", "/api/carts/kept", {"name": "Anna"})
+        page = LivePage(walk.stage, node)
+        page.click('#page-tabs [href="#/carts"]')
+        page.expect("the table shows the expiry", "#page-grid-rows .timestamp", record["expires_at"])
+        page.expect_live()
+        node.ask("PUT", "/api/carts/brief", {"name": "Ben"})
+        expect("a new record comes", lambda: page.shown(IDS), ["brief", "kept"])
+        look(walk, page, "expiry")
+        node.ask("PATCH", "/api/carts/brief?ttl=1s", {"name": "Benno"})
+        expect("and goes when it expires", lambda: page.shown(IDS), ["kept"])
+        page.click(IDS)
+        page.expect("the form tells the time to live", "#page-record-expiry", "lasts 30 min")
+        page.fill("#page-field-name", "Anne")
+        page.press("Enter")
+        expect("a save renews the record", lambda: node.ask("GET", "/api/carts/kept")["expires_at"],
+               lambda moment: moment > record["expires_at"])
+        page.check_quiet()
+        page.close()
+
+
+def guarded(walk: Any, token: str | None) -> Any:
+    """A node with two roles. The walk asks it as the office."""
+    roles = {}
+    for role in ["till", "office"]:
+        file = pathlib.Path(walk.stage.directory, f"{role}.tokens")
+        file.touch(0o600)
+        file.write_text(TOKENS[role])
+        roles[role] = {"tokens_file": str(file)}
+    node = declared(walk, GUARDED, token, roles=roles)
+    node.token = TOKENS["office"]
+    return node
+
+
+def enter(page: Any, field: str, owner: str) -> None:
+    page.click(field)
+    page.fill(field, TOKENS[owner])
+    page.press("Enter")
+
+
+def access(walk: Any) -> None:
+    """The node has roles, and no general token."""
+    with guarded(walk, None) as node:
+        node.ask("PUT", "/api/orders/first", {"name": "Tea"})
+        page = LivePage(walk.stage, node)
+        expect("only open collections have tabs", lambda: page.shown(TABS)[1:], ["menu", "notes"])
+        page.run("location.hash = '#/orders'")
+        page.expect("a link to another one asks for a token", "#page-denied", "needs the token of a role")
+        look(walk, page, "denied")
+        page.click("#page-denied button")
+        enter(page, "#page-role-token", "nobody")
+        page.expect("a wrong token is refused", "#page-role-refusal", "does not accept this token")
+        look(walk, page, "role")
+        enter(page, "#page-role-token", "till")
+        expect("a role's token opens its collection", lambda: page.shown(IDS), ["first"])
+        check("and no other", page.shown(TABS)[1:] == ["menu", "notes", "orders"], page.shown(TABS))
+        page.click(IDS)
+        page.fill("#page-field-name", "Coffee")
+        page.press("Enter")
+        page.expect("a missing right is named", "#page-record-fault", "role may not write orders")
+        look(walk, page, "forbidden")
+        page.click("#page-record-fault button")
+        enter(page, "#page-role-token", "office")
+        expect("another token opens more", lambda: page.shown(TABS)[1:], list(GUARDED))
+        page.click("#page-record-form .primary")
+        page.expect("and saves the draft", "#page-grid-rows .string", "Coffee")
+        kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage, sessionStorage,
+            document.documentElement.outerHTML, document.getElementById("page-role-token").value])""")
+        check("the tokens are only in the memory of the script", "the-token-of" not in kept)
+        pathlib.Path(walk.stage.directory, "office.tokens").write_text(TOKENS["nobody"])
+        node.process.send_signal(signal.SIGHUP)
+        # Each new order makes the page read, and so meet the refusal.
+        sort = "document.querySelector('.on-collection #page-grid-head button')?.click()"
+        expect("a revoked token is named", lambda: (page.run(sort), page.text("#page-denied"))[1],
+               lambda text: "no longer accepts your token" in text)
+        page.check_quiet("status of 401", "status of 403", "net::ERR_")
+        page.close()
+
+
+def role_alone(walk: Any) -> None:
+    """The node has a general token, which the reader lacks at first."""
+    with guarded(walk, TOKENS["node"]) as node:
+        page = LivePage(walk.stage, node)
+        expect("a locked page offers the public collection", lambda: page.shown(TABS)[1:], ["menu"])
+        look(walk, page, "locked-public")
+        enter(page, "#page-token", "till")
+        expect("the lock takes a role's token", lambda: page.shown(TABS)[1:], ["menu", "orders"])
+        page.click('#page-tabs [href="#/orders"]')
+        page.expect("the collection is shown", "#page-records-title", "orders")
+        page.expect_live()
+        node.ask("PUT", "/api/orders/first", {"name": "Tea"})
+        expect("its changes arrive", lambda: page.shown(IDS), ["first"])
+        page.click('#page-tabs [href="#/"]')
+        page.expect("the todos stay locked, with the reason", "#page-refusal", "opens collections only")
+        enter(page, "#page-token", "node")
+        expect("both tokens work side by side", lambda: page.shown(TABS)[1:], ["menu", "notes", "orders"])
+        page.add("A secret")
+        expect("the general one opens the todos", page.todos, ["A secret"])
+        page.click('#page-tabs [href="#/orders"]')
+        node.ask("PUT", "/api/orders/second", {"name": "Tea"})
+        expect("the role's still opens its collection", lambda: page.shown(IDS), ["first", "second"])
+        page.check_quiet("status of 401", "status of 403")
+        page.close()
+
+
+def balanced(walk: Any) -> None:
+    """All todos are of one moment, and their order by `extern_id` is not their order by `id`."""
+    count = 1_300
+    with declared(walk, {}, balanced=True) as node:
+        todos = [{"extern_id": f"{n * 7 % count:04}", "todo": f"Todo {n * 7 % count:04}",
+                  "created_at": "2024-01-01T00:00:00Z"} for n in range(count)]
+        subprocess.run([executable(), "import", "--url", node.url], input=json.dumps(todos).encode(),
+                       capture_output=True, check=True)
+        page = LivePage(walk.stage, node)
+        page.expect_live()
+        expect("the todos are in the node's order", lambda: page.todos()[:3], ["Todo 1299", "Todo 1298", "Todo 1297"])
+        page.click(row("Todo 1298", "input"))
+        expect("a tick is written", lambda: node.ask("GET", "/todos/by-extern-id/1298")["completed"], True)
+        expect("the node's cursors lead to the oldest todo",
+               lambda: (page.run("document.getElementById('page-scroller').scrollTop = 1e9"), page.todos()[-2:])[1],
+               ["Todo 0001", "Todo 0000"])
+        page.expect("none is missing", "#page-count", f"{count:,} todos")
+        page.check_quiet()
+        page.close()
 
 
 def look(walk: Any, page: Any, name: str) -> None:
