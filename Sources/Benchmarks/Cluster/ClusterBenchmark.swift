@@ -22,6 +22,8 @@ package struct ClusterBenchmark: Sendable {
         case large
         /// Records of a collection beside todos.
         case collections
+        /// Write concern, tokens, live queries and expiry on three nodes, over the first transport.
+        case consistency
     }
 
     /// What to measure, and for how long.
@@ -46,6 +48,8 @@ package struct ClusterBenchmark: Sendable {
         package var idleSeconds = 10.0
         /// Number of todos in the large sync; 0 leaves it out.
         package var largeTodos = 1_000_000
+        /// Number of records that expire together: a multiple of 1,000.
+        package var expiringRecords = 100_000
 
         /// The default options for these transports.
         package init(transports: [String]) { self.transports = transports }
@@ -64,8 +68,8 @@ package struct ClusterBenchmark: Sendable {
         try await Fleet.ending([fleet]) {
             var report = BenchmarkReport(name, machine: machine, settings: settings)
             for part in Part.allCases where options.parts.contains(part) {
-                guard let (table, chart) = try await measure(part, progress) else { continue }
-                report.tables.append(table)
+                let (tables, chart) = try await measure(part, progress)
+                report.tables += tables
                 if let chart { report.charts.append(chart) }
             }
             return report
@@ -74,28 +78,34 @@ package struct ClusterBenchmark: Sendable {
 
     private func measure(
         _ part: Part, _ progress: @escaping @Sendable (String) -> Void
-    ) async throws -> (BenchmarkReport.Table, Chart?)? {
+    ) async throws -> ([BenchmarkReport.Table], Chart?) {
         switch part {
         case .single:
             let single = SingleNodeBenchmark(
                 fleet: fleet, rounds: options.rounds, secondsPerPoint: options.secondsPerPoint)
-            return try await Blocking.run { try single.run { progress("one node: \($0)") } }
+            let (table, chart) = try await Blocking.run { try single.run { progress("one node: \($0)") } }
+            return ([table], chart)
         case .latency:
-            return try await Blocking.run { try LatencyBenchmark(fleet: fleet, options: options).run(progress) }
+            let latency = LatencyBenchmark(fleet: fleet, options: options)
+            let (table, chart) = try await Blocking.run { try latency.run(progress) }
+            return ([table], chart)
         case .thin:
-            return (try await Blocking.run { try ThinBenchmark(fleet: fleet, options: options).run(progress) }, nil)
-        case .life: return (try await Blocking.run { try lives(progress) }, nil)
+            return ([try await Blocking.run { try ThinBenchmark(fleet: fleet, options: options).run(progress) }], nil)
+        case .life: return ([try await Blocking.run { try lives(progress) }], nil)
         case .shared:
-            return (
-                try await Blocking.run { try SharedLoadBenchmark(fleet: fleet, options: options).run(progress) }, nil
-            )
+            let shared = SharedLoadBenchmark(fleet: fleet, options: options)
+            return ([try await Blocking.run { try shared.run(progress) }], nil)
         case .crowd:
-            guard options.nodeCount > 0 else { return nil }
-            return (try await Blocking.run { try CrowdBenchmark(fleet: fleet, options: options).run(progress) }, nil)
+            guard options.nodeCount > 0 else { return ([], nil) }
+            return ([try await Blocking.run { try CrowdBenchmark(fleet: fleet, options: options).run(progress) }], nil)
         case .large:
-            guard options.largeTodos > 0 else { return nil }
-            return try await LargeBenchmark(fleet: fleet, options: options).run(progress)
-        case .collections: return (try await CollectionBenchmark(fleet: fleet, options: options).run(progress), nil)
+            guard options.largeTodos > 0 else { return ([], nil) }
+            let (table, chart) = try await LargeBenchmark(fleet: fleet, options: options).run(progress)
+            return ([table], chart)
+        case .collections: return ([try await CollectionBenchmark(fleet: fleet, options: options).run(progress)], nil)
+        case .consistency:
+            let consistency = ConsistencyBenchmark(fleet: fleet, options: options)
+            return (try await Blocking.run { try consistency.run(progress) }, nil)
         }
     }
 

@@ -74,6 +74,13 @@ final class HTTPConnection {
     var body: [UInt8] { Array(bytes[headBytes..<bodyEnd]) }
     private var bodyEnd = 0
 
+    /// A header field of the last complete answer. `name` is in lower case.
+    func field(_ name: String) -> String? {
+        let lines = String(decoding: bytes[..<headBytes], as: UTF8.self).split(whereSeparator: \.isNewline)
+        let line = lines.first { $0.lowercased().hasPrefix(name + ":") }
+        return line.map { String($0.dropFirst(name.count + 1).drop { $0 == " " }) }
+    }
+
     /// Sends a request and waits for the answer.
     func ask(_ request: [UInt8]) throws(BenchmarkError) -> Answer {
         try send(request)
@@ -132,6 +139,10 @@ final class HTTPConnection {
 /// Encodes requests.
 enum HTTPRequestText {
     static func get(_ path: String) -> [UInt8] { Array("GET \(path) HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8) }
+
+    static func get(_ path: String, syncToken: String) -> [UInt8] {
+        Array("GET \(path) HTTP/1.1\r\nHost: localhost\r\nSync-Token: \(syncToken)\r\n\r\n".utf8)
+    }
 
     static func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") -> [UInt8] {
         write("POST", "/todos", "{\"extern_id\":\"\(externID)\",\"todo\":\"\(text)\"}")

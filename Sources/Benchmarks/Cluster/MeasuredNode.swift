@@ -15,6 +15,8 @@ final class MeasuredNode {
         var logLevel = "warn"
         /// The value of `collections`, as one line of YAML; empty for none.
         var collections = ""
+        /// The value of `node.http.limits.connections`; `nil`: the default.
+        var connectionLimit: Int?
     }
 
     /// The fields of `/health/info` that the benchmarks use.
@@ -173,21 +175,22 @@ final class MeasuredNode {
     }
 
     private var configuration: String {
+        let limits = options.connectionLimit.map { ", limits: { connections: \($0) }" } ?? ""
         var text = """
             log_level: \(options.logLevel)
             node:
               name: \(name)
-              http: { host: 127.0.0.1, port: \(httpPort) }
+              http: { host: 127.0.0.1, port: \(httpPort)\(limits) }
               database: { path: "\(databasePath)", synchronous: full }
 
             """
-        if !options.collections.isEmpty { text += "collections: \(options.collections)\n" }
         if let seeds = options.seeds {
             let list = seeds.map { "\"127.0.0.1:\($0)\"" }.joined(separator: ", ")
             text += "  transport: { kind: \(options.transport), bind_addr: \"127.0.0.1:\(port)\" }\n"
             text += "cluster:\n  seeds: [\(list)]\n"
             if !options.key.isEmpty { text += "  encrypt_key: \"\(options.key)\"\n" }
         }
+        if !options.collections.isEmpty { text += "collections: \(options.collections)\n" }
         return text
     }
 }

@@ -8,11 +8,14 @@ struct TestedCluster {
     /// Starts three nodes at once. Returns when all are ready and each sees all alive, with the seconds that this
     /// took. The `spare` nodes are not started. A node continues with the database of its name if there is one.
     static func start(
-        spare: Int = 0, named name: String, in fleet: Fleet, transport: String, key: String
+        spare: Int = 0, named name: String, in fleet: Fleet, transport: String, key: String,
+        collections: String = "", connectionLimit: Int? = nil
     ) throws(BenchmarkError) -> (cluster: TestedCluster, spare: [MeasuredNode], seconds: Double) {
         let count = 3
         let nodes = try MeasuredNode.numbered(count + spare, named: name, in: fleet) { _, ports in
-            MeasuredNode.Options(transport: transport, key: key, seeds: Array(ports[..<count]))
+            MeasuredNode.Options(
+                transport: transport, key: key, seeds: Array(ports[..<count]), collections: collections,
+                connectionLimit: connectionLimit)
         }
         let cluster = TestedCluster(nodes: Array(nodes[..<count]))
         let stopwatch = Stopwatch()

@@ -34,7 +34,10 @@ struct BenchClusterCommand: AsyncParsableCommand {
         guard options.largeTodos == 0 || (1_000...10_000_000).contains(options.largeTodos) else {
             throw ValidationError("--large-todos must be 0, or 1000 to 10000000")
         }
-        if common.quick { (options.rounds, options.latencyRounds, options.idleSeconds) = (1, 200, 5) }
+        if common.quick {
+            (options.rounds, options.latencyRounds, options.idleSeconds) = (1, 200, 5)
+            options.expiringRecords = 10_000
+        }
         guard nodes.map((2...256).contains) ?? true else { throw ValidationError("--nodes must be 2 to 256") }
         options.nodeCount = nodes ?? 0
         options.parts = try common.parts(among: Self.parts)
