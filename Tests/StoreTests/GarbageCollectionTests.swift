@@ -72,6 +72,27 @@ struct GarbageCollectionTests {
         await store.close()
     }
 
+    @Test("A file is not written anew while many tombstones wait for their collection")
+    func shrinkAfterCollection() async throws {
+        let store = try Store.open(.test(path))
+        let other = try OtherProgram(path)
+        try other.run(
+            """
+            WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1500)
+            INSERT INTO todos (extern_id, todo) SELECT 'k' || i, printf('%.2000c', 'x') FROM n
+            """)
+        try await store.repair(after: nil)
+        try other.run("DELETE FROM todos")
+        try await store.repair(after: nil)
+        func hasFreePages() throws -> Bool { try other.rows("PRAGMA freelist_count") != ["0"] }
+        #expect(try await store.shrink(isRepeated: false) && store.gc.tombstoneCount == 1_500)
+        #expect(try hasFreePages())
+        _ = try await store.collectAlone(age: .zero)
+        #expect(try await store.shrink(isRepeated: false) && store.gc.tombstoneCount == 0)
+        #expect(try !hasFreePages())
+        await store.close()
+    }
+
     @Test("The insert of another program is stamped after the floor, whatever its date")
     func foreignInsert() async throws {
         let (store, _) = try await withTombstone()

@@ -159,7 +159,7 @@ package struct Fence: Sendable {
             selection.tombstones.append(tombstone)
             bytes += tombstone.bytes.count
             // Records may expire in masses, and each round holds up the writes of all replicas.
-            count += tombstone.record == nil ? 1 : 4
+            count += tombstone.record == nil ? 1 : 8
             selection.isFull = count >= Selection.maxCount || bytes >= Selection.maxBytes
             return !selection.isFull
         }

@@ -10,6 +10,8 @@ final class WriterCore {
 
     /// The rows that each `repair` reads for the audit: about 2 ms.
     private static let auditRowCount = 1_024
+    /// So many tombstones take no time to copy.
+    private static let fewTombstones: Int = 1_000
 
     private(set) var database: WriterConnection
     let rows: RowWriter
@@ -210,6 +212,9 @@ final class WriterCore {
     /// See `WriterConnection.shrink`. Runs between transactions.
     func shrink(isRepeated: Bool) throws(StoreError) -> Bool {
         try takeOutsideChanges()
+        // The collection of these asks for another try, which has less to copy while writes wait.
+        let tombstoneCount: Int = news.shared.gc.tombstoneCount
+        if !isRepeated, tombstoneCount > max(Self.fewTombstones, rowCount / 4) { return true }
         if keeper.isOutgrown(rowCount: rowCount) { saveTree() }
         return try database.shrink(isRepeated: isRepeated)
     }
