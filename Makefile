@@ -3,6 +3,7 @@
 # make test     runs everything that checks this project
 # make quick    checks the format, and runs the fast tests, which start no node
 # make test-upgrade   upgrades real nodes from the last release, which it builds once
+# make test-install   builds a package that depends on a tagged clone, and runs it as a cluster
 # make soak     runs chaos in virtual time until stopped
 # make fuzz     tries every decoder with a million inputs
 # make docs     writes the tables of settings and metrics into the documents
@@ -14,7 +15,7 @@
 #
 # All but clean first install what is missing.
 
-.PHONY: run bench test quick test-upgrade soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
+.PHONY: run bench test quick test-upgrade test-install soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -30,6 +31,9 @@ quick: install-for-tests
 
 test-upgrade: build
 	AUTO_CLUSTER_SYNC=.build/release/auto-cluster-sync scripts/test-upgrade
+
+test-install: install
+	scripts/check-library --install
 
 soak: install
 	scripts/soak

@@ -54,6 +54,10 @@ let package = Package(
         .executable(name: "auto-cluster-sync", targets: ["Executable"]),
         // The simulator alone, for scripts.
         .executable(name: "simulator", targets: ["Simulator"]),
+        // A node inside a Swift program: docs/library.md. `TransportKit` has the type of the transports' plugins.
+        .library(name: "AutoClusterSyncNode", targets: ["AutoClusterSyncNode", "TransportKit"]),
+        .library(name: "AutoClusterSyncHummingbird", targets: ["AutoClusterSyncHummingbird"]),
+        .library(name: "TransportInMemory", targets: ["TransportInMemory"]),
         // For transports that live elsewhere: docs/internals/writing-a-transport.md.
         .library(name: "AutoClusterSync", targets: ["AutoClusterSync"]),
         .library(name: "Transport", targets: ["Keys", "Transport", "TransportKit"]),
@@ -93,9 +97,12 @@ let package = Package(
         .target(name: "Reports", exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(name: "Prometheus", exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
-            name: "Operations",
+            name: "APIValues", dependencies: [.product(name: "NIOCore", package: "swift-nio")], exclude: ["DESIGN.md"],
+            swiftSettings: strict + inlined),
+        .target(
+            name: "OperationsServer",
             dependencies: [
-                "CSodium", "Runtime",
+                "APIValues", "Operations", "Runtime",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
@@ -110,6 +117,16 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "NIOTLS", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ], path: "Sources/Server", exclude: ["DESIGN.md"], swiftSettings: strict + inlined),
+        .target(
+            name: "Operations",
+            dependencies: [
+                "APIValues", "CSodium", "Runtime",
+                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "Hummingbird", package: "hummingbird"),
+                .product(name: "HummingbirdCore", package: "hummingbird"),
+                .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "Tracing", package: "swift-distributed-tracing"),
                 .product(name: "Yams", package: "Yams"),
@@ -133,7 +150,7 @@ let package = Package(
             ],
             exclude: ["DESIGN.md"], swiftSettings: strict + fast),
         .target(
-            name: "TransportInMemory", dependencies: ["Transport", "TransportKit"], exclude: ["DESIGN.md"],
+            name: "TransportInMemory", dependencies: ["Keys", "Transport", "TransportKit"], exclude: ["DESIGN.md"],
             swiftSettings: strict),
         .target(
             name: "Membership", dependencies: ["Transport"], exclude: ["DESIGN.md"], swiftSettings: strict + fast),
@@ -187,22 +204,56 @@ let package = Package(
         .target(
             name: "Benchmarks",
             dependencies: [
-                "CRawLimits", "CSQLite", "CSockets", "Replication", "Reports", "Runtime", "Store", "Transport",
+                "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "Replication", "Reports", "Runtime",
+                "Store",
+                "Transport",
+                .product(name: "Logging", package: "swift-log"),
+            ], exclude: ["DESIGN.md"], swiftSettings: strict),
+        .target(
+            name: "NodeConfiguration",
+            dependencies: [
+                "APIValues", "Keys", "Membership", "Replication", "Runtime", "Store", "Transport", "TransportKit",
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "Yams", package: "Yams"),
             ], exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
             name: "AutoClusterSyncNode",
             dependencies: [
-                "Cluster", "Keys", "Membership", "Replication", "Runtime", "Store", "Transport", "TransportKit",
+                "APIValues", "Cluster", "Keys", "Membership", "NodeConfiguration", "Replication", "Runtime", "Store",
+                "Transport", "TransportKit",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ], path: "Sources/Node", exclude: ["DESIGN.md"], swiftSettings: strict),
         .target(
+            name: "NodeREST",
+            dependencies: [
+                "APIValues", "AutoClusterSyncNode", "Cluster", "Keys", "Membership", "NodeConfiguration", "Operations",
+                "Prometheus", "Replication", "Reports", "Runtime", "Store", "Transport", "TransportKit", deques,
+                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "Hummingbird", package: "hummingbird"),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ], path: "Sources/REST", exclude: ["DESIGN.md"], swiftSettings: strict),
+        .target(
+            name: "AutoClusterSyncHummingbird",
+            dependencies: [
+                "APIValues", "AutoClusterSyncNode", "NodeConfiguration", "NodeREST", "Operations", "Replication",
+                "Runtime", "Store",
+                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "Hummingbird", package: "hummingbird"),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ], path: "Sources/HummingbirdSupport", exclude: ["DESIGN.md"], swiftSettings: strict),
+        .target(
             name: "AutoClusterSync",
             dependencies: [
-                "AutoClusterSyncNode", "Benchmarks", "Cluster", "Commands", "Keys", "Membership", "Operations",
-                "Prometheus", "Replication", "Reports", "Runtime", "SerfRPC", "Store", "Transport", "TransportKit",
-                deques,
+                "APIValues", "AutoClusterSyncNode", "Benchmarks", "Cluster", "Commands", "Keys", "Membership",
+                "NodeConfiguration", "NodeREST", "Operations", "OperationsServer", "Prometheus", "Replication",
+                "Reports", "Runtime", "SerfRPC", "Store", "Transport", "TransportKit", deques,
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -231,7 +282,8 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "AutoClusterSync", "AutoClusterSyncNode", "Cluster", "Executable", "Keys", "Membership", "Operations",
+                "APIValues", "AutoClusterSync", "AutoClusterSyncNode", "Cluster", "Executable", "Keys", "Membership",
+                "NodeConfiguration", "NodeREST", "Operations", "OperationsServer",
                 "Replication", "Simulation", "SerfRPC", "Store", "TestSupport", "Transport", "TransportKit",
                 "TransportUDP", "TransportZMQ", "ZMQWire",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -269,9 +321,21 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ], swiftSettings: strict),
         .testTarget(
+            name: "HummingbirdSupportTests",
+            dependencies: [
+                "AutoClusterSyncHummingbird", "AutoClusterSyncNode", "TestSupport",
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                .product(name: "Hummingbird", package: "hummingbird"),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "NIOHTTP1", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ], swiftSettings: strict),
+        .testTarget(
             name: "AppTests",
             dependencies: [
-                "AutoClusterSync", "AutoClusterSyncNode", "Cluster", "Executable", "Keys", "Membership", "Operations",
+                "APIValues", "AutoClusterSync", "AutoClusterSyncNode", "Cluster", "Executable", "Keys", "Membership",
+                "NodeConfiguration", "NodeREST", "Operations", "OperationsServer",
                 "Prometheus", "Replication", "Runtime", "Store", "TestSupport", "Transport", "TransportKit",
                 "TransportUDP", "TransportZMQ",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -286,13 +350,13 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ], exclude: ["docs-test.js"], swiftSettings: strict),
         .testTarget(
-            name: "RecordFilesTests", dependencies: ["AutoClusterSync", "Operations", "Transport"],
+            name: "RecordFilesTests", dependencies: ["APIValues", "AutoClusterSync", "NodeConfiguration", "Transport"],
             swiftSettings: strict),
         .testTarget(name: "ArchitectureTests", swiftSettings: strict),
         .testTarget(
             name: "OperationsTests",
             dependencies: [
-                "Operations",
+                "APIValues", "Operations", "OperationsServer",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "InMemoryTracing", package: "swift-distributed-tracing"),
                 .product(name: "Tracing", package: "swift-distributed-tracing"),
@@ -339,7 +403,8 @@ let package = Package(
         .testTarget(
             name: "ProcessTests",
             dependencies: [
-                "AutoClusterSync", "CSQLite", "Executable", "Membership", "Prometheus", "Runtime", "TestSupport",
+                "APIValues", "AutoClusterSync", "CSQLite", "Executable", "Membership", "NodeConfiguration", "NodeREST",
+                "Prometheus", "Runtime", "TestSupport",
                 "Transport", "TransportKit",
                 .product(name: "Yams", package: "Yams"),
             ], exclude: ["Shims", "delay.py", "schemathesis.toml"],
@@ -350,6 +415,11 @@ let package = Package(
 // For `scripts/build-tests`. The tests need internal declarations, and need no optimisation themselves.
 // Warnings are errors only here: a later compiler or dependency must not break the build of a user.
 if Context.environment["AUTO_CLUSTER_SYNC_TESTABLE"] != nil {
+    // `scripts/check-library` runs this program, and compares it with the README.
+    package.targets.append(
+        .executableTarget(
+            name: "ReadmeExample", dependencies: ["AutoClusterSyncNode", "TransportUDP"], path: "Tests/ReadmeExample",
+            swiftSettings: []))
     // A separate job for the module's interface would expand the macros of all tests a second time.
     let unoptimised = ["-Onone", "-no-emit-module-separately-wmo"]
     for target in package.targets {

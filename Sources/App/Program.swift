@@ -1,4 +1,6 @@
 internal import Glibc
+internal import NodeConfiguration
+internal import Store
 public import TransportKit
 
 /// Runs the command line, and ends the process. The exit status is 0 after success, 2 for wrong arguments or a wrong
@@ -8,5 +10,6 @@ public import TransportKit
 public func runProgram(transports: [TransportPlugin]) async -> Never {
     // Only the owner may read the files that a command creates, above all databases and their copies.
     umask(0o077)
+    SQLiteProcess.skipMemoryStatistics()
     await TransportRegistry.with(transports) { await RootCommand.run(nil) }.end()
 }

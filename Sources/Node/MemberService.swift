@@ -2,6 +2,7 @@ internal import Cluster
 internal import Keys
 internal import Logging
 internal import Membership
+internal import NodeConfiguration
 internal import Replication
 internal import Runtime
 internal import ServiceLifecycle

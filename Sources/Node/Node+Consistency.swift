@@ -1,32 +1,69 @@
+internal import struct Foundation.Data
 package import Replication
-package import Store
+internal import Store
 internal import Transport
 
-/// Tokens and write concern, for requests. The rules are those of the core.
+/// Tokens and write concern. The rules are those of the core.
 extension Node {
-    /// Waits until this node has the writes of the token.
-    package func wait(for token: SyncToken) async throws(StoreError) -> Wait.End.Cause {
-        guard let store else { throw .closed }
-        guard let driver else {
-            return token.heads.allSatisfy { $0.stream.origin == store.nodeID } ? .met : .writerGone
-        }
-        guard !driver.positions.holds(token, own: store.stream) else { return .met }
-        let cause = await driver.wait(.token(token)).cause
-        if cause == .met { driver.positions.noteHeld(token) }
-        return cause
+    /// A text of at most 512 bytes that stands for all writes which this node has acknowledged so far. Any node of the
+    /// cluster can ``wait(for:)`` it, and it is the `Sync-Token` of the REST API.
+    ///
+    /// - Parameter earlier: a token whose writes the new one covers too. This call waits for them first.
+    public func syncToken(after earlier: String? = nil) async throws(NodeError) -> String {
+        var token: SyncToken = try await awaited(earlier ?? "")
+        _ = try await finishWrite(&token, [])
+        return try text(of: token)
     }
 
-    /// Call this after a write, with a token that `wait(for:)` has met. Adds the write to the token, and waits for the
-    /// replicas of the concerns. The result is `nil` without a concern.
-    package func finishWrite(_ token: inout SyncToken, _ concerns: [WriteConcern]) async throws(StoreError) -> Wait.End?
+    /// Waits until this node has the writes of a ``syncToken(after:)``, for at most 2 s. Later reads show those writes, or
+    /// newer ones. An empty text waits for nothing.
+    ///
+    /// Throws ``NodeError/Code/behindToken`` when the time is over. After ``NodeError/Code/unusableToken``, go on without
+    /// the token.
+    public func wait(for token: String) async throws(NodeError) { _ = try await awaited(token) }
+
+    /// The token of this text, once this node has its writes.
+    package func awaited(_ text: String) async throws(NodeError) -> SyncToken {
+        guard !text.isEmpty else { return SyncToken() }
+        let store: Store = try servingStore
+        let token: SyncToken
+        do throws(SyncToken.Failure) {
+            token = try SyncToken(Data(base64Encoded: text).map { [UInt8]($0) } ?? [], of: store.cluster)
+        } catch { throw NodeError(error) }
+        guard let driver else {
+            guard token.heads.allSatisfy({ $0.stream.origin == store.nodeID }) else { throw .outdatedToken }
+            return token
+        }
+        guard !driver.positions.holds(token, own: store.stream) else { return token }
+        switch await driver.wait(.token(token)).cause {
+        case .met: driver.positions.noteHeld(token)
+        case .timedOut: throw .behindToken
+        case .writerGone: throw .outdatedToken
+        case .crowded: throw NodeError(StoreError.overloaded)
+        }
+        return token
+    }
+
+    /// The form of a token that `awaited` reads.
+    package func text(of token: SyncToken) throws(NodeError) -> String {
+        guard let store else { throw NodeError(notReady: readiness) }
+        return Data(token.encoded(for: store.cluster)).base64EncodedString()
+    }
+
+    /// Call this after a write, with a token from `awaited`. Adds the write to the token, and waits for the replicas of
+    /// the concerns. The result is `nil` without a concern.
+    package func finishWrite(_ token: inout SyncToken, _ concerns: [Replication.WriteConcern]) async throws(NodeError)
+        -> Wait.End?
     {
-        guard let store else { throw .closed }
+        guard let store, standsAlone || driver != nil else { throw NodeError(notReady: readiness) }
         guard let driver else {
             token.add(.init(stream: store.stream, head: 1), at: .zero + .nanoseconds(1))
             let isMet = concerns.allSatisfy { if case .count(let count) = $0 { count <= 1 } else { true } }
             return concerns.isEmpty ? nil : Wait.End(isMet ? .met : .timedOut)
         }
-        guard let head = await driver.positions.head(covering: store.committedRowCount) else { throw .closed }
+        guard let head = await driver.positions.head(covering: store.committedRowCount) else {
+            throw NodeError(StoreError.closed)
+        }
         token.add(.init(stream: store.stream, head: head), at: driver.now)
         return concerns.isEmpty ? nil : await driver.wait(.replicas(concerns, upTo: head))
     }

@@ -1,16 +1,21 @@
 internal import Cluster
 package import Logging
+internal import Membership
+package import NodeConfiguration
 internal import Runtime
 internal import ServiceLifecycle
 package import Store
 internal import Synchronization
 package import Transport
 
-/// A store with its upkeep and, in a cluster, with a transport and a driver.
+/// One replica of a cluster, with its own SQLite file. It is a `Service`: give it to a `ServiceGroup`, or call
+/// ``run(_:)``.
 ///
-/// The parts appear one after the other while `run` starts the node. Every property answers from the first moment,
-/// long before a large database is read.
-package final class Node: Sendable {
+/// Read and write through ``collection(_:of:)``. A node runs once; to start again, make a new one on the same file.
+/// Several nodes can run in one process.
+public final class Node: Sendable {
+    /// These appear while the node starts. Every property answers from the first moment, long before a large database is
+    /// read.
     private final class Parts: Sendable {
         let store: Store
         /// `nil` for a node that stands alone.
@@ -19,8 +24,15 @@ package final class Node: Sendable {
         init(_ store: Store, _ member: MemberService?) { (self.store, self.member) = (store, member) }
     }
 
+    /// All that the node was configured with.
+    package let configuration: Settings
+    /// The one that was handed in.
+    package let logger: Logger
+    let life: NodeLife = NodeLife()
+    let subscriptions: ChangeSubscriptions = ChangeSubscriptions()
+    /// The collections that the library was asked for, by name.
+    let shapes: LockedBox<[String: CollectionShape]> = LockedBox([:])
     private let settings: NodeSettings
-    private let logger: Logger
     private let clock = HeldClock()
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
@@ -29,7 +41,9 @@ package final class Node: Sendable {
     private let parts = AtomicLazyReference<Parts>()
 
     /// Opens and binds nothing.
-    package init(_ settings: NodeSettings, logger: Logger) { (self.settings, self.logger) = (settings, logger) }
+    package init(settings: Settings, logger: Logger) {
+        (configuration, self.settings, self.logger) = (settings, settings.node, logger)
+    }
 
     /// Whether the settings have no cluster.
     package var standsAlone: Bool { settings.cluster == nil }
@@ -46,8 +60,9 @@ package final class Node: Sendable {
     /// Whether clients may read and write the store.
     package var isServing: Bool { parts.load().map { $0.member?.gate.isOpen ?? true } ?? false }
 
-    /// Never `stopping`, which only the caller knows.
+    /// A caller of `run(with:)` adds `stopping` itself.
     package var readiness: NodeReadiness {
+        if life.isStopping { return .stopping }
         guard let parts = parts.load() else { return isOpening.isSet ? .opening : .starting }
         return parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
     }
@@ -72,7 +87,8 @@ package final class Node: Sendable {
 
     /// Starts the node, and runs it until the graceful shutdown of its `ServiceGroup`. Call this once, and `close`
     /// afterwards. The description of an error is one sentence for the operator.
-    package func run(_ hooks: NodeHooks = NodeHooks()) async throws {
+    package func run(with own: NodeHooks) async throws {
+        let hooks: NodeHooks = completing(own)
         // The transport is bound before the database is opened. The system accepts connections from then on, so other
         // nodes do not take this one for absent while it reads a large database.
         let keys = try await Blocking.run { [settings, logger] in
@@ -81,7 +97,12 @@ package final class Node: Sendable {
         var transport: (any Transport)?
         if let keys { transport = try await settings.cluster?.bindTransport(with: keys.shared) }
         isOpening.set(true)
-        guard let store = try await openStore(hooks) else { return }
+        var opened: Store?
+        do { opened = try await openStore(hooks) } catch {
+            await release(transport)
+            throw error
+        }
+        guard let store = opened else { return await release(transport) }
         logger.note(store.outsideChanges)
         let schedule = UpkeepSchedule(gcInterval: standsAlone ? settings.database.gcInterval : nil)
         let upkeep = Upkeep(
@@ -109,6 +130,32 @@ package final class Node: Sendable {
                 .error, "The node stops with a fault of its database: writes may be lost here", [.reason: "\(error)"])
         }
         await store?.close()
+    }
+
+    /// Only the end of its run frees the address of a transport.
+    private func release(_ transport: (any Transport)?) async {
+        guard let transport else { return }
+        await withDiscardingTaskGroup { group in
+            group.cancelAll()
+            group.addTask { try? await transport.run() }
+        }
+    }
+
+    /// Adds the tags of every node, and the readers of changes.
+    private func completing(_ own: NodeHooks) -> NodeHooks {
+        var hooks: NodeHooks = own
+        let digest: String? = configuration.collections.digest
+        hooks.tags = { address in
+            var tags: [String: String] = own.tags(address)
+            (tags[MemberTags.Key.version], tags[MemberTags.Key.role]) = (BuildInfo.version, "todo")
+            tags[MemberTags.Key.declaration] = digest
+            return tags
+        }
+        hooks.onRecordChanges = { [subscriptions] in
+            own.onRecordChanges($0)
+            subscriptions.note($0)
+        }
+        return hooks
     }
 
     /// `nil` if the node was told to stop first. The file is unchanged then.

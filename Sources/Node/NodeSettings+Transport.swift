@@ -1,4 +1,5 @@
 internal import Membership
+internal import NodeConfiguration
 internal import Transport
 internal import TransportKit
 

@@ -7,7 +7,10 @@ import NIOConcurrencyHelpers
 import NIOCore
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
+@testable import NodeREST
 @testable import Operations
 
 @Suite("Access tokens")

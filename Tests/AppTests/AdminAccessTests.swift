@@ -3,7 +3,9 @@ import Hummingbird
 import NIOCore
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 @Suite("Access to admin operations")

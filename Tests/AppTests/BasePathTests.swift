@@ -1,6 +1,7 @@
 import HTTPTypes
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
 @testable import Operations
 

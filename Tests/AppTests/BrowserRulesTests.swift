@@ -4,7 +4,10 @@ import NIOCore
 import Store
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
+@testable import NodeREST
 @testable import Operations
 
 /// What pages in browsers can do: requests as browsers send them for a page.

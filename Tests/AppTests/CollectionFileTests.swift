@@ -2,7 +2,9 @@ import Operations
 import Replication
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 @Suite("Files for collections")
 struct CollectionFileTests {

@@ -4,8 +4,10 @@ import Keys
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 @testable import Operations
 @testable import Executable
+@testable import OperationsServer
 
 @Suite("The command line")
 struct CommandLineTests {

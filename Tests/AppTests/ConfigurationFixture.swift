@@ -3,6 +3,7 @@ import Foundation
 
 @testable import AutoClusterSync
 @testable import Executable
+@testable import NodeConfiguration
 @testable import Operations
 
 /// Those of the program.

@@ -6,6 +6,7 @@ import Testing
 import TransportKit
 
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 @Suite("Configuration as people write it")
 struct ConfigurationFormsTests {

@@ -10,7 +10,9 @@ import TransportKit
 import TransportUDP
 import TransportZMQ
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 @testable import Operations
 
 @Suite("The configuration")

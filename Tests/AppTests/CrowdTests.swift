@@ -4,8 +4,10 @@ import NIOPosix
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
 @testable import Operations
+@testable import OperationsServer
 
 /// Many clients at once, of whom some leave everything undone.
 @Suite("A crowd of clients", .timeLimit(.minutes(1)))

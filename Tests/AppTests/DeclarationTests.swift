@@ -3,7 +3,9 @@ import Replication
 import Store
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 @Suite("Declarations of collections")
 struct DeclarationTests {

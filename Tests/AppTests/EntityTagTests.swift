@@ -2,6 +2,7 @@ import Store
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 @Suite("Entity tags")

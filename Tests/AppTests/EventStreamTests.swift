@@ -5,8 +5,11 @@ import ServiceLifecycle
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
+@testable import OperationsServer
 
 @Suite("Streams of events")
 struct EventStreamTests {

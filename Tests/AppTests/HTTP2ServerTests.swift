@@ -7,7 +7,9 @@ import ServiceLifecycle
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 /// What clients may do to the server over HTTP/2, with connections that say things a proper client would not.

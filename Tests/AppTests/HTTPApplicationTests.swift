@@ -6,8 +6,10 @@ import ServiceLifecycle
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
 @testable import Operations
+@testable import OperationsServer
 
 @Suite("The HTTP server", .timeLimit(.minutes(1)))
 struct HTTPApplicationTests {

@@ -1,6 +1,8 @@
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 @testable import Operations
 
 @Suite("The configuration of the REST API")

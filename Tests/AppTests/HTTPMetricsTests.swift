@@ -7,8 +7,11 @@ import NIOCore
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
+@testable import OperationsServer
 
 @Suite("Metrics of requests")
 struct HTTPMetricsTests {

@@ -9,6 +9,7 @@ import TransportKit
 
 @testable import AutoClusterSync
 @testable import AutoClusterSyncNode
+@testable import NodeConfiguration
 
 @Suite("Keys in the configuration and in the keyring file")
 struct KeyringFileTests {

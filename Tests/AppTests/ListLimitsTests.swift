@@ -4,7 +4,9 @@ import NIOCore
 import Store
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 /// Lists as their memory is concerned.

@@ -1,10 +1,12 @@
 import Foundation
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
 @testable import Operations
 @testable import Cluster
 @testable import Membership
+@testable import OperationsServer
 @testable import Replication
 @testable import Store
 @testable import TransportKit

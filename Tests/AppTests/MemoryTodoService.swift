@@ -1,7 +1,9 @@
 import NIOConcurrencyHelpers
 import Store
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 /// The todos in memory, with the promises that the real store makes to the REST API.

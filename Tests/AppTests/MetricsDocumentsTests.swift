@@ -3,6 +3,7 @@ import Prometheus
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 @Suite("Documents of the metrics")

@@ -2,6 +2,8 @@ import Cluster
 import Membership
 import NIOConcurrencyHelpers
 import Prometheus
+@testable import NodeConfiguration
+@testable import NodeREST
 @testable import Replication
 import Runtime
 import Store

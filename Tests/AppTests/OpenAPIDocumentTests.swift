@@ -3,7 +3,9 @@ import HTTPTypes
 import NIOCore
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 @Suite("The OpenAPI document")

@@ -5,7 +5,10 @@ import Runtime
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
+@testable import NodeREST
 @testable import Operations
 
 @Suite("Configuration and secrets through pipes")
@@ -70,7 +73,7 @@ final class PipedFileTests {
         let recorder = LogRecorder()
         let credentials = try await Blocking.run { [settings] in try HTTPCredentials(settings, logger: recorder.logger)
         }
-        let (tls, tokens) = (try #require(credentials.tls), try #require(credentials.tokens))
+        let (tls, tokens) = (try #require(credentials.tls), try #require(credentials.tokens.general))
         let first = tls.value
         #expect(tokens.refusal(of: .bearing("abcdefghijklmnop")) == nil)
 

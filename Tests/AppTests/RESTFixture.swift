@@ -9,7 +9,9 @@ import NIOCore
 import Replication
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 /// The REST API without a socket.

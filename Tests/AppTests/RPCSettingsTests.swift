@@ -1,7 +1,9 @@
 import Operations
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 @Suite("Settings of Serf's RPC")
 struct RPCSettingsTests {

@@ -3,6 +3,7 @@ import NIOCore
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 @Suite("The log of refused tokens")

@@ -4,6 +4,7 @@ import Keys
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 @Suite("Configuration files of earlier releases")
 struct ReleasedConfigurationTests {

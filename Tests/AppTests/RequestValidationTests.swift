@@ -4,6 +4,7 @@ import TestSupport
 import Testing
 import Transport
 
+@testable import APIValues
 @testable import AutoClusterSync
 @testable import Operations
 

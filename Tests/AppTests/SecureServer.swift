@@ -4,7 +4,9 @@ import NIOSSL
 import Runtime
 import TestSupport
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 @testable import Operations
 
 /// A server over TLS, with a certificate of its own, and clients that trust it.

@@ -8,7 +8,9 @@ import ServiceLifecycle
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 @testable import Operations
 
 /// What clients may do to the server over TLS, with connections that say things a proper client would not.

@@ -3,8 +3,11 @@ import NIOSSL
 import Runtime
 import ServiceLifecycle
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
+@testable import OperationsServer
 
 func application(
     host: String = "127.0.0.1", port: UInt16, service: MemoryTodoService = MemoryTodoService(),

@@ -2,6 +2,7 @@ import TransportKit
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 @Suite("Documents of the settings")
 struct SettingsDocumentTests {

@@ -11,6 +11,7 @@ import TransportUDP
 import TransportZMQ
 
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 @testable import Operations
 
 @Suite("Configuration files that are shipped")

@@ -2,7 +2,9 @@ import Operations
 import Testing
 import Transport
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 
 @Suite("The status for people")
 struct StatusTextTests {

@@ -3,7 +3,10 @@ import Logging
 import TestSupport
 import Testing
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeConfiguration
+@testable import NodeREST
 @testable import Operations
 @testable import Runtime
 
@@ -166,7 +169,7 @@ struct TLSContextTests {
         settings.tls = files("a.pem", "a.key")
         settings.tokens = .file(try certificates.write("abcdefghijklmnop\n", to: "tokens"))
         let credentials = try HTTPCredentials(settings, logger: .silent)
-        let (tls, tokens) = (try #require(credentials.tls), try #require(credentials.tokens))
+        let (tls, tokens) = (try #require(credentials.tls), try #require(credentials.tokens.general))
         let first = tls.value
         credentials.reload()
         let second = tls.value

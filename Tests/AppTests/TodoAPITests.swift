@@ -6,6 +6,7 @@ import Testing
 
 @testable import AutoClusterSync
 @testable import Operations
+@testable import OperationsServer
 
 /// Edge cases. `ProcessTests/RESTContract` has the contract itself.
 @Suite("The todo API")

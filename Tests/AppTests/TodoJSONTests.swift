@@ -4,6 +4,7 @@ import Store
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 /// Todos as JSON, against a reader that is not ours.

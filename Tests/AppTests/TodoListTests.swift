@@ -6,6 +6,7 @@ import Store
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
 
 @Suite("Lists in pages")

@@ -47,7 +47,19 @@ struct DependencyTests {
         #expect(needed.isSuperset(of: ["Cluster", "Store", "CSQLite"]))
         let program = [
             "AutoClusterSync", "Operations", "Hummingbird", "SerfRPC", "Prometheus", "ArgumentParser", "Commands",
-            "Simulation", "Benchmarks", "TransportUDP", "TransportZMQ", "ZMQWire", "TransportInMemory",
+            "Simulation", "Benchmarks", "TransportUDP", "TransportZMQ", "ZMQWire", "TransportInMemory", "NIOSSL",
+            "NIOHTTP1", "NIOPosix",
+        ]
+        #expect(needed.intersection(program) == [])
+    }
+
+    @Test("The product for Hummingbird brings along no server of its own, TLS, command line, simulator or transport")
+    func hummingbird() throws {
+        let needed = try Self.closure(of: ["AutoClusterSyncHummingbird"])
+        #expect(needed.isSuperset(of: ["AutoClusterSyncNode", "Operations"]))
+        let program = [
+            "AutoClusterSync", "OperationsServer", "NIOSSL", "NIOHTTP2", "AsyncHTTPClient", "ArgumentParser",
+            "Simulation", "TransportUDP", "TransportZMQ",
         ]
         #expect(needed.intersection(program) == [])
     }

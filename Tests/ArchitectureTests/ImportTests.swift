@@ -18,18 +18,39 @@ struct ImportTests {
             "AsyncHTTPClient", "NIOHTTP1", "NIOPosix", "Prometheus",
             "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "SerfRPC", "UnixSignals",
-            "CYaml", "Yams",
+            "APIValues", "NodeConfiguration", "NodeREST", "OperationsServer", "Yams",
         ],
-        // A node without its program. NIOCore lists the machine's interfaces.
+        "HummingbirdSupport": [
+            "APIValues", "AutoClusterSyncNode", "Foundation", "HTTPTypes", "Hummingbird", "Logging", "NIOCore",
+            "NodeConfiguration", "NodeREST", "Operations", "Replication", "Runtime", "ServiceLifecycle", "Store",
+        ],
+        // The API of a node, without a server.
+        "REST": [
+            "APIValues", "AutoClusterSyncNode", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
+            "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations", "Prometheus",
+            "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
+            "TransportKit",
+        ],
+        // A node without its program. NIOCore lists the machine's interfaces, and has the buffer for JSON.
         "Node": [
-            "Cluster", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore", "Replication", "Runtime",
-            "ServiceLifecycle", "Store", "Synchronization", "Transport", "TransportKit",
+            "APIValues", "Cluster", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
+            "NodeConfiguration", "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
+            "TransportKit",
+        ],
+        "NodeConfiguration": [
+            "APIValues", "CYaml", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore", "Replication",
+            "Runtime", "Store", "Transport", "TransportKit",
         ],
         // APIs and their server: neither todos nor clusters.
+        "APIValues": ["NIOCore"],
         "Operations": [
-            "CSodium", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore",
+            "APIValues", "CSodium", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore", "NIOCore",
+            "Runtime", "ServiceLifecycle", "Synchronization", "Tracing", "Yams",
+        ],
+        "Server": [
+            "APIValues", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore",
             "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOHTTPTypesHTTP2", "NIOPosix",
-            "NIOSSL", "NIOTLS", "Runtime", "ServiceLifecycle", "Synchronization", "Tracing", "Yams",
+            "NIOSSL", "NIOTLS", "Operations", "Runtime", "ServiceLifecycle", "Synchronization",
         ],
         // Uses the MessagePack of Membership.
         "SerfRPC": ["Foundation", "Membership", "NIOCore", "NIOPosix"],
@@ -45,7 +66,7 @@ struct ImportTests {
         "TransportKit": [
             "CSockets", "DequeModule", "Foundation", "Glibc", "HeapModule", "Keys", "Runtime", "Transport",
         ],
-        "TransportInMemory": ["Foundation", "Transport", "TransportKit"],
+        "TransportInMemory": ["Foundation", "Keys", "Transport", "TransportKit"],
         "TransportUDP": [
             "CSockets", "CSodium", "DequeModule", "Foundation", "Glibc", "Keys", "Transport",
             "TransportKit",
@@ -71,8 +92,8 @@ struct ImportTests {
             "Runtime", "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
         "Benchmarks": [
-            "CRawLimits", "CSQLite", "CSockets", "Foundation", "Glibc", "Replication", "Reports", "Runtime", "Store",
-            "Transport",
+            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "Foundation", "Glibc", "Logging", "Replication",
+            "Reports", "Runtime", "Store", "Transport",
         ],
         // Uses the C library's logarithm.
         "Reports": ["Glibc"],
@@ -108,10 +129,11 @@ struct ImportTests {
         }
     }
 
-    @Test("A node leaves its process alone, and has no public declaration")
+    @Test("A node leaves its process alone")
     func node() throws {
         let words = [
-            "public ", "LoggingSystem", "CoreDumps", "OpenFiles", "setrlimit", "CommandLine", "Environment", "getenv",
+            "SQLiteProcess", "LoggingSystem", "CoreDumps", "OpenFiles", "setrlimit", "CommandLine", "Environment",
+            "getenv",
             "ProcessInfo", "ignal", "SIG", "exit(", "print(", "STDOUT", "STDERR", "chdir", "umask", "HTTP",
         ]
         let lines = try Sources.lines(of: "Node")

@@ -1,6 +1,8 @@
 import HTTPTypes
 import Operations
 
+@testable import APIValues
+
 actor Shelf {
     private(set) var titles = ["9780141439518": "Pride and Prejudice"]
     func put(_ title: String, _ isbn: String) { titles[isbn] = title }

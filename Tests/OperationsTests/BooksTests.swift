@@ -8,6 +8,7 @@ import ServiceLifecycle
 import Testing
 
 @testable import Operations
+@testable import OperationsServer
 
 /// The example of the README, and all that it gets without a further line.
 @Suite("An API of books")

@@ -3,7 +3,8 @@ import Prometheus
 import TestSupport
 import Testing
 
-@testable import AutoClusterSync
+@testable import NodeConfiguration
+@testable import NodeREST
 
 /// The metrics of real nodes.
 @Suite("Metrics of processes", .serialized)

@@ -3,6 +3,7 @@ import Operations
 import Testing
 import Transport
 
+@testable import APIValues
 @testable import AutoClusterSync
 
 @Suite("Record reader")

@@ -1,8 +1,9 @@
 import Foundation
-import Operations
+import APIValues
 import Testing
 
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 @Suite("Files of todos")
 struct TodoFileTests {

@@ -1,4 +1,7 @@
+internal import APIValues
+internal import AutoClusterSyncNode
 internal import Foundation
+internal import NodeConfiguration
 internal import Operations
 internal import Replication
 

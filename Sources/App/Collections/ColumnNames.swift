@@ -1,9 +1,10 @@
+internal import NodeREST
 internal import Replication
 
 /// The names of fields that the columns of a file stand for.
 enum ColumnNames {
     /// Names the collection of a rescued record. It is no field.
-    static let collection = "_collection"
+    static let collection = UserRecord.collectionMember
 
     /// The usual letters of Europe, and the ASCII that stands for them.
     private static let latin: [Unicode.Scalar: String] = {

@@ -1,4 +1,6 @@
+internal import APIValues
 internal import Foundation
+internal import NodeConfiguration
 internal import Operations
 internal import Replication
 

@@ -1,7 +1,9 @@
+internal import APIValues
 internal import ArgumentParser
 internal import AutoClusterSyncNode
 internal import Commands
 internal import Logging
+internal import NodeConfiguration
 internal import Operations
 internal import Runtime
 internal import TransportKit

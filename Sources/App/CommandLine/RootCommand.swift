@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Commands
 internal import Glibc
+internal import NodeConfiguration
 internal import Runtime
 
 /// `auto-cluster-sync`. Without a subcommand it runs `ServeCommand`.

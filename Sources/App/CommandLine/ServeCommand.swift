@@ -2,6 +2,7 @@ internal import ArgumentParser
 internal import Glibc
 internal import Commands
 internal import Keys
+internal import NodeConfiguration
 internal import Runtime
 
 /// Runs a node until it is told to stop.

@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Commands
+internal import NodeConfiguration
 
 /// The flags of all settings in the table of settings.
 ///

@@ -1,5 +1,7 @@
+internal import APIValues
 internal import ArgumentParser
 internal import Commands
+internal import NodeREST
 internal import Operations
 
 /// The todos of a running node, for people without curl.

@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Logging
 internal import Operations
 

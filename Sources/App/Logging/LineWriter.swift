@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Dispatch
 internal import Foundation
 internal import Glibc

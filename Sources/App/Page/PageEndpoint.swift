@@ -1,4 +1,6 @@
+internal import APIValues
 internal import NIOCore
+internal import NodeREST
 internal import Operations
 internal import Runtime
 
@@ -24,9 +26,10 @@ struct PageEndpoint: Sendable {
     private func state() async -> ByteBuffer {
         // The page asks for the todos again, and shows a failure then.
         let todos = parts.isServing ? try? await parts.page(after: nil, limit: Self.todoCount, isCompleted: nil) : nil
+        let (info, rates) = await health.state
         var state = ByteBuffer()
         state.writeJSON([
-            "info": await health.status().json, "rates": health.rates.value.json,
+            "info": info, "rates": rates,
             "todos": todos.map { .array($0.map(\.json)) } ?? .null,
         ])
         return state

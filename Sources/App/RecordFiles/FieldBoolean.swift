@@ -1,3 +1,4 @@
+internal import APIValues
 internal import Operations
 
 /// Truth values as programs, spreadsheets and people write them.

@@ -1,3 +1,4 @@
+internal import APIValues
 internal import Operations
 
 /// Reads JSON objects that follow each other, with any layout, alone or in arrays. This type finds the extent of each

@@ -1,3 +1,4 @@
+internal import APIValues
 internal import Operations
 
 /// One row of a table, or one JSON object.

@@ -1,3 +1,5 @@
+internal import NodeConfiguration
+
 /// Reads the records of a CSV, TSV, JSON or JSON Lines file as a stream. The content decides the format.
 struct RecordReader {
     /// The longest record by default, in bytes of UTF-8. The reader holds about twice as much of a file.

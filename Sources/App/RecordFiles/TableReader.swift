@@ -1,3 +1,4 @@
+internal import APIValues
 internal import Operations
 
 /// Reads the rows of CSV or TSV as records.

@@ -1,6 +1,8 @@
+internal import APIValues
 internal import AutoClusterSyncNode
 internal import Glibc
 internal import Logging
+internal import NodeConfiguration
 internal import Operations
 internal import SerfRPC
 internal import ServiceLifecycle

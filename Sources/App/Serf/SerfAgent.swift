@@ -3,6 +3,8 @@ internal import Cluster
 internal import Glibc
 internal import Logging
 internal import Membership
+internal import NodeConfiguration
+internal import NodeREST
 internal import SerfRPC
 
 /// Shows this node to the `serf` program as an agent.

@@ -1,5 +1,8 @@
+internal import AutoClusterSyncNode
 internal import Logging
 internal import NIOSSL
+internal import NodeConfiguration
+internal import NodeREST
 internal import Runtime
 internal import Store
 internal import Operations
@@ -9,11 +12,7 @@ internal import Operations
 struct HTTPCredentials: Sendable {
     /// `nil`: HTTP without TLS.
     let tls: LockedBox<NIOSSLContext>?
-    /// `nil`: requests need no token.
-    let tokens: AccessTokens?
-    /// `nil`: admin operations answer only over loopback.
-    let adminTokens: AccessTokens?
-    let roles: [String: AccessTokens]
+    let tokens: HTTPTokens
     private let settings: Settings.HTTP
     private let logger: Logger
     private let files: CredentialFiles
@@ -28,18 +27,12 @@ struct HTTPCredentials: Sendable {
         let loaded = try settings.tls.map { try Self.load($0, files, logger) }
         tls = loaded.map { LockedBox($0.context) }
         certificate = LockedBox(loaded.map { ($0.validity, false) })
-        tokens = try settings.tokens.map { try AccessTokens(try Self.tokens($0, "tokens", files, logger)) }
-        adminTokens = try settings.adminTokens.map {
-            try AccessTokens(try Self.tokens($0, "admin_tokens", files, logger))
-        }
-        roles = try Dictionary(
-            uniqueKeysWithValues: settings.roles.sorted { $0.key < $1.key }.map { role, source in
-                (role, try AccessTokens(try Self.tokens(source, "roles.\(role).tokens", files, logger)))
-            })
+        tokens = try HTTPTokens(settings, files: files, logger: logger)
     }
 
     /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
     func warnOfExposure() {
+        let (tokens, adminTokens, roles) = (self.tokens.general, self.tokens.admin, self.tokens.roles)
         if tokens != nil || adminTokens != nil || !roles.isEmpty, tls == nil, !settings.isLoopback {
             logger.warning(
                 "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
@@ -75,12 +68,7 @@ struct HTTPCredentials: Sendable {
                 certificate.value = (loaded.validity, false)
             }
         }
-        let sets =
-            [("tokens", tokens, settings.tokens), ("admin_tokens", adminTokens, settings.adminTokens)]
-            + roles.keys.sorted().map { ("roles.\($0).tokens", roles[$0], settings.roles[$0]) }
-        for case (let name, let tokens?, .file(let path)?) in sets {
-            attempt(name) { try tokens.replace(with: try Self.tokens(.file(path), name, files, logger)) }
-        }
+        for (name, run) in tokens.reloads { attempt(name, run) }
         failures.forEach(noteFailure)
         guard failures.isEmpty || !reloaded.isEmpty else { return }
         logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
@@ -109,18 +97,5 @@ struct HTTPCredentials: Sendable {
         let loaded = try TLSContext.load(paths, from: files)
         for warning in loaded.warnings { logger.log(.warning, "Check the files of node.http.tls", [.reason: warning]) }
         return loaded
-    }
-
-    private static func tokens(
-        _ source: Settings.TokenSource, _ name: String, _ files: CredentialFiles, _ logger: Logger
-    ) throws -> [AccessToken] {
-        switch source {
-        case .token(let token): return [token]
-        case .file(let path):
-            let key = "node.http.\(name)_file"
-            let (tokens, isReadableByAll) = try AccessTokenFile.read(path, key: key, from: files)
-            if isReadableByAll { logger.log(.warning, "Every user of this machine can read \(key)", [.path: path]) }
-            return tokens
-        }
     }
 }

@@ -1,5 +1,7 @@
 internal import AutoClusterSyncNode
 internal import Membership
+internal import NodeConfiguration
+internal import NodeREST
 internal import ServiceLifecycle
 internal import Transport
 
@@ -9,8 +11,8 @@ struct NodeService: Service {
     let parts: NodeParts
     /// The listeners, REST first. The node binds no transport and creates no file before they have their ports.
     let listeners: [ListeningPort]
-    let commits: CommitMetrics
-    let feed: EventFeed
+    /// Those of the API.
+    let hooks: NodeHooks
 
     func run() async throws {
         var ports: [UInt16] = []
@@ -18,22 +20,17 @@ struct NodeService: Service {
             guard let port = await listener.port() else { return }
             ports.append(port)
         }
-        var hooks = NodeHooks()
+        var hooks = hooks
         hooks.isStopping = { [parts] in parts.isStopping }
         hooks.tags = { [ports] in tags(at: $0, httpPort: ports[0]) }
-        hooks.onCommit = { [commits] in commits.record($0) }
-        hooks.onTodoChanges = { [feed] in feed.note($0) }
-        hooks.onRecordChanges = { [feed] in feed.note(records: $0) }
-        hooks.onMembershipEvent = { [feed] in feed.note($0) }
-        try await parts.node.run(hooks)
+        try await parts.node.run(with: hooks)
     }
 
     /// If the API listens on all interfaces, its URL has the address that the node announces to the cluster.
     private func tags(at announced: PeerAddress, httpPort: UInt16) -> [String: String] {
         let http = settings.http
-        var tags = [MemberTags.Key.version: BuildInfo.version, MemberTags.Key.role: "todo"]
+        var tags: [String: String] = [:]
         if settings.rpc != nil { tags[MemberTags.Key.rpc] = "on" }
-        tags[MemberTags.Key.declaration] = settings.collections.digest
         tags[MemberTags.Key.http] =
             ["0.0.0.0", "::"].contains(http.host)
             ? http.url(announced.with(port: httpPort)) : http.url(HostAndPort(host: http.host, port: httpPort))

@@ -1,6 +1,7 @@
 internal import AutoClusterSyncNode
 internal import Glibc
 internal import NIOCore
+internal import NodeREST
 internal import Runtime
 internal import ServiceLifecycle
 

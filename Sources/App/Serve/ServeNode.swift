@@ -1,8 +1,12 @@
+internal import APIValues
 internal import AutoClusterSyncNode
 internal import Glibc
 internal import Keys
 internal import Logging
+internal import NodeConfiguration
+internal import NodeREST
 internal import Operations
+internal import OperationsServer
 internal import Runtime
 internal import ServiceLifecycle
 internal import Store
@@ -44,7 +48,7 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
 
     let (http, logging) = (settings.http, logger)
     let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
-    let parts = NodeParts(Node(settings.node, logger: logger), signals: signals, isBalanced: http.isBalanced)
+    let parts = NodeParts(Node(settings: settings, logger: logger), signals: signals)
     do {
         try await run(settings, ReloadService(credentials: credentials, signals: hangups), parts, signals, tap, logger)
     } catch {
@@ -59,40 +63,18 @@ private func run(
     _ settings: Settings, _ reload: ReloadService, _ parts: NodeParts, _ signals: StopSignals, _ tap: LogTap?,
     _ logger: Logger
 ) async throws {
-    let status = StatusReporter(settings: settings, parts: parts)
-    let health = HealthEndpoints(
-        readiness: { parts.readiness }, status: { await status.report() },
-        transport: settings.cluster?.transport.kind)
     let (limits, credentials) = (try limits(settings.http.limits, logger), reload.credentials)
-    let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
-    let wantsToken = credentials.tokens != nil
-    let records = RecordEndpoints(settings.collections, parts: parts, unsent: unsent, basePath: settings.http.basePath)
-    let feed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits), resources: records.resources)
-    let operators = AdminEndpoints(parts: parts, collections: settings.collections.map(\.layout), logger: logger)
-    var api = API.node(
-        parts, health: health, further: [feed.endpoint] + operators.all, unsent: unsent,
-        basePath: settings.http.basePath, isReady: { parts.isServing })
-    api.endpoints +=
-        KeyEndpoints(parts: parts).all + [PageEndpoint(parts: parts, health: health, wantsToken: wantsToken).endpoint]
-    let consistency = Consistency(parts: parts, logger: logger)
-    api.endpoints = api.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
-    api.endpoints +=
-        records.all(consistency) + records.resources.map { consistency.around(feed.endpoint(of: $0, parts)) }
-    api.tags = records.tags + api.tags + [AdminEndpoints.tag]
-    (api.adminTokens, api.roles) = (credentials.adminTokens, credentials.roles)
-    api = api.documented(limits: limits, wantsToken: wantsToken)
-    let figures = NodeFigures(
-        http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
-        transportKind: settings.cluster?.transport.kind)
-    let collector = MetricsCollector { await figures.read(parts, credentials, feed) }
-    api.endpoints.append(collector.endpoint)
-    let observer = NodeObserver(metrics: figures.http, logger: logger)
+    let tokens = credentials.tokens.general
+    let rest = NodeAPI(
+        parts, tokens: credentials.tokens, limits: limits, certificateEnd: { credentials.certificateEnd },
+        basePath: settings.http.basePath,
+        pages: { [PageEndpoint(parts: parts, health: $0, wantsToken: tokens != nil).endpoint] })
     let listening = ListeningPort()
     let http = HTTPServer(
-        api, host: MachineAddresses.usable(settings.http.host), port: settings.http.port, limits: limits,
+        rest.api, host: MachineAddresses.usable(settings.http.host), port: settings.http.port, limits: limits,
         tls: credentials.tls,
-        browsers: settings.browserRules, tokens: credentials.tokens, unsent: unsent, isTight: { Descriptors.isTight },
-        observer: observer, logger: logger,
+        browsers: settings.browserRules, tokens: tokens, unsent: rest.unsent, isTight: { Descriptors.isTight },
+        observer: rest.observer, logger: logger,
         onListening: { port in
             let address = HostAndPort(host: settings.http.host, port: port)
             logger.log(.info, "Listening for HTTP", [.url: settings.http.url(address.forLocalClient)])
@@ -108,8 +90,8 @@ private func run(
         let listening = ListeningPort()
         listeners.append(listening)
         let admin = HTTPServer.admin(
-            at: address, health.all + [collector.endpoint], browsers: settings.adminBrowserRules,
-            observer: observer, logger: logger
+            at: address, rest.probes, browsers: settings.adminBrowserRules,
+            observer: rest.observer, logger: logger
         ) { port in
             let address = HostAndPort(host: address.host, port: port)
             logger.log(.info, "Listening for probes", [.url: "http://\(address.forLocalClient)"])
@@ -129,16 +111,15 @@ private func run(
         services.append(
             .init(service: service, failureTerminationBehavior: .gracefullyShutdownGroup, serviceName: "rpc"))
     }
-    let node = NodeService(settings: settings, parts: parts, listeners: listeners, commits: figures.commits, feed: feed)
+    let node = NodeService(settings: settings, parts: parts, listeners: listeners, hooks: rest.hooks)
     services += [
         .init(service: node, successTerminationBehavior: .gracefullyShutdownGroup, serviceName: "node"),
         .init(
             service: HTTPService(server: http), failureTerminationBehavior: .gracefullyShutdownGroup,
             serviceName: "http"),
-        .init(service: RateService(history: health.rates, http: figures.http, feed: feed), serviceName: "rates"),
-        // These services end before the server, which would wait for the readers.
-        .init(service: feed.stream, serviceName: "events"), .init(service: feed.records, serviceName: "live queries"),
     ]
+    // These services end before the server, which would wait for the readers.
+    services += rest.services.map { .init(service: $0.service, serviceName: $0.name) }
     if let service = NotifyService(parts: parts) { services.append(.init(service: service, serviceName: "notify")) }
     var configuration = ServiceGroupConfiguration(services: services, logger: quiet(logger))
     configuration.maximumGracefulShutdownDuration = shutdownLimit

@@ -1,5 +1,6 @@
 internal import Dispatch
 internal import Glibc
+internal import NodeREST
 internal import Runtime
 internal import Transport
 
@@ -14,7 +15,7 @@ internal import Transport
 ///   lost: acknowledged writes are on the disk, and the store reads its log when it is opened again.
 ///
 /// `@unchecked Sendable`: all mutable state is accessed only on `queue`.
-final class StopSignals: @unchecked Sendable {
+final class StopSignals: ProcessStop, @unchecked Sendable {
     /// The functions that a node runs at the signals.
     struct Actions: Sendable {
         /// The time for which the node goes on serving after the first signal. Called when that signal arrives.

@@ -24,6 +24,8 @@ package struct ClusterBenchmark: Sendable {
         case collections
         /// Write concern, tokens, live queries and expiry on three nodes, over the first transport.
         case consistency
+        /// A node in this process beside SQLite's C API and HTTP.
+        case library
     }
 
     /// What to measure, and for how long.
@@ -106,6 +108,7 @@ package struct ClusterBenchmark: Sendable {
         case .consistency:
             let consistency = ConsistencyBenchmark(fleet: fleet, options: options)
             return (try await Blocking.run { try consistency.run(progress) }, nil)
+        case .library: return ([try await LibraryBenchmark(fleet: fleet, options: options).run(progress)], nil)
         }
     }
 

@@ -1,4 +1,5 @@
 internal import Logging
+internal import NodeConfiguration
 internal import ServiceLifecycle
 internal import Transport
 

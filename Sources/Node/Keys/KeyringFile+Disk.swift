@@ -1,6 +1,7 @@
 internal import Cluster
 internal import Glibc
 internal import Keys
+internal import NodeConfiguration
 internal import Runtime
 internal import Store
 

@@ -1,6 +1,7 @@
 internal import Cluster
 internal import Keys
 package import Logging
+internal import NodeConfiguration
 internal import Runtime
 internal import TransportKit
 
@@ -50,9 +51,6 @@ struct NodeKeys: Sendable {
 }
 
 extension NodeSettings {
-    /// The name of `Cluster.keyringFile` in the configuration.
-    package static let keyringFileSetting = "cluster.keyring_file"
-
     /// Reads the keyring file as a start does, with the same errors and warnings. Blocks.
     package func checkKeys(logger: Logger) throws { _ = try cluster.map { try NodeKeys(self, $0, logger: logger) } }
 }

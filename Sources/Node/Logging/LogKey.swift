@@ -1,7 +1,7 @@
-internal import Logging
+package import Logging
 
 /// The keys of log metadata. The message is a constant text; variables stand under these keys.
-enum LogKey: String {
+package enum LogKey: String {
     case clusterName = "cluster.name"
     case nodeName = "node.name"
     case nodeID = "node.id"
@@ -35,11 +35,23 @@ enum LogKey: String {
     case takenOver = "store.taken_over"
     case edited = "store.edited"
     case removed = "store.removed"
+    case clientAddress = "client.address"
+    case rpcAddress = "rpc.address"
+    case url
+    case seconds
+    case date
+    case reloaded
+    case method = "http.method"
+    case operation = "http.operation"
+    case status = "http.status"
+    case traceParent = "traceparent"
+    case fingerprint = "store.fingerprint"
 }
 
 extension Logger {
     /// Logs a constant text with variables under keys from one list.
-    func log(_ level: Level, _ message: Message, _ metadata: KeyValuePairs<LogKey, any CustomStringConvertible>) {
+    package func log(_ level: Level, _ message: Message, _ metadata: KeyValuePairs<LogKey, any CustomStringConvertible>)
+    {
         guard level >= logLevel else { return }
         var values = Metadata()
         for (key, value) in metadata { values[key.rawValue] = .string(value.description) }

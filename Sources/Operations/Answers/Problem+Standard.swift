@@ -1,3 +1,4 @@
+package import APIValues
 package import HTTPTypes
 
 // Problems that every API can answer with.
@@ -23,18 +24,27 @@ extension Problem {
             headers: [.connection: "close"])
     }
 
-    static let tooSlow = Problem(
+    /// A body has not arrived in time.
+    package static let tooSlow = Problem(
         status: .requestTimeout, detail: "the request body took too long", headers: [.connection: "close"])
-    static let abandoned = Problem(
+    /// Nobody reads the answer any more.
+    package static let abandoned = Problem(
         status: .requestTimeout, detail: "the request has waited, and its client has closed the connection")
-    static let headersTooLarge = Problem(
+    /// The header exceeds a limit.
+    package static let headersTooLarge = Problem(
         status: .requestHeaderFieldsTooLarge, detail: "the request's header has too many fields, or one is too long",
         headers: [.connection: "close"])
-    static let unreadable = Problem(
+    /// The bytes are no HTTP.
+    package static let unreadable = Problem(
         status: .badRequest, detail: "the request is not HTTP, or its header is too long")
-    static let unclearHost = Problem(status: .badRequest, detail: "the request needs one Host header, and a valid host")
-    static let unclearBody = Problem(status: .badRequest, detail: "with this transfer coding the body has no known end")
-    static let unknownCoding = Problem(status: .notImplemented, detail: "the transfer coding is not known")
+    /// RFC 9112 §3.2.
+    package static let unclearHost = Problem(
+        status: .badRequest, detail: "the request needs one Host header, and a valid host")
+    /// RFC 9112 §6.3.
+    package static let unclearBody = Problem(
+        status: .badRequest, detail: "with this transfer coding the body has no known end")
+    /// RFC 9112 §6.1.
+    package static let unknownCoding = Problem(status: .notImplemented, detail: "the transfer coding is not known")
 
     static let notFound = Problem(status: .notFound, detail: "there is nothing at this path")
 

@@ -1,3 +1,4 @@
+package import APIValues
 package import HTTPTypes
 package import Hummingbird
 internal import NIOCore
@@ -51,7 +52,8 @@ package struct Problem: Error, Equatable, Sendable {
         return .object(object)
     }
 
-    var json: ByteBuffer {
+    /// The body of the answer.
+    package var json: ByteBuffer {
         var body = value.text
         body.writeStaticString("\n")
         return body

@@ -1,3 +1,4 @@
+package import APIValues
 package import HTTPTypes
 package import Hummingbird
 package import NIOCore

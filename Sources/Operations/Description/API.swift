@@ -1,3 +1,4 @@
+package import APIValues
 internal import HTTPTypes
 
 /// The description of a whole API: its operations, and the rules that hold for all of them.

@@ -1,3 +1,4 @@
+package import APIValues
 internal import NIOCore
 
 /// The bounds and the times of an `EventStream`.

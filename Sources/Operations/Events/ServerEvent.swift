@@ -1,3 +1,4 @@
+package import APIValues
 internal import HTTPTypes
 package import NIOCore
 

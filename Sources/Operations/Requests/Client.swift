@@ -16,7 +16,8 @@ package final class Client: Sendable {
     /// Ends the connection, or the stream of HTTP/2, in the middle of an answer.
     let cut: @Sendable () -> Void
 
-    init(
+    /// See the properties. The defaults are those of a client without a connection.
+    package init(
         isThere: @escaping @Sendable () -> Bool = { true }, address: @escaping @Sendable () -> SocketAddress? = { nil },
         isGuest: @escaping @Sendable () -> Bool = { false }, hasRoom: @escaping @Sendable () -> Bool = { true },
         askForBody: @escaping @Sendable () -> Void = {}, cut: @escaping @Sendable () -> Void = {}

@@ -1,8 +1,8 @@
-internal import HTTPTypes
+package import HTTPTypes
 
 extension HTTPFields {
     /// The same as `self[name]`, in a fraction of the time if there is at most one field of that name.
-    func value(of name: HTTPField.Name) -> String? {
+    package func value(of name: HTTPField.Name) -> String? {
         var found: String?
         for field in self where field.name == name {
             guard found == nil else { return self[name] }

@@ -2,7 +2,7 @@ internal import HTTPTypes
 
 extension HTTPRequest {
     /// The target up to its query, still percent-encoded; `/` for a request without a target.
-    var pathBytes: Substring.UTF8View {
+    package var pathBytes: Substring.UTF8View {
         guard let path, !path.isEmpty else { return "/"[...].utf8 }
         return path[...].utf8.prefix { $0 != UInt8(ascii: "?") }
     }

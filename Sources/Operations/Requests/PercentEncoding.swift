@@ -1,3 +1,5 @@
+internal import APIValues
+
 /// Texts as segments of a path (RFC 3986 §2.1).
 package enum PercentEncoding {
     /// Encodes every byte except letters, digits and the ASCII characters of `kept`.
@@ -28,9 +30,4 @@ package enum PercentEncoding {
         }
         return String(validating: decoded, as: UTF8.self)
     }
-}
-
-extension UInt8 {
-    /// The value of this byte as a hexadecimal digit, in any case.
-    var hexDigit: UInt8? { Character(Unicode.Scalar(self)).hexDigitValue.map(UInt8.init) }
 }

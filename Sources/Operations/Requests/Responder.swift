@@ -1,10 +1,11 @@
-internal import Hummingbird
-internal import HTTPTypes
+package import APIValues
+package import Hummingbird
+package import HTTPTypes
 internal import NIOCore
 
 /// Answers requests: finds the endpoint, checks the request against the description, and runs the endpoint. A class,
 /// since a value would be copied for each request.
-final class Responder: Sendable {
+package final class Responder: Sendable {
     /// A request, and the facts that become known while it is answered. For the request's task alone.
     private final class Call {
         let request: HTTPRequest
@@ -36,7 +37,7 @@ final class Responder: Sendable {
     private let tracer = RequestTracer()
 
     /// - Parameter tokens: each request must have one of them; `nil`: requests need none.
-    init(
+    package init(
         _ api: API, limits: HTTPLimits = HTTPLimits(), browsers: BrowserRules = BrowserRules(),
         tokens: AccessTokens? = nil, observer: (any ServerObserver)? = nil
     ) {
@@ -55,7 +56,7 @@ final class Responder: Sendable {
     ///
     /// - Parameter refusal: a problem that the connection has found. It becomes the answer, and the observer learns of
     ///   it as of any answer.
-    func respond(
+    package func respond(
         to request: HTTPRequest, body: RequestBody = RequestBody(buffer: ByteBuffer()), from client: Client = Client(),
         refusal: Problem? = nil
     ) async throws -> Response {

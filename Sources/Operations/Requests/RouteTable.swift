@@ -1,11 +1,13 @@
-internal import HTTPTypes
+internal import APIValues
+package import HTTPTypes
 
 /// Finds the endpoint for a method and a path.
 ///
 /// The table compares paths segment by segment after percent-decoding, so an encoded slash stays inside its segment. A
 /// parameter cannot be empty, so `//books` matches nothing. A path may end with one slash more than its route.
-struct RouteTable: Sendable {
-    enum Match {
+package struct RouteTable: Sendable {
+    /// The result of a search.
+    package enum Match {
         /// `parameters` are the segments of the path that stand for parameters, still percent-encoded.
         case endpoint(Endpoint, parameters: [Substring.UTF8View])
         case methodNotAllowed(allow: String)
@@ -72,7 +74,7 @@ struct RouteTable: Sendable {
     private let base: [String]
 
     /// - Parameter basePath: empty, or with a slash before each of its segments.
-    init(_ endpoints: [Endpoint], basePath: String = "") {
+    package init(_ endpoints: [Endpoint], basePath: String = "") {
         base = basePath.split(separator: "/").map(String.init)
         for endpoint in endpoints {
             let path = endpoint.operation.path
@@ -91,7 +93,7 @@ struct RouteTable: Sendable {
 
     /// `HEAD` finds the endpoint of `GET`. `path` has no query. It may begin with the base path, since some proxies
     /// keep the base path and others remove it.
-    func match(_ method: HTTPRequest.Method, _ path: Substring.UTF8View) -> Match {
+    package func match(_ method: HTTPRequest.Method, _ path: Substring.UTF8View) -> Match {
         var parts = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
         guard parts.count > 1, parts.removeFirst().isEmpty else { return .nothing }
         if !base.isEmpty, parts.count >= base.count, zip(base, parts).allSatisfy({ $1.elementsEqual($0.utf8) }) {

@@ -1,3 +1,5 @@
+internal import APIValues
+
 extension String {
     /// Whether the text is `application/json`, or a media type that ends in `+json` (RFC 6839 §3.1). Parameters are
     /// ignored. Compares bytes, as all of HTTP does.

@@ -32,7 +32,8 @@ package struct RecordWrite: Sendable {
     /// one more. Beyond it they fail with `tooLarge`.
     package static let maxTouchedBytes = 16 << 20
 
-    let key: RowKey
+    /// The record.
+    package let key: RowKey
     let action: Action
     /// Their names differ. Fields that are not named stay as they are.
     let values: [Value]
@@ -40,6 +41,8 @@ package struct RecordWrite: Sendable {
     package var createdAtMilliseconds: Int64?
     /// `nil`: the write leaves the expiry as it is, or has it among its values.
     package var timeToLive: TimeToLive?
+    /// `timeToLive` is only for a new record.
+    package var keepsExpiry: Bool = false
     /// Replaces the values where the record exists. Runs on the writer's thread.
     package var valuesForRecord: (@Sendable (UserRecord) -> [Value])?
     /// Gets the living record, or `nil`. The write fails unless this holds.

@@ -12,19 +12,16 @@ struct Connection: ~Copyable {
         case inspection(isImmutable: Bool)
     }
 
-    /// Set once for the process, before its first connection.
-    private static let skipsMemoryStatistics = acs_skip_memory_statistics() == SQLITE_OK
-
     let handle: OpaquePointer
 
     /// `path` must be absolute: SQLite takes a name that begins with `file:` for a URI. `vfsName`: see `FileSystem`.
     init(path: String, mode: Mode, vfsName: String? = nil) throws(StoreError) {
-        // Without this setting SQLite is only slower.
-        _ = Self.skipsMemoryStatistics
         var name = path
         var flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE
         switch mode {
-        case .readWrite: flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
+        case .readWrite:
+            flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
+            if vfsName == nil { Self.createForOwner(path) }
         case .readOnly: flags |= SQLITE_OPEN_READONLY
         case .inspection(let isImmutable):
             flags |= SQLITE_OPEN_READONLY
@@ -49,6 +46,14 @@ struct Connection: ~Copyable {
     }
 
     deinit { sqlite3_close_v2(handle) }
+
+    /// SQLite would create a file that every user can read, unless the process has a strict umask. Its log gets the
+    /// mode of the file. SQLite reports a failure, since it meets the same one.
+    private static func createForOwner(_ path: String) {
+        guard path.utf8.first == UInt8(ascii: "/") else { return }
+        let descriptor: Int32 = Glibc.open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
+        if descriptor >= 0 { Glibc.close(descriptor) }
+    }
 
     /// Runs statements and ignores their rows.
     func execute(_ sql: String) throws(StoreError) {

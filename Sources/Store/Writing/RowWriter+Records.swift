@@ -61,7 +61,7 @@ extension RowWriter {
         guard write.action != .create else { return (.exists(living), nil) }
         var values = write.valuesForRecord?(record) ?? write.values
         if write.action == .sync { values.removeAll { record[$0.name] == $0.value } }
-        if write.action != .sync || !values.isEmpty {
+        if !write.keepsExpiry, write.action != .sync || !values.isEmpty {
             values += expiry(of: write).filter { $0.value != .null || record[$0.name] != .null }
         }
         guard write.action == .delete || !values.isEmpty else { return (.unchanged(living), nil) }

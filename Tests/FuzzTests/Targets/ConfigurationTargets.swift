@@ -2,8 +2,10 @@ import AutoClusterSyncNode
 import Foundation
 import Keys
 
+@testable import APIValues
 @testable import AutoClusterSync
 @testable import Executable
+@testable import NodeConfiguration
 @testable import Operations
 
 extension FuzzTarget {

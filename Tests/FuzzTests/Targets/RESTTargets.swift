@@ -6,8 +6,11 @@ import NIOCore
 import Store
 import Transport
 
+@testable import APIValues
 @testable import AutoClusterSync
+@testable import NodeREST
 @testable import Operations
+@testable import OperationsServer
 
 extension FuzzTarget {
     static let rest = [

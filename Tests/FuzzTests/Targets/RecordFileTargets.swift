@@ -1,4 +1,5 @@
 @testable import AutoClusterSync
+@testable import NodeConfiguration
 
 extension FuzzTarget {
     static let recordFiles = [

@@ -1,5 +1,6 @@
 internal import ArgumentParser
 internal import Benchmarks
+internal import NodeConfiguration
 internal import Runtime
 
 /// The options of the commands that run parts of `ClusterBenchmark`. Each command's help names its parts and defaults.

@@ -2,6 +2,7 @@ internal import ArgumentParser
 internal import Benchmarks
 internal import Commands
 internal import Foundation
+internal import NodeConfiguration
 
 /// Tells whether this program is slower than another build of it.
 struct BenchCompareCommand: AsyncParsableCommand {

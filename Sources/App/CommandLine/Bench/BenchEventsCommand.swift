@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Benchmarks
 internal import Commands
+internal import NodeConfiguration
 internal import Runtime
 
 /// Measures what readers of `/events` cost a node.

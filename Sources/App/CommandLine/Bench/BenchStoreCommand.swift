@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Benchmarks
 internal import Commands
+internal import NodeConfiguration
 internal import TransportKit
 
 /// Runs the parts of `bench cluster` that measure the store.

@@ -1,4 +1,5 @@
 internal import ArgumentParser
+internal import NodeConfiguration
 internal import TransportKit
 
 /// The transports that a benchmark measures.

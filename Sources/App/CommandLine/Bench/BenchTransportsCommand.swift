@@ -3,6 +3,7 @@ internal import Commands
 internal import Benchmarks
 internal import Keys
 internal import Membership
+internal import NodeConfiguration
 internal import Runtime
 internal import Transport
 internal import TransportKit

@@ -1,5 +1,9 @@
+internal import APIValues
+internal import AutoClusterSyncNode
 internal import Commands
 internal import NIOCore
+internal import NodeConfiguration
+internal import NodeREST
 internal import Operations
 internal import Replication
 
@@ -21,7 +25,7 @@ struct CollectionImporter {
 
     init(_ client: NodeClient, into declaration: CollectionDeclaration, updates: Bool) {
         (self.client, collection, self.updates) = (client, declaration.name, updates)
-        schema = RecordResource(declaration, basePath: "").replace
+        schema = RecordRules(declaration).replace
     }
 
     var summary: String {

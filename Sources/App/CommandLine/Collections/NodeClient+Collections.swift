@@ -1,4 +1,7 @@
+internal import APIValues
 internal import HTTPTypes
+internal import NodeConfiguration
+internal import NodeREST
 internal import Operations
 
 extension NodeClient {

@@ -1,3 +1,5 @@
+internal import APIValues
+internal import NodeConfiguration
 internal import Operations
 
 /// The man page of one command, with the macros of man(7).

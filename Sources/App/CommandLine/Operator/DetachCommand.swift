@@ -1,3 +1,4 @@
+internal import APIValues
 internal import ArgumentParser
 internal import Operations
 internal import Store

@@ -1,6 +1,8 @@
 internal import ArgumentParser
 internal import Commands
 internal import NIOCore
+internal import NodeConfiguration
+internal import NodeREST
 internal import Operations
 
 /// The option of the commands that read a file of records.

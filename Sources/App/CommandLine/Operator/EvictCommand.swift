@@ -1,4 +1,6 @@
+internal import APIValues
 internal import ArgumentParser
+internal import NodeREST
 internal import Operations
 
 /// Takes a member that is down out of the roster.

@@ -1,7 +1,9 @@
+internal import APIValues
 internal import ArgumentParser
 internal import Commands
 internal import Glibc
 internal import NIOCore
+internal import NodeREST
 internal import Operations
 internal import Store
 

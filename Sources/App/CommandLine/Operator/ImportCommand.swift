@@ -1,6 +1,8 @@
+internal import APIValues
 internal import ArgumentParser
 internal import Commands
 internal import NIOCore
+internal import NodeConfiguration
 internal import Operations
 internal import Replication
 internal import Store

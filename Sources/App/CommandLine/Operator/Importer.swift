@@ -1,5 +1,7 @@
+internal import APIValues
 internal import Commands
 internal import NIOCore
+internal import NodeREST
 internal import Operations
 
 /// Sends the todos of a file to a node, some hundred in each request.

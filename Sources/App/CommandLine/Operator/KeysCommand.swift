@@ -1,9 +1,12 @@
+internal import APIValues
 internal import ArgumentParser
 internal import AutoClusterSyncNode
 internal import Commands
 internal import Foundation
 internal import Keys
 internal import NIOCore
+internal import NodeConfiguration
+internal import NodeREST
 internal import Operations
 internal import Runtime
 

@@ -1,3 +1,4 @@
+internal import APIValues
 internal import AsyncHTTPClient
 internal import Glibc
 internal import HTTPTypes
@@ -5,6 +6,8 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
+internal import NodeConfiguration
+internal import NodeREST
 internal import Operations
 internal import Runtime
 

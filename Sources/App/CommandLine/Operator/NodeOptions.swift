@@ -1,6 +1,7 @@
 internal import ArgumentParser
 internal import Commands
 internal import Foundation
+internal import NodeConfiguration
 internal import Runtime
 
 /// How a command reaches a running node.

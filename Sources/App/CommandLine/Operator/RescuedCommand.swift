@@ -1,7 +1,9 @@
+internal import APIValues
 internal import ArgumentParser
 internal import Commands
 internal import Glibc
 internal import NIOCore
+internal import NodeREST
 internal import Operations
 
 /// Shows, restores and drops the todos and records that a node has set aside as a guest.

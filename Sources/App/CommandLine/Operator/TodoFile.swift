@@ -1,4 +1,7 @@
+internal import APIValues
 internal import Foundation
+internal import NodeConfiguration
+internal import NodeREST
 internal import Operations
 internal import Store
 

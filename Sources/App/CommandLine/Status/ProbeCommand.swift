@@ -1,5 +1,7 @@
+internal import APIValues
 internal import ArgumentParser
 internal import Commands
+internal import NodeREST
 internal import Operations
 
 /// The health check of a container.

@@ -1,5 +1,7 @@
+internal import APIValues
 internal import ArgumentParser
 internal import Commands
+internal import NodeREST
 internal import Operations
 internal import Runtime
 internal import Store

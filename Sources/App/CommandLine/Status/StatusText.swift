@@ -1,3 +1,4 @@
+internal import APIValues
 internal import Operations
 internal import Reports
 

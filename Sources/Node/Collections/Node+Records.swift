@@ -1,0 +1,83 @@
+internal import APIValues
+package import Replication
+package import Store
+
+/// Reads and writes of records. The REST API and the library both use these calls, and no others.
+extension Node {
+    /// SQLite may work this long for one page, or for one count.
+    private static let queryTimeLimit: Duration = .seconds(2)
+
+    /// The store, while callers may use it.
+    var servingStore: Store {
+        get throws(NodeError) {
+            guard isServing, !life.hasEnded, let store else { throw NodeError(notReady: readiness) }
+            return store
+        }
+    }
+
+    /// `nil`: there is no such record, or it has expired.
+    package func row(_ key: RowKey) async throws(NodeError) -> EncodedRow? {
+        let store: Store = try servingStore
+        do { return try await store.record(key) } catch { throw NodeError(error) }
+    }
+
+    /// One page, of one moment. A list that has begun may go on while the node does not serve.
+    package func page(_ query: RecordQuery) async throws(NodeError) -> RecordQuery.Page {
+        let store: Store = if let store, query.cursor != nil { store } else { try servingStore }
+        do { return try await store.page(query, timeLimit: Self.queryTimeLimit) } catch {
+            throw NodeError(error, of: query)
+        }
+    }
+
+    /// The number of records that meet the query's conditions.
+    package func count(_ query: RecordQuery) async throws(NodeError) -> Int {
+        let store: Store = try servingStore
+        do { return try await store.count(query, timeLimit: Self.queryTimeLimit) } catch {
+            throw NodeError(error, of: query)
+        }
+    }
+
+    /// Reads the record that a long cursor names.
+    package func completeCursor(of selection: inout RecordSelection) async throws(NodeError) {
+        guard let (id, _) = selection.cursorRecord else { return }
+        guard let key = RowKey(collection: selection.layout.name, id: id) else { throw .noSuchRecord }
+        try selection.completeCursor(from: await row(key)?.record)
+    }
+
+    /// Carries out the writes in one transaction. Returns when they are on this node's disk.
+    package func write(_ writes: [RecordWrite], _ mode: RecordWrite.Mode) async throws(NodeError) -> [RecordOutcome] {
+        guard !writes.isEmpty else { return [] }
+        let store: Store = try servingStore
+        let names: [String] = await replicasWithoutRecords()
+        guard names.isEmpty else {
+            throw NodeError(
+                .unavailable,
+                "records need every replica; upgrade, start or evict \(names.prefix(10).joined(separator: ", "))")
+        }
+        do {
+            return try await store.write(writes, mode: mode)
+        } catch {
+            guard case .tooLarge(_, let limit) = error else { throw NodeError(error) }
+            guard limit == FieldValue.maxBytes else {
+                let size: Int = RecordWrite.maxTouchedBytes >> 20
+                throw NodeError(.tooLarge, "the records of the batch have over \(size) MiB; send fewer at once")
+            }
+            throw NodeError(faults: [
+                RequestFault(message: "expected at most \(limit) bytes in a patched value", location: "body")
+            ])
+        }
+    }
+}
+
+extension NodeError {
+    fileprivate init(_ error: StoreError, of query: RecordQuery) {
+        guard error == .cancelled else {
+            self.init(error)
+            return
+        }
+        let names: String = query.helpfulIndex.map(\.name).joined(separator: ", ")
+        let advice =
+            names.isEmpty ? "narrow it by a condition that an index can serve" : "declare indexes: [[\(names)]]"
+        self.init(.slowQuery, "the query took too long; \(advice)")
+    }
+}

@@ -1,0 +1,149 @@
+package import APIValues
+internal import Foundation
+package import NodeConfiguration
+package import Replication
+package import Store
+internal import Transport
+
+/// Judges the writes to one collection by its declaration. The REST API and the library both write through these rules.
+package final class RecordRules: Sendable {
+    /// Most writes of one batch.
+    package static let maximumBatchCount: Int = 1_000
+
+    /// The collection.
+    package let declaration: CollectionDeclaration
+    /// The body of a create.
+    package let create: Schema
+    /// The body of a put. It may be a record as a read gave it.
+    package let replace: Schema
+    /// The body of a patch.
+    package let patch: Schema
+
+    /// Makes the schemas.
+    package init(_ declaration: CollectionDeclaration) {
+        self.declaration = declaration
+        let fields = declaration.fields
+        let whole = fields.map { field -> Schema.Property in
+            guard field.isRequired else { return .optional(field.name, field.schema) }
+            return field.defaultValue == nil ? .required(field.name, field.schema) : .notNull(field.name, field.schema)
+        }
+        let changes = fields.map { field -> Schema.Property in
+            field.isRequired ? .notNull(field.name, field.schema) : .optional(field.name, field.schema)
+        }
+        let repeated: [Schema.Property] =
+            [
+                .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
+            ] + (declaration.layout.hasExpiry ? [.optional("expires_at", .timestamp.readOnly)] : [])
+        create =
+            .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
+            .locatingMissingMembers
+        replace = .closedObject(named: "\(declaration.name).replace", repeated + whole).locatingMissingMembers
+        patch = .closedObject(named: "\(declaration.name).patch", repeated + changes)
+    }
+
+    /// Throws `notFound` for an id that no record can have.
+    package func key(_ id: String) throws(NodeError) -> RowKey {
+        guard let key = RowKey(collection: declaration.name, id: id) else { throw .noSuchRecord }
+        return key
+    }
+
+    /// Adds all faults of a write. `id` is `nil` where the body has it.
+    package func check(_ action: RecordWrite.Action, id: String?, _ body: JSONValue, _ faults: inout RequestFaults) {
+        if let id { Schema.recordID.check(.string(id), at: "path.id", &faults) }
+        switch action {
+        case .create: create.check(body, at: "body", &faults)
+        case .put, .sync: replace.check(body, at: "body", &faults)
+        case .patch: patch.check(body, at: "body", &faults)
+        case .delete: break
+        }
+    }
+
+    /// The write for an id and a body that have passed `check`. `timeToLive` overrides that of the collection.
+    package func write(_ action: RecordWrite.Action, id: String?, _ body: JSONObject, timeToLive: TimeToLive?)
+        throws(NodeError) -> RecordWrite
+    {
+        guard timeToLive == nil || declaration.timeToLive != nil else {
+            let message = "the collection declares no ttl; declare `ttl: never` to give one to single records"
+            throw NodeError(faults: [RequestFault(message: message, location: "query.ttl")])
+        }
+        let given = body["id"]?.recordID
+        if let id, let given, ByteString(id) != ByteString(given) {
+            throw NodeError(faults: [
+                RequestFault(message: "expected the id in the path", location: "body.id", value: body["id"])
+            ])
+        }
+        let key = try key(id ?? given ?? Self.newID())
+        var write: RecordWrite =
+            switch action {
+            case .create, .put, .sync: RecordWrite(action, key, values(in: body, isWhole: true))
+            case .patch: patch(key, body)
+            case .delete: RecordWrite(.delete, key)
+            }
+        write.createdAtMilliseconds = Self.createdAt(in: body)
+        write.timeToLive = timeToLive ?? declaration.timeToLive
+        if action == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true)) }
+        return write
+    }
+
+    /// A record that has passed `replace`. `updates`: where it exists, the fields that it names are written if they differ.
+    package func imported(_ record: JSONObject, updates: Bool) throws(NodeError) -> RecordWrite {
+        let key = try key(record["id"]?.recordID ?? Self.newID())
+        // An exported record keeps its expiry. Null stands for none.
+        let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
+        let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
+        var write = RecordWrite(updates ? .sync : .create, key, values(in: record, isWhole: true) + expiry)
+        write.createdAtMilliseconds = Self.createdAt(in: record)
+        if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
+        if updates { write.valuesForRecord = keepingHidden(values(in: record, isWhole: false) + expiry) }
+        return write
+    }
+
+    /// A read shows a value of another type as null. That null must not clear the value when it comes back.
+    private func keepingHidden(_ values: [RecordWrite.Value]) -> @Sendable (UserRecord) -> [RecordWrite.Value] {
+        { [fields = declaration.layout.fields] record in
+            values.filter { name, value in
+                guard value == .null, record[name] != .null else { return true }
+                return !fields.contains { $0.storedName == name && record[name].isHidden(as: $0.type) }
+            }
+        }
+    }
+
+    private static func createdAt(in body: JSONObject) -> Int64? {
+        if case .timestamp(let time)? = body["created_at"].flatMap(FieldType.timestamp.content) { time } else { nil }
+    }
+
+    /// `isWhole`: a field that the body lacks gets its default, or null.
+    private func values(in body: JSONObject, isWhole: Bool) -> [RecordWrite.Value] {
+        var (values, place) = ([RecordWrite.Value](), 0)
+        values.reserveCapacity(declaration.fields.count)
+        for field in declaration.fields {
+            let value = body.value(of: field.name, near: &place) ?? (isWhole ? field.defaultValue ?? .null : nil)
+            if let content = value.flatMap(field.type.content) {
+                values.append((field.column.storedName, FieldValue(content)))
+            }
+        }
+        return values
+    }
+
+    /// An object in a patch changes only those members of a JSON value that it names.
+    private func patch(_ key: RowKey, _ body: JSONObject) -> RecordWrite {
+        var write = RecordWrite(.patch, key, values(in: body, isWhole: false))
+        guard body.pairs.contains(where: { if case .object = $0.value { true } else { false } }) else { return write }
+        write.valuesForRecord = { [self] record in
+            let patched = declaration.fields.compactMap { field in
+                body[field.name].map {
+                    (field.name, record[field.column.storedName].content(as: field.type).json.patched(by: $0))
+                }
+            }
+            return values(in: JSONObject(patched), isWhole: false)
+        }
+        return write
+    }
+
+    /// A UUID of version 7 (RFC 9562): it begins with the time, so new records are neighbours in the file.
+    private static func newID() -> String {
+        let time = UInt64(Date().timeIntervalSince1970 * 1_000) << 16 | 0x7000 | .random(in: 0..<0x1000)
+        let number = UInt128(time) << 64 | UInt128(UInt64.random(in: 2 << 62..<3 << 62))
+        return withUnsafeBytes(of: number.bigEndian) { UUID(uuid: $0.load(as: uuid_t.self)) }.uuidString.lowercased()
+    }
+}

@@ -1,0 +1,180 @@
+internal import APIValues
+internal import Foundation
+internal import NIOCore
+internal import NodeConfiguration
+package import Replication
+package import Store
+internal import Transport
+
+/// The records that a caller asks for: conditions, order and cursor, judged by the collection's layout. It collects all
+/// faults, and `finish` throws them.
+package struct RecordSelection: Sendable {
+    /// Most records of one page.
+    package static let maximumLimit: Int = 1_000
+    /// A page ends early once its texts have this many bytes.
+    package static let maximumPageBytes: Int = 8 << 20
+
+    private typealias Column = CollectionLayout.Column
+
+    private static let maximumConditionCount = 100
+    /// SQLite takes 32,766 parameters.
+    private static let maximumValueCount: Int = 30_000
+    private static let maximumSortKeyCount = 8
+    private static let maximumCursorBytes = 1_500
+    private static let comparisons: [String: RecordQuery.Comparison] = [
+        "eq": .equal, "ne": .notEqual, "lt": .less, "lte": .lessOrEqual, "gt": .greater, "gte": .greaterOrEqual,
+    ]
+    /// For messages and documents.
+    package static let operators = "eq, ne, lt, lte, gt, gte, in, contains, starts_with, null"
+
+    /// Complete after `finish` and `Node.completeCursor`.
+    package private(set) var query: RecordQuery
+    /// The record that a long cursor names.
+    private(set) var cursorRecord: (id: String, hash: String)?
+    let layout: CollectionLayout
+    private let columns: [Column]
+    private var faults: RequestFaults = RequestFaults()
+
+    /// All records, by id.
+    package init(_ layout: CollectionLayout) {
+        (query, self.layout, columns) = (RecordQuery(layout), layout, layout.columns)
+    }
+
+    /// Adds a fault of the parameter `name`.
+    package mutating func refuse(_ name: String, _ message: String) {
+        faults.add(message, at: Self.location(name), nil)
+    }
+
+    /// Sets the size of a page.
+    package mutating func limit(to count: Int) {
+        guard (1...Self.maximumLimit).contains(count) else {
+            return refuse("limit", "expected 1 to \(Self.maximumLimit)")
+        }
+        query.limit = count
+    }
+
+    /// Reads only the id and these fields.
+    package mutating func keep(fields names: [String]) {
+        let named = names.compactMap { column($0, at: "fields") }
+        query.columns = columns.filter { $0 == .id || named.contains($0) }
+    }
+
+    /// Sets the order. The id breaks ties.
+    package mutating func sort(by keys: [(field: String, isDescending: Bool)]) {
+        guard keys.count <= Self.maximumSortKeyCount else {
+            return refuse("sort", "expected at most \(Self.maximumSortKeyCount) fields")
+        }
+        query.order = keys.compactMap { key in column(key.field, at: "sort").map { ($0, key.isDescending) } }
+    }
+
+    /// `name` is `field` or `field:operator`. `texts` has the values as a URL has them: any number for `in`, else one.
+    package mutating func add(condition name: String, _ texts: [String]) {
+        let parts = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        guard let column = column(parts[0], at: name) else { return }
+        let text: String = texts.first ?? ""
+        let test: RecordQuery.Test?
+        switch parts.count > 1 ? parts[1] : "eq" {
+        case "in": test = .oneOf(texts.compactMap { value($0, column.type, at: name) })
+        case "null": test = value(text, .boolean, at: name).map { .isNull($0 == .boolean(true)) }
+        case "contains": test = .contains(text)
+        case "starts_with":
+            // SQLite orders all numbers before all texts.
+            if [.boolean, .integer, .number].contains(column.type) {
+                refuse(name, "does not apply to the type \(column.type)")
+            }
+            test = .startsWith(text)
+        case let other:
+            guard let comparison = Self.comparisons[other] else {
+                return refuse(name, "unknown operator; expected one of \(Self.operators)")
+            }
+            test = value(text, column.type, at: name).map { .compare(comparison, $0) }
+        }
+        if let test { query.conditions.append((column, test)) }
+    }
+
+    /// Reads the cursor, and throws `invalid` with all faults. `isLive`: the conditions are for a `RecordFilter`.
+    package mutating func finish(cursor: String? = nil, isLive: Bool = false) throws(NodeError) {
+        if query.conditions.count > Self.maximumConditionCount {
+            faults.add("expected at most \(Self.maximumConditionCount) conditions", at: "query", nil)
+        }
+        var valueCount: Int = 0
+        for case (_, .oneOf(let values)) in query.conditions { valueCount += values.count }
+        if valueCount > Self.maximumValueCount {
+            faults.add("expected at most \(Self.maximumValueCount) values for in", at: "query", nil)
+        }
+        for case (let column, .contains) in query.conditions where isLive && column.type == .number {
+            refuse("\(column.name):contains", "does not apply to a number in a live query")
+        }
+        if let cursor, faults.list.isEmpty { readCursor(cursor) }
+        guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
+    }
+
+    /// A cursor for clients. Long values would not fit into a header, so such a cursor has only the record's id and a
+    /// hash of them.
+    package static func text(ofCursor cursor: [FieldValue.Content]) -> String {
+        var text = text(of: cursor)
+        if text.readableBytes > maximumCursorBytes, let id = cursor.last {
+            text.clear()
+            text.writeJSON(["id": id.json, "hash": .string(hash(of: cursor))])
+        }
+        return Data(text.readableBytesView).base64EncodedString()
+    }
+
+    /// Takes the values of a long cursor from the record that `cursorRecord` names; `nil`: there is none.
+    mutating func completeCursor(from record: UserRecord?) throws(NodeError) {
+        let values = record.map { record in query.sortKeys.map { record.content(of: $0.column) } }
+        guard let values, Self.hash(of: values) == cursorRecord?.hash else {
+            faults.add("the last record of the page before has changed; begin again", at: "query.cursor", nil)
+            throw NodeError(faults: faults.list)
+        }
+        query.cursor = values
+    }
+
+    private static func text(of cursor: [FieldValue.Content]) -> ByteBuffer {
+        var text = ByteBuffer()
+        text.writeJSON(JSONValue.array(cursor.map { if case .json(let text) = $0 { .string(text) } else { $0.json } }))
+        return text
+    }
+
+    private static func hash(of cursor: [FieldValue.Content]) -> String {
+        String(SipHash(key0: 0, key1: 0).hash([UInt8](text(of: cursor).readableBytesView)) >> 64, radix: 16)
+    }
+
+    private mutating func readCursor(_ text: String) {
+        let (keys, value) = (query.sortKeys, Data(base64Encoded: text).flatMap { try? JSONValue(parsing: $0) })
+        if case .object(let long) = value, let id = long.string("id"), let hash = long.string("hash") {
+            return cursorRecord = (id, hash)
+        }
+        if case .array(let values) = value, values.count == keys.count {
+            let cursor = zip(keys, values).compactMap {
+                ($0.column.type == .json ? .string : $0.column.type).content(of: $1)
+            }
+            if cursor.count == keys.count { return query.cursor = cursor }
+        }
+        faults.add("expected the cursor of a page with the same order", at: "query.cursor", nil)
+    }
+
+    private mutating func value(_ text: String, _ type: FieldType, at name: String) -> FieldValue.Content? {
+        var json = type.json(ofText: text)
+        // The plus sign of an offset arrives as a blank, unless the client has encoded it.
+        if type == .timestamp, type.content(of: json) == nil, let blank = text.lastIndex(of: " ") {
+            json = .string(text.replacingCharacters(in: blank...blank, with: "+"))
+        }
+        if type == .boolean, let value = ["true": true, "1": true, "false": false, "0": false][text.lowercased()] {
+            json = .boolean(value)
+        }
+        let content = type.content(of: json) ?? (type == .integer ? FieldType.number.content(of: json) : nil)
+        if let content, content != .null { return content }
+        faults.add(
+            "expected \(type)\(content == nil ? "" : "; ask with :null=true")", at: Self.location(name), .string(text))
+        return nil
+    }
+
+    private mutating func column(_ name: String, at parameter: String) -> Column? {
+        if let column = columns.first(where: { $0.name == name }) { return column }
+        faults.add("unknown field or parameter", at: Self.location(parameter), .string(name))
+        return nil
+    }
+
+    private static func location(_ name: String) -> String { "query.\(name.prefix(100))" }
+}

@@ -1,0 +1,80 @@
+internal import APIValues
+internal import NodeConfiguration
+internal import Replication
+internal import Store
+
+/// One collection of a node as Swift types see it: its names, and the writes and queries for its rules.
+final class CollectionShape: Sendable {
+    /// The names that a Swift type would give to the members of every record.
+    private static let swiftNames: [String: String] = ["createdAt": "created_at", "expiresAt": "expires_at"]
+
+    let rules: RecordRules
+    let columns: [CollectionLayout.Column]
+    /// The index in `columns` for each name.
+    let places: [String: Int]
+
+    init(_ declaration: CollectionDeclaration) {
+        (rules, columns) = (RecordRules(declaration), declaration.layout.columns)
+        var places: [String: Int] = Dictionary(uniqueKeysWithValues: columns.enumerated().map { ($1.name, $0) })
+        for (name, meant) in Self.swiftNames where places[name] == nil { places[name] = places[meant] }
+        self.places = places
+    }
+
+    var name: String { rules.declaration.name }
+
+    func column(_ name: String) -> CollectionLayout.Column? { places[name].map { columns[$0] } }
+
+    func values(of record: UserRecord) -> [FieldValue.Content] { columns.map(record.content) }
+
+    /// The members of an encoded value, under the names of the columns.
+    func body(of value: some Encodable) throws(NodeError) -> JSONObject {
+        guard case .object(let object) = try RecordCoding.json(of: value) else {
+            throw NodeError(faults: [RequestFault(message: "expected a value with named fields", location: "body")])
+        }
+        guard Self.swiftNames.keys.contains(where: { object[$0] != nil }) else { return object }
+        return JSONObject(object.pairs.map { (column($0.name)?.name ?? $0.name, $0.value) })
+    }
+
+    func body(setting fields: [String: (any Encodable & Sendable)?]) throws(NodeError) -> JSONObject {
+        try body(of: fields.mapValues(RecordCoding.AnyValue.init))
+    }
+
+    /// Throws `invalid` with all faults. `id` is `nil` where the body has it.
+    func write(
+        _ action: RecordWrite.Action, id: String?, _ body: JSONObject, expires: Node.Expiry?, ifVersion version: String?
+    ) throws(NodeError) -> RecordWrite {
+        var faults: RequestFaults = RequestFaults()
+        // The type of a record may have `created_at`, also when it is new.
+        rules.check(action == .create ? .put : action, id: id, .object(body), &faults)
+        if action == .put, (body["id"] ?? .null) == .null { faults.add("expected an id", at: "body.id", nil) }
+        for name in ["created_at", "expires_at"] where action == .patch && body[name] != nil {
+            guard !rules.declaration.fields.contains(where: { $0.name == name }) else { continue }
+            faults.add("cannot be set; `expires:` gives the expiry", at: "body.\(name)", nil)
+        }
+        guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
+        var write: RecordWrite = try rules.write(action, id: id, body, timeToLive: expires?.timeToLive)
+        write.keepsExpiry = expires == .unchanged
+        // A Swift value replaces a JSON value, and is not merged into it.
+        if action == .patch { write.valuesForRecord = nil }
+        if let version { write.condition = { $0?.versionText == version } }
+        return write
+    }
+
+    /// Throws `invalid` with all faults.
+    func selection(
+        _ conditions: [Node.Condition], order: [Node.SortKey] = [], limit: Int = RecordSelection.maximumLimit,
+        cursor: String? = nil, isLive: Bool = false
+    ) throws(NodeError) -> RecordSelection {
+        var selection: RecordSelection = RecordSelection(rules.declaration.layout)
+        for condition in conditions { condition.add(to: &selection, of: self) }
+        selection.sort(by: order.map { (column($0.field)?.name ?? $0.field, $0.isDescending) })
+        selection.limit(to: limit)
+        try selection.finish(cursor: cursor, isLive: isLive)
+        return selection
+    }
+}
+
+extension EncodedRow {
+    /// The version for clients, and the text of the record's `ETag`.
+    package var versionText: String { String(version, radix: 16) }
+}

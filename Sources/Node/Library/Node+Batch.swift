@@ -1,0 +1,96 @@
+internal import APIValues
+internal import NodeConfiguration
+internal import Replication
+internal import Store
+
+extension Node {
+    /// Up to 1,000 writes to any collections, for ``Node/write(_:concern:)``. Each call checks its record at once, and
+    /// has the parameters of its like in ``RecordCollection``.
+    public struct Batch: Sendable {
+        fileprivate var writes: [RecordWrite] = []
+        fileprivate var concerns: Set<Replication.WriteConcern> = []
+
+        /// A batch without writes.
+        public init() {}
+
+        /// Adds a create, and returns the id that the record will have.
+        @discardableResult
+        public mutating func create<Record>(
+            _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil
+        ) throws(NodeError) -> String {
+            let shape: CollectionShape = collection.shape
+            let write: RecordWrite = try shape.write(
+                .create, id: nil, shape.body(of: record), expires: expires, ifVersion: nil)
+            try add(write, shape)
+            return write.key.id
+        }
+
+        /// Adds a put.
+        public mutating func put<Record>(
+            _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil,
+            ifVersion version: String? = nil
+        ) throws(NodeError) {
+            let shape: CollectionShape = collection.shape
+            try add(shape.write(.put, id: nil, shape.body(of: record), expires: expires, ifVersion: version), shape)
+        }
+
+        /// Adds an update.
+        public mutating func update<Record>(
+            _ id: String, in collection: RecordCollection<Record>, set fields: [String: (any Encodable & Sendable)?],
+            expires: Expiry? = nil, ifVersion version: String? = nil
+        ) throws(NodeError) {
+            let shape: CollectionShape = collection.shape
+            try add(
+                shape.write(.patch, id: id, shape.body(setting: fields), expires: expires, ifVersion: version), shape)
+        }
+
+        /// Adds a delete. The batch fails if there is no such record.
+        public mutating func delete<Record>(
+            _ id: String, in collection: RecordCollection<Record>, ifVersion version: String? = nil
+        ) throws(NodeError) {
+            let shape: CollectionShape = collection.shape
+            try add(shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version), shape)
+        }
+
+        private mutating func add(_ write: RecordWrite, _ shape: CollectionShape) throws(NodeError) {
+            guard writes.count < RecordRules.maximumBatchCount else {
+                throw NodeError(.tooLarge, "a batch has at most \(RecordRules.maximumBatchCount) writes")
+            }
+            writes.append(write)
+            if let concern = shape.rules.declaration.writeConcern { concerns.insert(concern) }
+        }
+    }
+
+    /// Carries out a batch in one transaction of this node. Other nodes may see a part of it for a moment.
+    ///
+    /// If a write fails, nothing is written, and ``NodeError/batchIndex`` names it.
+    public func write(_ batch: Batch, concern: WriteConcern? = nil) async throws(NodeError) {
+        guard !batch.writes.isEmpty else { return }
+        _ = try await commit(batch.writes, concern.map { [$0.rule] } ?? Array(batch.concerns), isBatch: true)
+    }
+
+    /// Throws the first failure, and waits for the replicas of the concerns.
+    func commit(_ writes: [RecordWrite], _ concerns: [Replication.WriteConcern], isBatch: Bool) async throws(NodeError)
+        -> [RecordOutcome]
+    {
+        let outcomes: [RecordOutcome] = try await write(writes, .atomic)
+        for (index, outcome) in outcomes.enumerated() {
+            let failure: NodeError? =
+                switch outcome {
+                case .created, .updated, .unchanged, .deleted: nil
+                case .exists: NodeError(.alreadyExists, "a record with this id already exists")
+                case .missing: .noSuchRecord
+                case .refused: .otherVersion
+                }
+            if let failure { throw isBatch ? failure.inBatch(at: index) : failure }
+        }
+        guard !concerns.isEmpty else { return outcomes }
+        var token: SyncToken = SyncToken()
+        // The write is done also if the node stops meanwhile.
+        let end: Wait.End = (try? await finishWrite(&token, concerns)) ?? Wait.End(.timedOut)
+        guard end.cause == .met else {
+            throw NodeError(.tooFewReplicas, "the write is done; replicas that have confirmed it: \(end.replicaCount)")
+        }
+        return outcomes
+    }
+}

@@ -1,0 +1,103 @@
+internal import APIValues
+
+extension Node {
+    /// A collection, with what its declaration in YAML has. Every record also has `id` and `created_at`.
+    public struct Declaration: Sendable {
+        let json: JSONValue
+
+        /// - Parameters:
+        ///   - fields: in the order of the table's columns.
+        ///   - indexes: the names of the fields of each index.
+        ///   - expires: the expiry that each write gives its record. With ``Expiry/never``, single writes can give one.
+        ///   - concern: that of each write which names none.
+        ///   - access: the roles, or `public`, that may use the routes of the collection. It does not bind Swift code.
+        public init(
+            fields: KeyValuePairs<String, Field>, indexes: [[String]] = [], expires: Expiry? = nil,
+            concern: WriteConcern? = nil, access: (read: [String], write: [String])? = nil
+        ) {
+            func list(_ names: [String]) -> JSONValue { .array(names.map(JSONValue.string)) }
+            json = .object(ifAny: [
+                "fields": .object(JSONObject(fields.map { ($0, $1.json) })), "indexes": .array(indexes.map(list)),
+                "ttl": expires.map { .string($0.text) }, "write_concern": concern.map { .string($0.text) },
+                "access": access.map { ["read": list($0.read), "write": list($0.write)] },
+            ])
+        }
+    }
+
+    /// The type of a field, and the rules for its values. A field that is not `required` may be `nil`, and a write that
+    /// lacks a field gives it its `default`.
+    public struct Field: Sendable {
+        private var members: [(String, JSONValue)]
+
+        var json: JSONValue { .object(JSONObject(members)) }
+
+        private init(_ type: String, _ isRequired: Bool = false, _ rules: KeyValuePairs<String, JSONValue?> = [:]) {
+            members =
+                [("type", .string(type)), ("required", .boolean(isRequired))]
+                + rules.compactMap { name, value in value.map { (name, $0) } }
+        }
+
+        /// For `String`, `UUID`, `URL`, `Data`, and enums with text.
+        public static let string: Field = Field("string")
+        /// For `Int` and its like, within 64 bits with a sign.
+        public static let integer: Field = Field("integer")
+        /// For a finite `Double`.
+        public static let number: Field = Field("number")
+        /// For `Bool`.
+        public static let boolean: Field = Field("boolean")
+        /// For `Date`, in whole milliseconds.
+        public static let timestamp: Field = Field("timestamp")
+        /// For any `Codable` value. Of two writes at once, one whole value stays.
+        public static let json: Field = Field("json")
+
+        /// A string with rules. `length` counts Unicode scalars.
+        public static func string(
+            required: Bool = false, default value: String? = nil, length: ClosedRange<Int>? = nil,
+            oneOf choices: [String]? = nil
+        ) -> Field {
+            Field(
+                "string", required,
+                [
+                    "default": value.map(JSONValue.string), "min_length": length.map { .integer($0.lowerBound) },
+                    "max_length": length.map { .integer($0.upperBound) },
+                    "enum": choices.map { .array($0.map(JSONValue.string)) },
+                ])
+        }
+
+        /// An integer with rules.
+        public static func integer(
+            required: Bool = false, default value: Int? = nil, minimum: Int? = nil, maximum: Int? = nil
+        ) -> Field {
+            func json(_ value: Int?) -> JSONValue? { value.map { .integer($0) } }
+            return Field(
+                "integer", required, ["default": json(value), "minimum": json(minimum), "maximum": json(maximum)])
+        }
+
+        /// A number with rules.
+        public static func number(
+            required: Bool = false, default value: Double? = nil, minimum: Double? = nil, maximum: Double? = nil
+        ) -> Field {
+            func json(_ value: Double?) -> JSONValue? { value.map { .number("\($0)") } }
+            return Field(
+                "number", required, ["default": json(value), "minimum": json(minimum), "maximum": json(maximum)])
+        }
+
+        /// A boolean with rules.
+        public static func boolean(required: Bool = false, default value: Bool? = nil) -> Field {
+            Field("boolean", required, ["default": value.map(JSONValue.boolean)])
+        }
+
+        /// A timestamp that may be required.
+        public static func timestamp(required: Bool) -> Field { Field("timestamp", required) }
+
+        /// A JSON value that may be required.
+        public static func json(required: Bool) -> Field { Field("json", required) }
+
+        /// A renamed field, which keeps the values of its first name.
+        public func stored(as name: String) -> Field {
+            var field: Field = self
+            field.members = members.filter { $0.0 != "stored_as" } + [("stored_as", .string(name))]
+            return field
+        }
+    }
+}

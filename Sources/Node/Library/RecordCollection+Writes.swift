@@ -1,0 +1,100 @@
+internal import APIValues
+internal import NodeConfiguration
+internal import Replication
+internal import Store
+
+extension RecordCollection {
+    private static var maximumAttempts: Int { 1_000 }
+
+    /// Writes a new record, and returns it as it is stored. Without an id it gets a UUIDv7.
+    ///
+    /// Throws ``NodeError/Code/alreadyExists`` if this node has a record with the id.
+    @discardableResult
+    public func create(_ record: Record, expires: Node.Expiry? = nil, concern: Node.WriteConcern? = nil)
+        async throws(NodeError) -> Record
+    {
+        try await write(
+            shape.write(.create, id: nil, shape.body(of: record), expires: expires, ifVersion: nil), concern)
+    }
+
+    /// Creates the record, or replaces all its declared fields. A field that the type lacks gets its default, or `nil`.
+    @discardableResult
+    public func put(
+        _ record: Record, expires: Node.Expiry? = nil, ifVersion version: String? = nil,
+        concern: Node.WriteConcern? = nil
+    ) async throws(NodeError) -> Record {
+        try await write(
+            shape.write(.put, id: nil, shape.body(of: record), expires: expires, ifVersion: version), concern)
+    }
+
+    /// Writes only these fields; `nil` clears one. Writes of other nodes to other fields stay.
+    ///
+    /// Throws ``NodeError/Code/notFound`` if there is no such record.
+    @discardableResult
+    public func update(
+        _ id: String, set fields: [String: (any Encodable & Sendable)?], expires: Node.Expiry? = nil,
+        ifVersion version: String? = nil, concern: Node.WriteConcern? = nil
+    ) async throws(NodeError) -> Record {
+        try await write(
+            shape.write(.patch, id: id, shape.body(setting: fields), expires: expires, ifVersion: version), concern)
+    }
+
+    /// Reads the record, and writes the fields that `change` has changed. If this node takes another write to the record
+    /// in between, `change` runs again, up to 1,000 times.
+    ///
+    /// Throws ``NodeError/Code/notFound`` if there is no such record.
+    @discardableResult
+    public func update(
+        _ id: String, expires: Node.Expiry? = nil, concern: Node.WriteConcern? = nil, _ change: (inout Record) -> Void
+    ) async throws(NodeError) -> Record {
+        for _ in 0..<Self.maximumAttempts {
+            guard !Task.isCancelled else { throw .cancelled }
+            guard let entry = try await entry(id) else { throw .noSuchRecord }
+            var record: Record = entry.record
+            // Before the change, since the record may be a class.
+            let old: JSONObject = try shape.body(of: record)
+            change(&record)
+            let new: JSONObject = try shape.body(of: record)
+            let cleared: [(String, JSONValue)] = old.pairs.filter { new[$0.name] == nil }.map { ($0.name, .null) }
+            let changed: JSONObject = JSONObject(
+                cleared + new.pairs.filter { old[$0.name] != $0.value }.map { ($0.name, $0.value) })
+            do throws(NodeError) {
+                return try await write(
+                    shape.write(.patch, id: id, changed, expires: expires, ifVersion: entry.version), concern)
+            } catch {
+                guard error.code == .versionMismatch else { throw error }
+            }
+        }
+        throw NodeError(.versionMismatch, "other writes have changed the record \(Self.maximumAttempts) times in a row")
+    }
+
+    /// Returns whether there was such a record.
+    @discardableResult
+    public func delete(_ id: String, ifVersion version: String? = nil, concern: Node.WriteConcern? = nil)
+        async throws(NodeError) -> Bool
+    {
+        guard RowKey(collection: shape.name, id: id) != nil else { return false }
+        let write: RecordWrite = try shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version)
+        do throws(NodeError) {
+            _ = try await node.commit([write], concerns(concern), isBatch: false)
+            return true
+        } catch {
+            guard error.code == .notFound else { throw error }
+            guard version == nil else { throw .otherVersion }
+            return false
+        }
+    }
+
+    private func concerns(_ given: Node.WriteConcern?) -> [WriteConcern] {
+        (given?.rule ?? shape.rules.declaration.writeConcern).map { [$0] } ?? []
+    }
+
+    private func write(_ write: RecordWrite, _ concern: Node.WriteConcern?) async throws(NodeError) -> Record {
+        switch try await node.commit([write], concerns(concern), isBatch: false).first {
+        case .created(let row)?, .updated(let row)?, .unchanged(let row)?:
+            guard let record = row.record else { throw .noSuchRecord }
+            return try decode(record)
+        default: throw .noSuchRecord
+        }
+    }
+}

@@ -1,0 +1,26 @@
+internal import Replication
+
+extension NodeReadiness {
+    /// One sentence.
+    package var message: String {
+        switch self {
+        case .ready: "Node is ready"
+        case .starting: "the node is starting"
+        case .opening: "the node is reading its database"
+        case .closed(.awaitingSeeds): "the node is waiting for its seeds, which may have data; /health/info names them"
+        case .closed(.syncing): "the node is still syncing"
+        case .closed(.otherKey): "a seed has another key, or only one side has a key: check cluster.encrypt_key"
+        case .closed(.otherTransport): "a seed has another transport: check node.transport.kind"
+        case .closed(.nameTaken): "another node has this node's name: change node.name, or stop one of them"
+        case .closed(.guest): "the node was evicted or has old data, and catches up first"
+        case .closed(.copy):
+            "another node runs on a copy of this database; stop one, and run 'auto-cluster-sync adopt' on its file"
+        case .closed(.retiring): "the node is leaving the cluster for good"
+        case .unreachable:
+            "other nodes cannot reach this one at the address that it tells them; its log and /health/info name it"
+        case .stale: "the node has heard nothing of the others for longer than cluster.max_staleness"
+        case .diskHangs: "the disk does not answer: a commit has hung for seconds"
+        case .stopping: "the node is stopping"
+        }
+    }
+}

@@ -1,0 +1,117 @@
+internal import NIOCore
+package import APIValues
+package import Replication
+package import Store
+internal import Transport
+
+/// A collection as the configuration declares it. Its rules judge the writes of clients, and never a merge.
+package struct CollectionDeclaration: Sendable, Equatable {
+    /// Most collections of one node.
+    static let maximumCount = 200
+
+    /// The table of the collection.
+    package let layout: CollectionLayout
+    /// In the order of the layout's fields, without `expires_at`.
+    package var fields: [FieldDeclaration]
+    /// `nil`: writes through this node give no record a time to live.
+    package var timeToLive: TimeToLive?
+    /// That of each write which names none; `nil`: no write waits for other replicas.
+    package var writeConcern: WriteConcern?
+    /// Who may read over the REST API.
+    package var readers: Access = Access(followsServer: true)
+    /// Who may write over the REST API.
+    package var writers: Access = Access(followsServer: true)
+
+    /// A valid name of a collection.
+    package var name: String { layout.name }
+
+    /// The declaration with the keys of the configuration.
+    package var json: [(String, JSONValue)] {
+        func names(_ access: Access) -> JSONValue {
+            .array(((access.isPublic ? ["public"] : []) + access.roles.sorted()).map { .string($0) })
+        }
+        let members: [(String, JSONValue?)] = [
+            ("fields", .object(JSONObject(fields.map { ($0.name, $0.json) }))),
+            ("indexes", .array(layout.indexes.map { .array($0.map { .string($0.name) }) })),
+            ("ttl", timeToLive?.json), ("write_concern", writeConcern.map { .string($0.text) }),
+            ("access", readers.followsServer ? nil : ["read": names(readers), "write": names(writers)]),
+        ]
+        return members.compactMap { name, value in value.map { (name, $0) } }
+    }
+}
+
+extension [CollectionDeclaration] {
+    /// Equal for equal declarations, in whatever order they name collections and fields; `nil`: there are none.
+    package var digest: String? {
+        guard !isEmpty else { return nil }
+        var text = ByteBuffer()
+        for each in sorted(by: { $0.name < $1.name }) {
+            var ordered = each
+            ordered.fields.sort { $0.name < $1.name }
+            text.writeJSON([each.name: .object(JSONObject(ordered.json))])
+        }
+        return String(SipHash(key0: 0, key1: 0).hash([UInt8](text.readableBytesView)) >> 80, radix: 16)
+    }
+}
+
+/// One field of a collection, and its rules.
+package struct FieldDeclaration: Sendable, Equatable {
+    /// The field's column in the table.
+    package let column: CollectionLayout.Column
+    /// Whether a write may leave the field without a value.
+    package var isRequired = false
+    /// A create that lacks the field writes this value.
+    package var defaultValue: JSONValue?
+    /// For a string, in Unicode scalars.
+    var minimumLength: Int?
+    var maximumLength: Int?
+    /// For a string; empty: any value.
+    var choices: [String] = []
+    /// For an integer or a number, as JSON has them.
+    var minimum: String?
+    var maximum: String?
+
+    /// The name that clients use.
+    package var name: String { column.name }
+    /// The declared type.
+    package var type: FieldType { column.type }
+
+    fileprivate var json: JSONValue {
+        let stored = String(decoding: column.storedName, as: UTF8.self)
+        let members: [(String, JSONValue?)] = [
+            ("type", .string("\(type)")), ("required", .boolean(isRequired)), ("default", defaultValue),
+            ("min_length", minimumLength.map { .integer($0) }), ("max_length", maximumLength.map { .integer($0) }),
+            ("enum", choices.isEmpty ? nil : .array(choices.map { .string($0) })),
+            ("minimum", minimum.map { .number($0) }), ("maximum", maximum.map { .number($0) }),
+            ("stored_as", stored == name ? nil : .string(stored)),
+        ]
+        return .object(JSONObject(members.compactMap { name, value in value.map { (name, $0) } }))
+    }
+}
+
+extension CollectionDeclaration {
+    /// A collection as `GET /api` shows it, as far as an import needs it.
+    package init?(_ shown: JSONObject) {
+        let all = shown.object("fields")
+        let fields = all.pairs.compactMap { FieldDeclaration($0.name, all.object($0.name)) }
+        let expiry: [CollectionLayout.Column] = shown["ttl"] == nil ? [] : [.expiresAt]
+        guard fields.count == all.pairs.count,
+            let layout = CollectionLayout(shown.string("name") ?? "", fields: fields.map(\.column) + expiry)
+        else { return nil }
+        self.init(layout: layout, fields: fields)
+    }
+}
+
+extension FieldDeclaration {
+    fileprivate init?(_ name: String, _ shown: JSONObject) {
+        func number(_ key: String) -> String? { if case .number(let text) = shown[key] { text } else { nil } }
+        guard let type = FieldType.allCases.first(where: { "\($0)" == shown.string("type") }),
+            let column = CollectionLayout.Column(name, type, storedAs: shown.string("stored_as"))
+        else { return nil }
+        self.init(
+            column: column, isRequired: shown.boolean("required") == true, defaultValue: shown["default"],
+            minimumLength: number("min_length").flatMap { Int($0) },
+            maximumLength: number("max_length").flatMap { Int($0) },
+            choices: shown.strings("enum"), minimum: number("minimum"), maximum: number("maximum"))
+    }
+}

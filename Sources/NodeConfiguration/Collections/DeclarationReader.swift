@@ -1,0 +1,261 @@
+internal import APIValues
+internal import Replication
+internal import Store
+
+/// Reads the value of the key `collections`, and collects every fault with its key and its line.
+struct DeclarationReader {
+    private typealias Entry = (name: String, node: YAMLNode, path: String)
+
+    private static let indexLimits = (count: 32, columnCount: 8)
+    /// Keys that need a leader, and what works without one.
+    private static let refusals = [
+        "unique": "two nodes can take the same value before they hear of each other; make the value the record's id",
+        "references":
+            "one node can delete a record while another refers to it; keep the id in a string, and join in SQL",
+        "counter": "of two writes at once only one stays; write a record for each event or each writer, and use SUM",
+    ]
+    private static let otherNames = ["relation": "references", "reference": "references", "foreign_key": "references"]
+
+    private(set) var faults: [ConfigurationFault] = []
+
+    /// Without the collections that have faults.
+    mutating func read(_ node: YAMLNode) -> [CollectionDeclaration] {
+        let entries = entries(of: node, at: "collections")
+        if entries.count > CollectionDeclaration.maximumCount {
+            fault(node, "collections", "expected at most \(CollectionDeclaration.maximumCount), found \(entries.count)")
+        }
+        return entries.prefix(CollectionDeclaration.maximumCount).compactMap { collection($0) }
+    }
+
+    /// Reads a file that has no other key than `collections`.
+    mutating func read(file root: YAMLNode) -> [CollectionDeclaration] {
+        entries(of: root, at: "", keys: ["collections"]).first.map { read($0.node) } ?? []
+    }
+
+    private mutating func collection(_ entry: Entry) -> CollectionDeclaration? {
+        let faultCount = faults.count
+        if !RowKey.isCollectionName(entry.name.utf8) {
+            fault(entry, "expected a name of at most \(RowKey.maxNameBytes) of a-z, 0-9 and _, with a letter first")
+        } else if CollectionLayout.isReserved(entry.name) {
+            fault(entry, "the node needs this name for a table of its own; choose another one")
+        }
+        let parts = entries(
+            of: entry.node, at: entry.path, keys: ["fields", "indexes", "ttl", "write_concern", "access"])
+        let fields = parts.first { $0.name == "fields" }.map { self.fields($0) } ?? []
+        guard faults.count == faultCount else { return nil }
+        let ttl = parts.first { $0.name == "ttl" && !$0.node.isAbsent }
+        let columns = fields.map(\.column) + (ttl == nil ? [] : [.expiresAt])
+        if let ttl, fields.contains(where: { $0.name.lowercased() == CollectionLayout.Column.expiresAt.name }) {
+            fault(ttl, "gives each record the member expires_at; leave that field out, or rename it")
+        }
+        let names = ["id", "created_at"] + columns.map(\.name)
+        let indexes = parts.first { $0.name == "indexes" }.map { self.indexes($0, names) } ?? []
+        let timeToLive = ttl.flatMap { parsed($0, TimeToLive.expectation, TimeToLive.init) }
+        let concern = parts.first { $0.name == "write_concern" && !$0.node.isAbsent }.flatMap {
+            parsed($0, WriteConcern.expectation, WriteConcern.init)
+        }
+        let rights = parts.first { $0.name == "access" }.map { access($0) }
+        guard faults.count == faultCount, let layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
+        else { return nil }
+        var declaration = CollectionDeclaration(
+            layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern)
+        if let rights { (declaration.readers, declaration.writers) = rights }
+        return declaration
+    }
+
+    /// A right that is not named is nobody's. An `access` without a value is a fault, since it may have lost its lines.
+    private mutating func access(_ all: Entry) -> (readers: Access, writers: Access) {
+        if all.node.isAbsent { fault(all, "expected a mapping with read and write, found nothing") }
+        var rights = (readers: Access(), writers: Access())
+        for entry in entries(of: all.node, at: all.path, keys: ["read", "write"]) {
+            let items = entry.node.text == nil || entry.node.isAbsent ? elements(entry) : [entry]
+            let names = Set(items.compactMap { text($0) })
+            let access = Access(isPublic: names.contains("public"), roles: names.subtracting(["public"]))
+            if entry.name == "read" { rights.readers = access } else { rights.writers = access }
+        }
+        return rights
+    }
+
+    private mutating func parsed<Value>(_ entry: Entry, _ expectation: String, _ parse: (String) -> Value?) -> Value? {
+        guard let text = text(entry) else { return nil }
+        if let value = parse(text) { return value }
+        fault(entry, "expected \(expectation), found \(ConfigurationFault.quoted(text))")
+        return nil
+    }
+
+    private mutating func fields(_ all: Entry) -> [FieldDeclaration] {
+        let entries = entries(of: all.node, at: all.path)
+        guard entries.count <= CollectionLayout.maxFieldCount else {
+            fault(all, "expected at most \(CollectionLayout.maxFieldCount) fields, found \(entries.count)")
+            return []
+        }
+        var fields: [FieldDeclaration] = []
+        for entry in entries {
+            guard let field = field(entry) else { continue }
+            if ["id", "created_at"].contains(field.name.lowercased()) {
+                fault(entry, "every record has this member already; leave it out")
+            } else if let other = fields.first(where: { $0.name.lowercased() == field.name.lowercased() }) {
+                fault(entry, "expected a name that differs from \(other.name) in more than its case")
+            } else if let other = fields.first(where: { $0.column.storedName == field.column.storedName }) {
+                fault(entry, "is stored under the same name as \(other.name)")
+            }
+            fields.append(field)
+        }
+        return fields
+    }
+
+    private mutating func field(_ entry: Entry) -> FieldDeclaration? {
+        let keys = [
+            "type", "required", "default", "min_length", "max_length", "enum", "minimum", "maximum", "stored_as",
+        ]
+        let faultCount = faults.count
+        let parts =
+            entry.node.text == nil
+            ? entries(of: entry.node, at: entry.path, keys: keys) : [("type", entry.node, entry.path)]
+        func part(_ name: String) -> Entry? { parts.first { $0.name == name && !$0.node.isAbsent } }
+        guard let type = type(part("type") ?? entry), faults.count == faultCount else { return nil }
+        let stored = part("stored_as").flatMap { text($0) }
+        guard let column = CollectionLayout.Column(entry.name, type, storedAs: stored) else {
+            let rule = "expected a name of at most \(RowKey.maxNameBytes) of A-Z, a-z, 0-9 and _, with a letter first"
+            fault(RowKey.isFieldName(entry.name.utf8) ? part("stored_as") ?? entry : entry, rule)
+            return nil
+        }
+        var field = FieldDeclaration(column: column)
+        for part in parts where !part.node.isAbsent { readRule(part, into: &field) }
+        if field.minimumLength ?? 0 > field.maximumLength ?? .max { fault(entry, "expected min_length <= max_length") }
+        if let least = field.minimum, let most = field.maximum,
+            type == .integer ? Int64(least) ?? 0 > Int64(most) ?? 0 : Double(least) ?? 0 > Double(most) ?? 0
+        {
+            fault(entry, "expected minimum <= maximum")
+        }
+        guard faults.count == faultCount else { return nil }
+        if let given = part("default") { field.defaultValue = value(given, type, field.schema) }
+        return field
+    }
+
+    private mutating func type(_ entry: Entry) -> FieldType? {
+        let name = entry.node.text ?? ""
+        if let type = FieldType.allCases.first(where: { "\($0)" == name }) { return type }
+        let names = FieldType.allCases.map { "\($0)" }.joined(separator: ", ")
+        let found = name.isEmpty ? "none" : ConfigurationFault.quoted(name)
+        fault(entry, Self.refusal(name) ?? "expected a type, one of \(names); found \(found)")
+        return nil
+    }
+
+    private mutating func readRule(_ entry: Entry, into field: inout FieldDeclaration) {
+        switch (entry.name, field.type) {
+        case ("required", _): field.isRequired = value(entry, .boolean, .boolean) == true
+        case ("min_length", .string): field.minimumLength = length(entry)
+        case ("max_length", .string): field.maximumLength = length(entry)
+        case ("enum", .string):
+            field.choices = elements(entry).compactMap { text($0) }
+            if case .list(let all) = entry.node.content, all.isEmpty { fault(entry, "expected at least one value") }
+        case ("minimum", .integer), ("minimum", .number): field.minimum = number(entry, field.type)
+        case ("maximum", .integer), ("maximum", .number): field.maximum = number(entry, field.type)
+        case ("type", _), ("default", _), ("stored_as", _): break
+        default: fault(entry, "does not apply to the type \(field.type)")
+        }
+    }
+
+    /// A name in place of a list is an index of one column.
+    private mutating func indexes(_ all: Entry, _ names: [String]) -> [[String]] {
+        let indexes = elements(all)
+        if indexes.count > Self.indexLimits.count { fault(all, "expected at most \(Self.indexLimits.count) indexes") }
+        return indexes.map { index in
+            let columns = index.node.text == nil ? elements(index) : [index]
+            if !(1...Self.indexLimits.columnCount).contains(columns.count) {
+                fault(index, "expected 1 to \(Self.indexLimits.columnCount) fields")
+            }
+            return columns.compactMap { column in
+                guard let name = text(column) else { return nil }
+                if !names.contains(name) {
+                    fault(column, "expected a declared field, found \(ConfigurationFault.quoted(name))")
+                }
+                return name
+            }
+        }
+    }
+
+    // MARK: Values
+
+    private mutating func length(_ entry: Entry) -> Int? {
+        guard case .number(let text) = value(entry, .integer, .integer(0...Int64(FieldValue.maxBytes))) else {
+            return nil
+        }
+        return Int64(jsonNumber: text).map { Int($0) }
+    }
+
+    private mutating func number(_ entry: Entry, _ type: FieldType) -> String? {
+        guard case .number(let text) = value(entry, type, type.schema) else { return nil }
+        return type == .integer ? Int64(jsonNumber: text).map(String.init) : text
+    }
+
+    private mutating func value(_ entry: Entry, _ type: FieldType, _ schema: Schema) -> JSONValue? {
+        guard let value = type == .json ? entry.node.json : text(entry).map(type.json(ofText:)) else { return nil }
+        var found = RequestFaults()
+        schema.check(value, at: "", &found)
+        guard let message = found.list.first?.message else { return value }
+        fault(entry, message + (entry.node.text.map { ", found \(ConfigurationFault.quoted($0))" } ?? ""))
+        return nil
+    }
+
+    private mutating func text(_ entry: Entry) -> String? {
+        if let text = entry.node.text, entry.node.flaw == nil { return text }
+        fault(entry, entry.node.flaw ?? "expected a single value, found \(entry.node.kind)")
+        return nil
+    }
+
+    private mutating func elements(_ entry: Entry) -> [Entry] {
+        if case .list(let nodes) = entry.node.content {
+            return nodes.enumerated().map { ("", $1, "\(entry.path)[\($0)]") }
+        }
+        if !entry.node.isAbsent { fault(entry, "expected a list, found \(entry.node.kind)") }
+        return []
+    }
+
+    /// The entries of a mapping. `keys`: the only ones that it may have.
+    private mutating func entries(of node: YAMLNode, at path: String, keys: [String]? = nil) -> [Entry] {
+        guard case .mapping(let all) = node.content, node.flaw == nil else {
+            if !node.isAbsent { fault(node, path, node.flaw ?? "expected a mapping, found \(node.kind)") }
+            return []
+        }
+        var (entries, seen) = ([Entry](), Set<String>())
+        for (key, value) in all {
+            guard let name = text(("", key, path)) else { continue }
+            let place = (path.isEmpty ? "" : path + ".") + ConfigurationFault.shortened(name)
+            if !seen.insert(name).inserted {
+                fault(key, place, "expected once, found again")
+            } else if let keys, !keys.contains(name) {
+                fault(key, place, Self.refusal(name) ?? "unknown key; expected one of \(keys.joined(separator: ", "))")
+            } else {
+                entries.append((name, value, place))
+            }
+        }
+        return entries
+    }
+
+    private static func refusal(_ name: String) -> String? {
+        refusals[otherNames[name] ?? name].map { "not possible without a leader: \($0)" }
+    }
+
+    private mutating func fault(_ entry: Entry, _ message: String) { fault(entry.node, entry.path, message) }
+
+    private mutating func fault(_ node: YAMLNode, _ path: String, _ message: String) {
+        faults.append(ConfigurationFault(location: path, line: node.line, message: message))
+    }
+}
+
+extension YAMLNode {
+    /// The value by the core schema of YAML: a scalar without quotes may be a number, a boolean or null.
+    fileprivate var json: JSONValue {
+        switch content {
+        case .scalar(let text, let isPlain): isAbsent ? .null : (isPlain ? FieldType.json : .string).json(ofText: text)
+        case .list(let elements): .array(elements.map(\.json))
+        case .mapping(let entries):
+            .object(
+                JSONObject(
+                    Dictionary(entries.map { ($0.key.text ?? "", $0.value.json) }) { $1 }.sorted { $0.key < $1.key }.map
+                    { ($0, $1) }))
+        }
+    }
+}

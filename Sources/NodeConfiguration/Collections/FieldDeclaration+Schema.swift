@@ -1,0 +1,65 @@
+package import APIValues
+internal import Replication
+
+extension FieldDeclaration {
+    /// What a client may write. Each value that passes has a `FieldType.content(of:)`.
+    package var schema: Schema {
+        switch type {
+        case .string:
+            let length = (minimumLength ?? 0)...(maximumLength ?? FieldValue.maxBytes)
+            return .string(length: length, values: choices).checked(by: checkSize)
+        case .integer:
+            return .integer((minimum.flatMap { Int64($0) } ?? .min)...(maximum.flatMap { Int64($0) } ?? .max))
+        case .number:
+            let bounds = [("minimum", minimum), ("maximum", maximum)].compactMap { name, text in
+                text.map { (name, JSONValue.number($0)) }
+            }
+            return .number.checked(documentedAs: bounds, by: checkBounds)
+        case .boolean: return .boolean
+        case .timestamp: return .timestamp
+        case .json:
+            return .any.checked { $0 == .null ? "expected a value" : checkSize($0) }.example(
+                JSONValue.object(JSONObject()))
+        }
+    }
+
+    private func checkSize(_ value: JSONValue) -> String? {
+        switch type.content(of: value) {
+        case .string(let text), .json(let text):
+            text.utf8.count > FieldValue.maxBytes ? "expected at most \(FieldValue.maxBytes) bytes" : nil
+        default: nil
+        }
+    }
+
+    private func checkBounds(_ value: JSONValue) -> String? {
+        guard minimum != nil || maximum != nil, case .number(let number) = type.content(of: value) else { return nil }
+        if let minimum, let least = Double(minimum), number < least { return "expected number >= \(minimum)" }
+        if let maximum, let most = Double(maximum), number > most { return "expected number <= \(maximum)" }
+        return nil
+    }
+}
+
+extension FieldType {
+    /// What a read can show, besides null. A record may break the rules of this node's declaration.
+    package var schema: Schema {
+        switch self {
+        case .string: .string()
+        case .integer: .integer(.min ... .max)
+        case .number: .number
+        case .boolean: .boolean
+        case .timestamp: .createdAt
+        case .json: .any
+        }
+    }
+}
+
+extension Schema {
+    /// The time of a create, in an answer.
+    package static let createdAt = string(format: "date-time").noted("UTC, with three digits; the same on every node.")
+        .example(.string("2026-01-02T03:04:05.678Z"))
+
+    /// A time in a request.
+    package static let timestamp = string(format: "date-time").example("2026-01-02T03:04:05.678Z")
+        .noted("RFC 3339. A date alone, or a time without a zone, is UTC.")
+        .checked { FieldType.timestamp.content(of: $0) == nil ? "expected a time such as 2026-01-02T03:04:05Z" : nil }
+}

@@ -1,0 +1,119 @@
+internal import Glibc
+internal import Runtime
+
+extension Settings {
+    /// The settings of a node: flags override the file, and the file overrides the defaults. Reads the file and the
+    /// file of the cluster key, and opens or creates nothing else. Throws all faults of both at once.
+    ///
+    /// - Parameters:
+    ///   - flags: by name, without dashes. `config` names the file.
+    ///   - hostName: the node's name if neither the flags nor the file have one.
+    package static func resolve(
+        _ flags: [String: String], given: GivenSettings = GivenSettings(), transports: TransportRegistry,
+        hostName: String = ConfigurationFile.hostName()
+    ) throws(ConfigurationError) -> Self {
+        let path = flags["config"]
+        var (text, isReadableByAll) = (given.yaml, false)
+        var faults: [ConfigurationFault] = []
+        var draft = SettingsDraft(transports: transports)
+        do throws(ConfigurationError) {
+            if let path { (text, isReadableByAll) = try ConfigurationFile.read(path) }
+        } catch { faults = error.faults }
+        do throws(ConfigurationError) {
+            draft = try SettingsDraft(yaml: text, flags: flags, given: given, transports: transports)
+        } catch { faults += error.faults }
+        guard faults.isEmpty else { throw ConfigurationError(path: path, faults: faults) }
+        var exposedKeyFile: String?
+        do throws(ConfigurationFault) {
+            exposedKeyFile = try draft.readKeyFile()
+        } catch { throw ConfigurationError(path: path, faults: [error]) }
+        try draft.readCollectionsFile(beside: path)
+        draft.settings.collections = try given.declarations(besides: draft.settings.collections)
+        var settings = draft.finished(hostName: hostName)
+        if let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
+            throw ConfigurationError(path: path, faults: [fault])
+        }
+        guard settings.roleFaults.isEmpty else { throw ConfigurationError(path: path, faults: settings.roleFaults) }
+        if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
+        // A failed command leaves such a file, and the defaults are open to every host.
+        if let path, text.allSatisfy(\.isWhitespace) {
+            settings.warnings.append(ConfigurationFault(location: path, message: "the file is empty; defaults apply"))
+        }
+        settings.exposedFile = isReadableByAll && draft.isFileSecret ? path : exposedKeyFile
+        return settings
+    }
+}
+
+extension SettingsDraft {
+    /// Reads the text of a file, then the flags, and checks the settings that depend on each other.
+    init(
+        yaml text: String, flags: [String: String] = [:], given: GivenSettings = GivenSettings(),
+        transports: TransportRegistry,
+        variables: @escaping Interpolation.Variables = Environment.content
+    ) throws(ConfigurationError) {
+        let table = SettingsTable(transports)
+        self.init(transports: transports)
+        var reader = SettingsReader(table, variables: variables)
+        reader.read(text, under: given, into: &self)
+        var relations = SettingRelations(table: table, lines: reader.lines, flags: flags)
+        relations.checkFile(self)
+        // The older section of a transport also chooses that transport.
+        if olderBindAddress != nil { transport = transport ?? olderTransport }
+        let bindAddressOfFile = bindAddress ?? olderBindAddress
+        (bindAddress, olderBindAddress, olderTransport) = (nil, nil, nil)
+
+        let flagFaults = read(flags, by: table)
+        relations.checkFlags(self)
+        bindAddress = bindAddress ?? olderBindAddress ?? bindAddressOfFile
+        relations.checkTransport(&self)
+
+        let relationFaults = relations.faults
+        let faultsOfFile = (reader.faults + relationFaults.filter { $0.line != nil }).enumerated()
+            .sorted { ($0.element.line ?? 0, $0.offset) < ($1.element.line ?? 0, $1.offset) }.map(\.element)
+        let faults = faultsOfFile + flagFaults + relationFaults.filter { $0.line == nil }
+        guard faults.isEmpty else { throw ConfigurationError(faults: faults) }
+    }
+
+    /// A relative path leads from the folder of the configuration if there is such a file, and otherwise from the working
+    /// directory. The errors have the path of that file.
+    fileprivate mutating func readCollectionsFile(beside configuration: String?) throws(ConfigurationError) {
+        guard var path = collectionsFile else { return }
+        if let folder = configuration.flatMap({ $0.lastIndex(of: "/").map($0.prefix(through:)) }), path.first != "/",
+            access(folder + path, F_OK) == 0
+        {
+            path = folder + path
+        }
+        let text = try ConfigurationFile.read(path).text
+        var reader = DeclarationReader()
+        do throws(ConfigurationFault) {
+            guard settings.collections.isEmpty else {
+                throw ConfigurationFault(location: "", message: "expected collections or collections_file, found both")
+            }
+            settings.collections = try YAMLDocument.compose(text).map { reader.read(file: $0) } ?? []
+        } catch { throw ConfigurationError(path: path, faults: [error]) }
+        guard reader.faults.isEmpty else { throw ConfigurationError(path: path, faults: reader.faults) }
+    }
+
+    private mutating func read(_ flags: [String: String], by table: SettingsTable) -> [ConfigurationFault] {
+        var faults: [ConfigurationFault] = []
+        for setting in table.settings {
+            guard let flag = setting.flag, let text = flags[flag], !(text.isEmpty && setting.rule.isEmptyAbsent) else {
+                continue
+            }
+            var items = [text]
+            if let list = setting.list {
+                items = Setting.List.items(in: text)
+                guard items.count <= list.maximum else {
+                    faults.append(
+                        ConfigurationFault(location: "-\(flag)", message: list.refusal(found: "\(items.count)")))
+                    continue
+                }
+                list.clear(&self)
+            }
+            for item in items where !setting.accept(item, &self) {
+                faults.append(ConfigurationFault(location: "-\(flag)", message: setting.rule.refusal(of: item)))
+            }
+        }
+        return faults
+    }
+}

@@ -1,0 +1,35 @@
+internal import APIValues
+internal import Replication
+
+/// The settings below `node.http.roles`, whose keys have the names of the user's roles.
+extension SettingsTable {
+    static let rolesKey: String = "node.http.roles"
+    static let maximumRoleCount: Int = 100
+
+    /// The settings of the role that this key names, or lies below; none for any other key.
+    static func roleSettings(at key: String) -> [Setting] {
+        guard key.hasPrefix(rolesKey + ".") else { return [] }
+        let role = String(key.dropFirst(rolesKey.count + 1).prefix { $0 != "." })
+        return [
+            Setting("\(rolesKey).\(role).token", .accessToken, "") { $0.settings.http.roles[role] = .token($1) },
+            Setting("\(rolesKey).\(role).tokens_file", .secretsPath, "") { $0.settings.http.roles[role] = .file($1) },
+        ]
+    }
+
+    static func isRoleName(_ name: String) -> Bool { RowKey.isFieldName(name.utf8) && name != "public" }
+}
+
+extension Settings {
+    /// The faults of collections whose `access` names a role that this node lacks.
+    var roleFaults: [ConfigurationFault] {
+        collections.flatMap { collection in
+            collection.readers.union(collection.writers).roles.subtracting(http.roles.keys).sorted().map { role in
+                ConfigurationFault(
+                    location: "collections.\(collection.name).access",
+                    message:
+                        "expected public or a role of \(SettingsTable.rolesKey), found \(ConfigurationFault.quoted(role))"
+                )
+            }
+        }
+    }
+}

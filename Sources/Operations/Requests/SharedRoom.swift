@@ -1,0 +1,67 @@
+internal import class Foundation.NSLock
+
+/// Counts the bytes that the server holds for all clients together, and always leaves room for a further client.
+///
+/// A client may hold as much as it leaves free. One client gets half of the room, two get a third each, and a further
+/// one always finds some (Choudhury and Hahne, "Dynamic Queue Length Thresholds", 1998).
+///
+/// `@unchecked Sendable`: the counts are accessed only under `lock`.
+package final class SharedRoom: @unchecked Sendable {
+    /// Smaller amounts are not counted one by one: counting would cost more than they matter.
+    package static let minimumBytes = 1 << 10
+
+    private let maximum: Int
+    private let lock = NSLock()
+    private var count = 0
+    private var countByNetwork: [ClientNetwork?: Int] = [:]
+
+    /// - Parameter maximum: in bytes.
+    package init(maximum: Int) { self.maximum = maximum }
+
+    /// The bytes that all clients hold together.
+    package var current: Int { lock.withLock { count } }
+    /// Whether the room is used up. Then even answers that have begun must end if they can.
+    package var isFull: Bool { current >= maximum }
+
+    /// - Parameter network: `nil` for clients without an address, which share one part of the room.
+    package func share(of network: ClientNetwork?) -> Share { Share(room: self, network: network) }
+
+    /// The part of one client.
+    package struct Share: Sendable {
+        fileprivate let room: SharedRoom
+        fileprivate let network: ClientNetwork?
+
+        /// Whether the client gets no further long answer. A quarter of the room is kept for answers that have begun
+        /// and still grow.
+        package var isUsedUp: Bool {
+            room.lock.withLock { room.countByNetwork[network, default: 0] >= room.maximum / 4 * 3 - room.count }
+        }
+
+        /// Takes `bytes` and returns `true`, or returns `false` if there is no room.
+        package func take(_ bytes: Int) -> Bool {
+            guard bytes > 0 else { return true }
+            return room.lock.withLock {
+                let own = room.countByNetwork[network, default: 0] + bytes
+                guard own <= room.maximum - room.count - bytes else { return false }
+                room.add(bytes, network)
+                return true
+            }
+        }
+
+        /// Counts `bytes` even if there is no room. A negative number gives bytes back.
+        package func add(_ bytes: Int) {
+            guard bytes != 0 else { return }
+            room.lock.withLock { room.add(bytes, network) }
+        }
+
+        /// Gives `bytes` back.
+        package func give(_ bytes: Int) { add(-bytes) }
+    }
+
+    /// Under the lock.
+    private func add(_ bytes: Int, _ network: ClientNetwork?) {
+        count += bytes
+        let own = countByNetwork[network, default: 0] + bytes
+        countByNetwork[network] = own == 0 ? nil : own
+    }
+}

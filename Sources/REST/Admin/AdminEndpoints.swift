@@ -1,0 +1,141 @@
+internal import APIValues
+internal import AutoClusterSyncNode
+internal import Foundation
+internal import HTTPTypes
+internal import Hummingbird
+internal import Logging
+package import NIOCore
+internal import Operations
+internal import Replication
+internal import Runtime
+package import Store
+
+/// Carries out the operations below `/admin`. The server has checked that an operator asks.
+package struct AdminEndpoints: Sendable {
+    static let tag = API.Tag("admin", "For operators. These operations need an admin token; without one, loopback.")
+
+    /// Some lines of an export, and the key in the last one.
+    private typealias Piece = (lines: ByteBuffer, last: RowKey)
+    private static let pieceBytes = DownloadSlot.pieceBytes
+
+    let parts: NodeParts
+    var collections: [CollectionLayout] = []
+    let logger: Logger
+    private let backups = DownloadSlot()
+    private let exports = DownloadSlot()
+
+    var all: [Endpoint] {
+        [
+            Endpoint(.backup) { try await backup(for: $0.client) },
+            Endpoint(.exportTodos) { _ in
+                try await export(doubt: await parts.doubt) { store, last in
+                    Self.piece(try await store.todos(afterExternID: last?.text.string, maxBytes: Self.pieceBytes))
+                }
+            },
+            Endpoint(.exportRecords()) { arguments in
+                guard let layout = collections.first(where: { $0.name == arguments.text("collection") }) else {
+                    throw Problem.noSuchCollection
+                }
+                return try await export(doubt: await parts.doubt) { store, last in
+                    let rows = try await store.records(in: layout.name, afterID: last?.id, maxBytes: Self.pieceBytes)
+                    return rows.last.map { (ByteBuffer(lines: rows, layout), $0.key) }
+                }
+            },
+            Endpoint(.listRescued) { _ in try await export(doubt: nil) { try await rescued(in: $0, after: $1) } },
+            Endpoint(.importTodos) { try await create($0.body.objects("todos")) },
+        ] + RosterEndpoints(parts: parts).all
+    }
+
+    /// The copy has no name while it is sent, so its space is free however the answer ends.
+    private func backup(for client: Client) async throws -> Response {
+        let lease = try backups.take()
+        let snapshot = try await parts.opened.snapshot(doubt: await parts.doubt)
+        let (file, byteCount) = try await Blocking.run {
+            try snapshot.withBackup(isCancelled: { !client.isThere() || parts.isStopping }) { path in
+                (try FileHandle(forReadingFrom: URL(fileURLWithPath: path)), Int(SystemFiles().size(of: path)))
+            }
+        }
+        logger.log(
+            .info, "Sending a backup",
+            [.clientAddress: client.address()?.ipAddress ?? "unknown", .fingerprint: snapshot.label.fingerprint])
+        let body = ResponseBody(contentLength: byteCount) { writer in
+            var rest = byteCount
+            while rest > 0 {
+                let piece = try await Blocking.run { try file.read(upToCount: DownloadSlot.pieceBytes) }
+                guard let piece, !piece.isEmpty else { throw Problem.storageFailed }
+                rest -= piece.count
+                if rest <= 0 { lease.release() }
+                try await writer.write(ByteBuffer(bytes: piece))
+            }
+            try await writer.finish(nil)
+        }
+        return Self.answer(of: .backup, body, doubt: snapshot.label.doubt)
+    }
+
+    /// A failure after the first piece breaks the answer off, which the client notices.
+    private func export(doubt: String?, _ read: @escaping @Sendable (Store, _ after: RowKey?) async throws -> Piece?)
+        async throws -> Response
+    {
+        let (lease, store) = (try exports.take(), try parts.opened)
+        let first = try await read(store, nil)
+        let body = ResponseBody { writer in
+            var next = first
+            while let piece = next {
+                try await writer.write(piece.lines)
+                next = try await read(store, piece.last)
+            }
+            lease.release()
+            try await writer.finish(nil)
+        }
+        return Self.answer(of: .exportTodos, body, doubt: doubt)
+    }
+
+    /// The todos come before the records.
+    private func rescued(in store: Store, after last: RowKey?) async throws -> Piece? {
+        if last?.kind != .record,
+            let todos = Self.piece(try await store.rescued(afterExternID: last?.text.string, maxBytes: Self.pieceBytes))
+        {
+            return todos
+        }
+        let rows = try await store.rescuedRecords(after: last?.kind == .record ? last : nil, maxBytes: Self.pieceBytes)
+        return rows.last.map { (ByteBuffer(rescued: rows, collections), $0.key) }
+    }
+
+    private static func piece(_ todos: [Todo]) -> Piece? {
+        todos.last.map { (lines(todos), RowKey(.todo, ByteString($0.externID))) }
+    }
+
+    private func create(_ objects: [JSONObject]) async throws -> Response {
+        let todos = try objects.map { object in
+            guard let externID = object.string("extern_id"), let text = object.string("todo") else {
+                throw Problem.unexpected
+            }
+            return ImportedTodo(
+                externID: externID, text: text, isCompleted: object.boolean("completed") ?? false,
+                createdAtMilliseconds: object.string("created_at").flatMap(Timestamp.parse))
+        }
+        let count = try await parts.writable.create(todos)
+        return .json(.ok, ["created": .integer(count), "skipped": .integer(todos.count - count)])
+    }
+
+    /// The lines of an export.
+    package static func lines(_ todos: [Todo]) -> ByteBuffer {
+        var lines = ByteBuffer()
+        for todo in todos {
+            lines.writeJSON([
+                "extern_id": .string(todo.externID), "todo": .string(todo.text),
+                "completed": .boolean(todo.isCompleted),
+                "created_at": .string(Timestamp.format(todo.createdAtMilliseconds)),
+            ])
+            lines.writeStaticString("\n")
+        }
+        return lines
+    }
+
+    private static func answer(of operation: Operations.Operation, _ body: ResponseBody, doubt: String?) -> Response {
+        var headers: HTTPFields = [.cacheControl: "no-store"]
+        headers[.contentType] = operation.answer.mediaType
+        headers[.mayLackWrites] = doubt
+        return Response(status: operation.answer.status, headers: headers, body: body)
+    }
+}

@@ -1,0 +1,98 @@
+package import APIValues
+package import HTTPTypes
+package import Operations
+internal import Store
+
+extension Schema {
+    /// One line of an export.
+    package static let importedTodo = closedObject(
+        named: "ImportedTodo",
+        [
+            .required("extern_id", newExternID), .required("todo", todoText), .optional("completed", completed),
+            .optional("created_at", importedTime),
+        ])
+
+    private static let importedTime = string(
+        format: "date-time",
+        pattern: Pattern(
+            // On the first and the last day of the calendar, an offset could lead out of it.
+            expression: #"^(?!(0001-01-01|9999-12-31)T.*[+-])[0-9]{4}-[0-9]{2}-[0-9]{2}"#
+                + #"T[0-9]{2}:[0-9]{2}:[0-5][0-9](\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"#,
+            expectation: "a time such as 2026-01-02T03:04:05.678Z or 2026-01-02T04:04:05+01:00"
+        ) { text in
+            guard Timestamp.parse(text) != nil, text.contains("T"), !text.contains(" ") else { return false }
+            if text.hasSuffix("Z") { return true }
+            return text.suffix(6).contains(where: "+-".contains)
+                && !["0001-01-01", "9999-12-31"].contains(text.prefix(10))
+        }
+    ).noted("With `Z` or an offset. The default is the time of the import.").example("2026-01-02T03:04:05.678Z")
+
+    fileprivate static let importRequest = closedObject(named: "Import", [.required("todos", array(of: importedTodo))])
+    fileprivate static let importResult = object(
+        named: "ImportResult",
+        [
+            .required("created", integer(0...Int64.max).example(1)),
+            .required("skipped", integer(0...Int64.max).noted("Todos whose `extern_id` existed.")),
+        ])
+}
+
+extension HTTPField.Name {
+    /// Marks a copy of data from a node that is not synced.
+    package static let mayLackWrites: Self = {
+        guard let name = Self("May-Lack-Writes") else { preconditionFailure("May-Lack-Writes is no name of a header") }
+        return name
+    }()
+}
+
+extension Operation {
+    private static let doubt = Header(
+        name: .mayLackWrites,
+        note: "The reason, if the node is not synced, or reaches none of the other replicas of its roster.")
+
+    /// `GET` of a consistent copy of the database.
+    package static let backup = Operation(
+        id: "admin-backup", method: .post, path: "/admin/backup", tag: AdminEndpoints.tag.name,
+        summary: "Make a backup",
+        note:
+            "The backup has every write that the node has acknowledged, and the node's fingerprint. Writes go on meanwhile. "
+            + "The node needs room for a copy of its database.",
+        answer: Answer(
+            status: .ok, note: "An SQLite database.", mediaType: "application/vnd.sqlite3", headers: [doubt]),
+        errors: [.downloadRuns], isAdmin: true)
+
+    /// `GET` of all todos, one in each line.
+    package static let exportTodos = Operation(
+        id: "admin-export", method: .get, path: "/admin/export", tag: AdminEndpoints.tag.name,
+        summary: "Export all todos",
+        note:
+            "The todos are sent while they are read, ordered by `extern_id`. Writes during the export may show or not.",
+        answer: Answer(
+            status: .ok, note: "One line of JSON for each todo: `extern_id`, `todo`, `completed` and `created_at`.",
+            mediaType: "application/x-ndjson", headers: [doubt]), errors: [.downloadRuns], isAdmin: true)
+
+    /// `collection` is a name, or `{collection}` for the description.
+    package static func exportRecords(of collection: String = "{collection}") -> Self {
+        Operation(
+            id: "admin-export-records", method: .get, path: "/admin/export/\(collection)", tag: AdminEndpoints.tag.name,
+            summary: "Export the records of a collection",
+            note:
+                "The records are sent while they are read, ordered by `id`. Writes during the export may show or not.",
+            parameters: [.collection],
+            answer: Answer(
+                status: .ok, note: "One line of JSON for each record.", mediaType: "application/x-ndjson",
+                headers: [doubt]), errors: [.noSuchCollection, .downloadRuns], isAdmin: true
+        ).onRecords()
+    }
+
+    /// `POST` of many todos.
+    package static let importTodos = Operation(
+        id: "admin-import", method: .post, path: "/admin/import", tag: AdminEndpoints.tag.name, summary: "Import todos",
+        note: "Creates the todos in one transaction. A todo whose `extern_id` exists stays as it is.",
+        body: .importRequest, answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .importResult),
+        isAdmin: true)
+}
+
+extension Problem {
+    static let downloadRuns = Problem(
+        status: .conflict, detail: "the node is answering another such request, and makes one at a time")
+}

@@ -1,0 +1,90 @@
+internal import APIValues
+internal import HTTPTypes
+package import Operations
+
+extension Schema {
+    fileprivate static let eviction = closedObject(
+        named: "Eviction",
+        [
+            .required("name", string(length: 1...128).noted("The member's `node.name`.").example("node-3")),
+            .optional("force", boolean.noted("Evict the member even if it is alive.").example(false)),
+        ])
+
+    fileprivate static let roster = object(
+        named: "Roster", [.required("roster", array(of: string().example("node-1")).noted("The members that remain."))])
+
+    fileprivate static let rescuedChoice = closedObject(
+        named: "RescuedChoice",
+        [
+            .optional("extern_ids", array(of: string(length: 1...4_096).example("unique-id-123"))),
+            .optional(
+                "records",
+                array(of: string(length: 1...4_096).example("products/tea")).noted(
+                    "Each is a collection, `/` and an id.")),
+            .optional("all", boolean.noted("All rescued todos and records, not only the named ones.").example(false)),
+        ])
+
+    fileprivate static let rescuedResult = object(
+        named: "RescuedResult",
+        [
+            .required(
+                "count", integer(0...Int64.max).noted("Todos and records that were restored, or dropped.").example(1)),
+            .required("remaining", integer(0...Int64.max).noted("Rescued todos and records that are left.").example(0)),
+        ])
+}
+
+extension Operation {
+    /// Retires this node for good.
+    package static let leave = Operation(
+        id: "admin-leave", method: .post, path: "/admin/leave", tag: AdminEndpoints.tag.name,
+        summary: "Leave the cluster for good",
+        note: "The node stops serving, leaves the roster, and hands its data over. Its process ends after the answer.",
+        answer: Answer(status: .ok, note: "Another node has all data of this one.", schema: .roster),
+        errors: [.noHeir, .hasRescued, .handOverFailed], isAdmin: true)
+
+    /// Takes a lost node out of the roster.
+    package static let evict = Operation(
+        id: "admin-evict", method: .post, path: "/admin/evict", tag: AdminEndpoints.tag.name, summary: "Evict a member",
+        note:
+            "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it enters as a guest.",
+        body: .eviction,
+        answer: Answer(status: .ok, note: "The eviction is on the disk, and spreads.", schema: .roster),
+        errors: [.noSuchReplica, .replicaIsAlive, .evictsItself], isAdmin: true)
+
+    /// Lists the rows that the node has set aside.
+    package static let listRescued = Operation(
+        id: "admin-list-rescued", method: .get, path: "/admin/rescued", tag: AdminEndpoints.tag.name,
+        summary: "List the rescued todos and records",
+        note:
+            "This node had these when it entered as a guest, and the cluster did not. Most of them were deleted. The line of "
+            + "a record has `_collection`, `id`, `created_at`, and all its fields.",
+        answer: exportTodos.answer, errors: [.downloadRuns], isAdmin: true)
+
+    /// Writes these rows anew.
+    package static let restoreRescued = Operation(
+        id: "admin-restore-rescued", method: .post, path: "/admin/rescued/restore", tag: AdminEndpoints.tag.name,
+        summary: "Restore rescued todos and records",
+        note:
+            "Creates them again, for the whole cluster. One whose `extern_id` or id exists stays among the rescued ones.",
+        body: .rescuedChoice, answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .rescuedResult),
+        isAdmin: true)
+
+    /// Removes these rows for good.
+    package static let dropRescued = Operation(
+        id: "admin-drop-rescued", method: .post, path: "/admin/rescued/drop", tag: AdminEndpoints.tag.name,
+        summary: "Drop rescued todos and records", body: .rescuedChoice,
+        answer: Answer(status: .ok, note: "The todos are gone for good.", schema: .rescuedResult), isAdmin: true)
+}
+
+extension Problem {
+    static let noHeir = Problem(status: .conflict, detail: "no other node is alive that could take the data")
+    static let hasRescued = Problem(
+        status: .conflict, detail: "only this node has its rescued todos: restore or drop them first")
+    static let handOverFailed = Problem(
+        status: .conflict, detail: "no synced node has confirmed in time that it has the data, so this node stays")
+    static let noSuchReplica = Problem(
+        status: .notFound, detail: "the roster has no member of this name; /health/info lists the roster")
+    static let replicaIsAlive = Problem(
+        status: .conflict, detail: "the member is alive: run 'leave' on it, or evict it by force")
+    static let evictsItself = Problem(status: .conflict, detail: "that is the name of this node: use 'leave'")
+}

@@ -1,0 +1,106 @@
+internal import APIValues
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import Hummingbird
+internal import Logging
+internal import NodeConfiguration
+internal import Operations
+internal import Replication
+internal import Runtime
+internal import Store
+
+/// `Sync-Token` and write concern, around the operations on todos and records. See docs/consistency.md.
+final class Consistency: Sendable {
+    private let parts: NodeParts
+    private let logger: Logger
+    /// Set when there is no reason to warn of a balancer, or no longer.
+    private let isBalancerKnown: AtomicFlag = AtomicFlag()
+
+    init(parts: NodeParts, logger: Logger) {
+        (self.parts, self.logger) = (parts, logger)
+        isBalancerKnown.set(parts.isBalanced)
+    }
+
+    /// The endpoint with tokens. `concerns`: those of a write without `w`.
+    func around(_ endpoint: Endpoint, concerns: @escaping @Sendable (Arguments) -> [WriteConcern] = { _ in [] })
+        -> Endpoint
+    {
+        let isWrite = endpoint.operation.method != .get
+        return endpoint.wrapped(as: endpoint.operation.withTokens) { [self] arguments, run in
+            if !isBalancerKnown.isSet { lookForBalancer(arguments.headers) }
+            var token = try await parts.node.awaited(arguments.text(Operation.Parameter.syncToken.name) ?? "")
+            var response = try await run(arguments)
+            guard isWrite else { return response }
+            let asked = arguments.text(Operation.Parameter.writeConcern.name).flatMap(WriteConcern.init)
+            let end = try await parts.node.finishWrite(&token, asked.map { [$0] } ?? concerns(arguments))
+            response.headers.append(HTTPField(name: .syncToken, value: try parts.node.text(of: token)))
+            guard let end else { return response }
+            response.headers.append(HTTPField(name: .syncReplicas, value: String(end.replicaCount)))
+            guard end.cause != .met else { return response }
+            if response.status == .noContent { response.headers[.contentLength] = "0" }
+            response.status = .accepted
+            return response
+        }
+    }
+
+    private func lookForBalancer(_ headers: HTTPFields) {
+        guard headers.contains(.forwarded) || headers.contains(.forwardedFor), isBalancerKnown.setFirst() else {
+            return
+        }
+        logger.warning(
+            "A request has come through a proxy: if that leads to several nodes, set node.http.balanced: true, since the id of a todo names another todo on each node"
+        )
+    }
+}
+
+extension Operation {
+    fileprivate var withTokens: Operation {
+        var operation = self
+        operation.parameters.append(.syncToken)
+        operation.errors += [Problem(NodeError.behindToken), Problem(NodeError.outdatedToken)]
+        guard method != .get else { return operation }
+        operation.parameters.append(.writeConcern)
+        let headers = [
+            Header(name: .syncToken, note: "Send it with later requests, to any node, to see this write."),
+            Header(name: .syncReplicas, note: "With a write concern: the replicas that have the write on their disks."),
+        ]
+        operation.answer.headers += headers
+        for index in operation.otherAnswers.indices { operation.otherAnswers[index].headers += headers }
+        var accepted = operation.answer
+        (accepted.status, accepted.note) = (
+            .accepted, "The write is done, and too few replicas have confirmed it in 5 s."
+        )
+        operation.otherAnswers.append(accepted)
+        return operation
+    }
+}
+
+extension Operations.Operation.Parameter {
+    fileprivate static let syncToken: Operations.Operation.Parameter = .init(
+        "Sync-Token", in: .header, .string(),
+        "From the answer to a write. The request waits up to 2 s until this node has that write, and the client's earlier ones."
+    )
+
+    fileprivate static let writeConcern: Operations.Operation.Parameter = .init(
+        "w", in: .query,
+        .string(
+            pattern: Schema.Pattern(
+                expression: "^(majority|all|[1-9][0-9]{0,3})$", expectation: WriteConcern.expectation
+            ) {
+                WriteConcern($0) != nil
+            }
+        ).example("1"),
+        "The answer waits until so many replicas have the write on their disks: a number, `majority` or `all`.")
+}
+
+extension HTTPField.Name {
+    fileprivate static let syncToken: Self = named("Sync-Token")
+    fileprivate static let syncReplicas: Self = named("Sync-Replicas")
+    fileprivate static let forwarded: Self = named("Forwarded")
+    fileprivate static let forwardedFor: Self = named("X-Forwarded-For")
+
+    private static func named(_ text: String) -> Self {
+        guard let name = Self(text) else { preconditionFailure("\(text) is no name of a header") }
+        return name
+    }
+}

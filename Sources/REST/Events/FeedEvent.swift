@@ -1,0 +1,68 @@
+internal import APIValues
+internal import HTTPTypes
+internal import Membership
+internal import NIOCore
+internal import Operations
+internal import Store
+
+/// An event of `GET /events`.
+enum FeedEvent: ServerEvent {
+    /// `origin`: the name of the node that has made the change; `nil`: this node does not know the name.
+    case todo(TodoChange, origin: String?)
+    case member(name: String, address: String, MemberStatus)
+
+    var name: StaticString {
+        guard case .todo(let change, _) = self else { return "member" }
+        switch change.kind {
+        case .created: return "created"
+        case .updated: return "updated"
+        case .deleted: return "deleted"
+        }
+    }
+
+    var byteCount: Int {
+        switch self {
+        case .todo(let change, _): 192 + change.todo.externID.utf8.count + change.todo.text.utf8.count
+        case .member(let name, _, _): 192 + name.utf8.count
+        }
+    }
+
+    func writeData(to buffer: inout ByteBuffer) {
+        switch self {
+        case .todo(let change, let origin):
+            buffer.writeStaticString(#"{"todo":"#)
+            buffer.writeJSON(change.todo)
+            buffer.writeStaticString(#","local":"#)
+            buffer.writeJSON(change.origin == nil)
+            if let origin {
+                buffer.writeStaticString(#","origin":"#)
+                buffer.writeJSON(origin)
+            }
+            buffer.writeStaticString("}")
+        case .member(let name, let address, let status):
+            buffer.writeJSON(["name": .string(name), "addr": .string(address), "status": .string(status.rawValue)])
+        }
+    }
+}
+
+extension Operation {
+    static let events = Operation(
+        id: "events", method: .get, path: "/events", tag: todosTag, summary: "Follow the changes of todos and members",
+        note:
+            "Server-sent events. The first one is `ready`, or `reset` if the node cannot resume after `Last-Event-ID`. "
+            + "After a `reset`, list the todos again. `created`, `updated` and `deleted` have the todo. `member` has the "
+            + "new state of a member. The node cuts off a reader that falls too far behind. With `Accept: text/event-stream`, "
+            + "an empty stream stands for each 503, so that an `EventSource` tries again.",
+        parameters: [.lastEventID],
+        answer: .events(
+            note: "Events, until the node stops.",
+            ["created": todoEvent, "updated": todoEvent, "deleted": todoEvent, "member": .member]))
+
+    private static let todoEvent = Schema.object(
+        named: "TodoEvent",
+        [
+            .required("todo", .todo),
+            .required("local", Schema.boolean.noted("Whether this node has made the change.").example(false)),
+            .optional("origin", Schema.string().noted("The node that has made the change.").example("node-2")),
+        ])
+}

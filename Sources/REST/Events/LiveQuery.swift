@@ -1,0 +1,78 @@
+internal import APIValues
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import NIOCore
+internal import NodeConfiguration
+internal import Operations
+internal import Replication
+internal import Runtime
+internal import Store
+
+/// The records that one reader of `/events/{collection}` follows.
+final class LiveQuery: Sendable {
+    private let resource: RecordResource
+    private let node: Node
+    private let filter: RecordFilter
+    private let wantsSnapshot: Bool
+
+    /// Throws `invalid` with all faults of the query.
+    init(_ arguments: Arguments, _ resource: RecordResource, _ node: Node) throws(NodeError) {
+        filter = RecordFilter(try RecordList(arguments, resource.declaration.layout, isLive: true).selection)
+        (self.resource, self.node, wantsSnapshot) = (resource, node, arguments.boolean("snapshot") == true)
+    }
+
+    var view: EventView<RecordEvent> {
+        EventView(beginsWithSnapshot: wantsSnapshot, name: { self.name(of: $0) }) {
+            let rest = LockedBox<RecordQuery?>(self.filter.snapshot)
+            return { try await self.nextPart(of: rest) }
+        }
+    }
+
+    private func name(of event: RecordEvent) -> StaticString? {
+        guard event.resource === resource else { return nil }
+        return switch filter.transition(from: event.old, to: event.new) {
+        case nil: nil
+        case .created: "created"
+        case .updated: "updated"
+        case .deleted: "deleted"
+        case .left: "left"
+        }
+    }
+
+    private func nextPart(of rest: LockedBox<RecordQuery?>) async throws -> ByteBuffer? {
+        guard var query = rest.value else { return nil }
+        let page: RecordQuery.Page
+        do { page = try await node.page(query) } catch { throw error.code == .slowQuery ? Problem(error) : error }
+        query.cursor = page.next
+        rest.value = page.next == nil ? nil : query
+        var text = ByteBuffer()
+        for row in page.rows {
+            text.writeStaticString("event: created\ndata: {\"record\":")
+            resource.form.write(row, to: &text)
+            text.writeStaticString("}\n\n")
+        }
+        return text
+    }
+}
+
+extension RecordResource {
+    var liveOperation: Operation {
+        let name = declaration.name
+        let event = Schema.object(
+            named: "\(name).event",
+            [.required("record", shown), .optional("local", .boolean), .optional("origin", .string())])
+        let snapshot = Operation.Parameter(
+            "snapshot", in: .query, .boolean, "Begin with `reset`, a `created` for each matching record, and `ready`.")
+        return Operation(
+            id: "follow-\(name)-records", method: .get, path: "/events/\(name)", tag: "/api/\(name)",
+            summary: "Follow records",
+            note:
+                "Server-sent events, with the conditions of a list. `left` is for a record that matches no longer. After each `reset` "
+                + "all matching records come anew, and then `ready`.",
+            parameters: [snapshot, .lastEventID],
+            answer: .events(
+                note: "Events, until the node stops.",
+                ["created": event, "updated": event, "deleted": event, "left": event])
+        ).onRecords(query: .free).open(to: declaration.readers)
+    }
+}

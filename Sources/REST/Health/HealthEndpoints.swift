@@ -1,0 +1,163 @@
+package import APIValues
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import Hummingbird
+internal import Membership
+internal import NIOCore
+package import Operations
+internal import Runtime
+
+extension Schema {
+    static let live = object(named: "Live", [.required("live", boolean.example(.boolean(true)))])
+
+    static let ready = object(
+        named: "Ready",
+        [
+            .required("ready", boolean.example(.boolean(true))),
+            .required("message", string().example(.string("Node is ready"))),
+        ])
+
+    static let member = object(
+        named: "Member",
+        [
+            .required("name", string().example(.string("node-1"))),
+            .required("addr", string().noted("The address of its transport.").example(.string("127.0.0.1:7946"))),
+            .required("status", string(values: MemberStatus.allCases.map(\.rawValue))),
+            .optional(
+                "http", string().noted("The URL of its REST API.").example(.string("http://127.0.0.1:8080"))),
+            .optional("last_seen", string(format: "date-time").example(.string("2026-01-02T03:04:05.678Z"))),
+            .optional(
+                "lag",
+                number.noted("The age in seconds of its oldest change that is missing on this node.")
+                    .example(.number("0.000"))),
+            .optional(
+                "clock_offset",
+                number.noted("How many seconds its wall clock is ahead of this node's.").example(.number("-0.012"))),
+            .optional("rtt", number.noted("The round trip of a probe to it, in seconds.").example(.number("0.000412"))),
+            .optional(
+                "fingerprint",
+                string().noted("Its fingerprint, as of its last heartbeat.").example("00000000000000000000000000000000")
+            ),
+            .optional(
+                "differs_since",
+                string(format: "date-time").noted(
+                    "Since when its heartbeats show another fingerprint than this node has. That is normal during steady writes."
+                ).example("2026-01-02T03:04:05.678Z")),
+            .optional("obstacle", string().noted("Why its data does not arrive.").example("the peer refuses")),
+            .optional(
+                "declaration",
+                string().noted("A digest of the collections that it declares. Missing if it declares none.")
+                    .example("3f2a9c01b7d4")),
+        ])
+
+    /// - Parameter transport: the kind of this node's transport, for the example; `nil` for a node that stands alone.
+    static func info(transport: String?) -> Self {
+        let kind = string().noted("The value of `node.transport.kind`. Missing for a node that stands alone.")
+        return object(
+            named: "Info",
+            [
+                .required("node_name", string().example(.string("node-1"))),
+                .required("ready", boolean.example(.boolean(true))),
+                .optional(
+                    "activity",
+                    string().noted("The reason why the node is not ready. Missing while it is.")
+                        .example(.string(NodeReadiness.opening.message))),
+                .optional(
+                    "unreachable",
+                    string().noted("The address that this node announces, while no other node reaches it there.")
+                        .example(.string("10.0.0.5:7946"))),
+                .required(
+                    "synced",
+                    boolean.noted("Whether a comparison has proved that the node has the cluster's data.").example(
+                        .boolean(true))),
+                .optional(
+                    "waits_for",
+                    array(of: string().example("the seed 10.0.0.2:7946, which does not answer"))
+                        .noted("What the node needs to become synced.")),
+                .required("cluster_mode", boolean.example(.boolean(true))),
+                .optional("transport", transport.map { kind.example(.string($0)) } ?? kind),
+                .required("member_count", integer(0...Int64.max).example(.number("1"))),
+                .required("members", array(of: member).noted("All members, this node included.")),
+                .optional(
+                    "todo_count",
+                    integer(0...Int64.max).noted("Missing until the database is read.").example(.number("42"))),
+                .optional(
+                    "record_count",
+                    integer(0...Int64.max).noted("The records of all collections, declared or not. Missing if none.")
+                        .example(5)),
+                .optional(
+                    "mistyped",
+                    object(named: "Mistyped", []).noted(
+                        "For each collection that has any, the number of values of another type than the declared one.")
+                ),
+                .optional(
+                    "fingerprint",
+                    string().noted(
+                        "Two nodes with equal fingerprints have equal data. Missing until the database is read."
+                    )
+                    .example(.string("00000000000000000000000000000000"))),
+                .optional(
+                    "held_back",
+                    integer(0...Int64.max).noted(
+                        "Rows that another program has spoilt. They are not shown and not replicated."
+                    ).example(0)),
+                .optional(
+                    "disk_fault",
+                    string().noted("Why the disk takes no writes. Missing while it does.").example("the disk is full")),
+                .optional("collection", GCStatus.schema),
+            ])
+    }
+}
+
+extension Operation {
+    /// Needs no token, so a supervisor can restart a node that does not answer.
+    static let healthLive = Operation(
+        id: "health-live", method: .get, path: "/health/live", tag: healthTag, summary: "Whether the process answers",
+        note:
+            "Answers from the start of the process to its end, also while the node is not ready: a restart would not help then.",
+        answer: Answer(status: .ok, note: "The process answers.", schema: .live), isAlwaysServed: true,
+        reportsHealth: true, isOpen: true)
+
+    /// Needs no token, so a load balancer can ask whether the node is there.
+    package static let healthReady = Operation(
+        id: "health-ready", method: .get, path: "/health/ready", tag: healthTag, summary: "Whether the node is ready",
+        note: "While the node is not ready, the answer names the reason. A node that was told to stop is not ready.",
+        answer: Answer(status: .ok, note: "The node is ready.", schema: .ready),
+        errors: NodeReadiness.allCases.filter { $0 != .ready }.map { .notReady($0) }, isAlwaysServed: true,
+        reportsHealth: true,
+        isOpen: true)
+
+    /// - Parameter transport: the kind of this node's transport; `nil` for a node that stands alone.
+    package static func healthInfo(transport: String?) -> Self {
+        Operation(
+            id: "health-info", method: .get, path: "/health/info", tag: healthTag, summary: "The node and its cluster",
+            answer: Answer(
+                status: .ok, note: "The state of the node and its cluster.", schema: .info(transport: transport)),
+            isAlwaysServed: true, reportsHealth: true)
+    }
+}
+
+/// Reports the health of the node, from the first moment.
+package struct HealthEndpoints: Sendable {
+    let readiness: @Sendable () -> NodeReadiness
+    let status: @Sendable () async -> NodeStatus
+    /// The kind of this node's transport; `nil` for a node that stands alone.
+    var transport: String?
+    let rates = LockedBox(RateHistory())
+
+    /// The bodies of `/health/info` and `/health/rates`.
+    package var state: (info: JSONValue, rates: JSONValue) { get async { (await status().json, rates.value.json) } }
+
+    var all: [Endpoint] {
+        [
+            Endpoint(.healthLive) { _ in .json(.ok, ByteBuffer(string: #"{"live":true}"#)) },
+            Endpoint(.healthReady) { _ in
+                let readiness = readiness()
+                guard readiness == .ready else { throw Problem.notReady(readiness) }
+                return .json(.ok, ByteBuffer(string: #"{"ready":true,"message":"Node is ready"}"#))
+            },
+            Endpoint(.healthInfo(transport: transport)) { _ in .json(.ok, await status().json) },
+            Endpoint(.healthRates) { _ in .json(.ok, rates.value.json) },
+        ]
+    }
+}

@@ -1,0 +1,112 @@
+internal import APIValues
+internal import AutoClusterSyncNode
+internal import Membership
+internal import Operations
+internal import Store
+
+/// The content of `/health/info`.
+struct NodeStatus: Sendable, Equatable {
+    struct Member: Sendable, Equatable {
+        var name: String
+        /// The address of the member's transport, `host:port`.
+        var address: String
+        var status: MemberStatus
+        /// The URL of the member's REST API; `nil` if the member has not announced one.
+        var http: String?
+        /// When this node last heard from the member, in milliseconds since 1970; `nil` for this node itself, and if it
+        /// never did.
+        var lastSeenMilliseconds: Int64?
+        /// The age of the member's oldest change that this node lacks; zero: no change is missing; `nil`: unknown.
+        var lag: Duration?
+        /// How far the member's wall clock is ahead of this node's; negative: behind. `nil` for this node itself, and
+        /// before the member's first heartbeat.
+        var clockOffset: Duration?
+        /// The median time of the last three probes; `nil` for this node itself, and for a member that is down.
+        var roundTrip: Duration?
+        /// The fingerprint in the member's last heartbeat; `nil` for a member that is down or does not replicate.
+        var fingerprint: String?
+        /// Since when the member has shown another fingerprint than this node has, in milliseconds since 1970.
+        var differsSinceMilliseconds: Int64?
+        /// Why the member's data does not arrive.
+        var obstacle: String?
+        /// A digest of the collections that the member declares; `nil`: it declares none.
+        var declaration: String?
+    }
+
+    var nodeName: String
+    var readiness: NodeReadiness
+    /// The address that this node announces, if no other node reaches it there.
+    var unreachableAddress: String?
+    /// See `ReplicationEngine.isSynced`.
+    var isSynced: Bool
+    var isClusterMode: Bool
+    /// The kind of transport; `nil` for a node that stands alone.
+    var transport: String?
+    /// All members, this node included.
+    var members: [Member]
+    /// `nil` until the database is read.
+    var todoCount: Int?
+    /// Lower-case hexadecimal; equal fingerprints prove equal data. `nil` until the database is read.
+    var fingerprint: String?
+    /// `nil` until the database is read.
+    var gc: GCStatus?
+    /// See `Store.spoiltCount`; `nil` until the database is read.
+    var heldBackCount: Int?
+    /// What the node needs to become synced, one sentence for each.
+    var syncWaits: [String] = []
+    /// Why the disk takes no writes.
+    var diskFault: String?
+    var recordCount = 0
+    /// See `Store.mistypedCounts`.
+    var mistypedCounts: [String: Int] = [:]
+}
+
+extension NodeStatus {
+    var json: JSONValue {
+        let mistyped = mistypedCounts.filter { $1 > 0 }.sorted(by: <).map { ($0, JSONValue.integer($1)) }
+        return .object(ifAny: [
+            "node_name": .string(nodeName),
+            "ready": .boolean(readiness == .ready),
+            "activity": readiness == .ready ? nil : .string(readiness.message),
+            "unreachable": unreachableAddress.map(JSONValue.string),
+            "synced": .boolean(isSynced),
+            "waits_for": syncWaits.isEmpty ? nil : .array(syncWaits.map(JSONValue.string)),
+            "cluster_mode": .boolean(isClusterMode),
+            "transport": transport.map(JSONValue.string),
+            "member_count": .integer(members.count),
+            "members": .array(members.map(Self.json)),
+            "todo_count": todoCount.map(JSONValue.integer),
+            "record_count": recordCount > 0 ? .integer(recordCount) : nil,
+            "mistyped": mistyped.isEmpty ? nil : .object(JSONObject(mistyped)),
+            "fingerprint": fingerprint.map(JSONValue.string),
+            "held_back": heldBackCount.map(JSONValue.integer),
+            "disk_fault": diskFault.map(JSONValue.string),
+            "collection": gc?.json,
+        ])
+    }
+
+    private static func json(_ member: Member) -> JSONValue {
+        .object(ifAny: [
+            "name": .string(member.name),
+            "addr": .string(member.address),
+            "status": .string(member.status.rawValue),
+            "http": member.http.map(JSONValue.string),
+            "last_seen": member.lastSeenMilliseconds.map(Timestamp.format).map(JSONValue.string),
+            "lag": member.lag.map { seconds(max($0, .zero)) },
+            "clock_offset": member.clockOffset.map { seconds($0) },
+            "rtt": member.roundTrip.map { seconds($0, places: 6) },
+            "fingerprint": member.fingerprint.map(JSONValue.string),
+            "differs_since": member.differsSinceMilliseconds.map(Timestamp.format).map(JSONValue.string),
+            "obstacle": member.obstacle.map(JSONValue.string),
+            "declaration": member.declaration.map(JSONValue.string),
+        ])
+    }
+
+    /// Seconds with up to 18 decimal places.
+    private static func seconds(_ duration: Duration, places: Int = 3) -> JSONValue {
+        let (seconds, attoseconds) = (duration < .zero ? .zero - duration : duration).components
+        // The 1 in front keeps the leading zeros.
+        let fraction = String(1_000_000_000_000_000_000 + attoseconds).dropFirst().prefix(places)
+        return .number("\(duration <= .milliseconds(-1) ? "-" : "")\(seconds).\(fraction)")
+    }
+}

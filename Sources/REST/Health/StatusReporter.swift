@@ -1,0 +1,83 @@
+internal import AutoClusterSyncNode
+internal import Cluster
+internal import Membership
+internal import NodeConfiguration
+internal import Replication
+internal import Store
+internal import Transport
+internal import TransportKit
+
+/// Collects the content of `/health/info`.
+struct StatusReporter: Sendable {
+    let settings: Settings
+    let parts: NodeParts
+
+    /// What the engines know, from one moment.
+    private struct View {
+        var members: [NodeStatus.Member]
+        var isSynced: Bool
+        var syncWaits: [String]
+        var holdups: [Holdup]
+        var summary: TreeSummary
+    }
+
+    func report() async -> NodeStatus {
+        let (store, node, readiness) = (parts.store, parts.node, parts.readiness)
+        let view = await node.driver?.look { core, moment in
+            View(
+                members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
+                syncWaits: core.syncWaits(at: moment),
+                holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
+        }
+        let waitsAlone = settings.cluster == nil ? store?.syncWaitsAlone : nil
+        let fingerprint = (view?.summary ?? store?.summary)?.fingerprint
+        return NodeStatus(
+            nodeName: settings.nodeName, readiness: readiness,
+            unreachableAddress: node.unreachableAddress.map { "\($0)" },
+            isSynced: view?.isSynced ?? (waitsAlone == []),
+            isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
+            members: view?.members ?? [alone(fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
+            gc: store.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
+            heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
+            diskFault: store?.diskFault?.description, recordCount: store?.recordCount ?? 0,
+            mistypedCounts: store?.mistypedCounts ?? [:])
+    }
+
+    private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {
+        func ago(_ age: Duration) -> Int64 { moment.wallMilliseconds - age.wholeNanoseconds / 1_000_000 }
+        let statuses = core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time)
+        let peers = Dictionary(statuses.map { ($0.nodeID, $0) }) { first, _ in first }
+        let (now, roundTrips) = (core.membership.ownTime(at: moment.time), core.membership.roundTrips)
+        return core.membership.members.filter(\.isConfirmed).map { member in
+            var shown = NodeStatus.Member(
+                name: member.name, address: "\(member.address)", status: member.status, http: member.tags.http)
+            shown.declaration = member.tags.values[MemberTags.Key.declaration]
+            guard member.name != core.membership.local.name else {
+                (shown.lag, shown.fingerprint) = (.zero, moment.summary.fingerprint)
+                return shown
+            }
+            shown.lastSeenMilliseconds = member.lastSeen.map { ago(now - $0) }
+            shown.roundTrip = roundTrips[member.name]
+            guard let peer = member.nodeID.flatMap({ peers[$0] }) else { return shown }
+            shown.lag = peer.lag
+            shown.clockOffset = peer.clockOffsetMilliseconds.map { .milliseconds($0) }
+            shown.fingerprint = peer.summary?.fingerprint
+            shown.differsSinceMilliseconds = core.replication.difference(
+                of: peer.nodeID, from: moment.summary, at: moment.time
+            ).map(ago)
+            shown.obstacle = peer.obstacle?.description
+            return shown
+        }
+    }
+
+    /// This node as the only member: it stands alone, or does not look for other nodes yet.
+    private func alone(_ fingerprint: String?) -> NodeStatus.Member {
+        let http = HostAndPort(host: settings.http.host, port: settings.http.port)
+        let configured = settings.cluster.map { "\($0.bindAddress)" } ?? ""
+        return NodeStatus.Member(
+            name: settings.nodeName, address: parts.node.transport.map { "\($0.boundAddress)" } ?? configured,
+            status: .alive, http: parts.isEmbedded ? nil : settings.http.url(http), lag: .zero,
+            fingerprint: fingerprint,
+            declaration: settings.collections.digest)
+    }
+}

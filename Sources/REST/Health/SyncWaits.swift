@@ -1,0 +1,50 @@
+internal import AutoClusterSyncNode
+internal import Cluster
+internal import Membership
+internal import Replication
+internal import Store
+
+// The sentences of `waits_for` in `/health/info`.
+
+extension NodeCore {
+    /// What keeps this node from a proof that it is synced.
+    func syncWaits(at moment: Moment) -> [String] {
+        awaitedSeeds(at: moment).map(\.sentence) + replication.awaited.map(\.sentence)
+    }
+}
+
+extension Store {
+    /// The same for a node that stands alone. It can compare itself with no other replica of its roster.
+    var syncWaitsAlone: [String] { holdupsAlone.map { Awaited.replica($0.replica.name).sentence } }
+}
+
+extension MissingSeed {
+    fileprivate var sentence: String {
+        let remedy = ": start a node there, or take it out of cluster.seeds"
+        let state =
+            switch outcome {
+            case nil, .noAnswer: "does not answer\(remedy)"
+            case .joined: "has answered, and is no member now\(remedy)"
+            case .refused: "refuses connections\(remedy)"
+            case .resolutionFailed: "has no address"
+            case .ownAddress: "leads to this node alone: set cluster.bootstrap if there is no other node"
+            case .otherKey: "has another key"
+            case .otherTransport: "has another transport"
+            case .otherVersion: "speaks another version"
+            case .otherCluster: "belongs to another cluster"
+            case .nameConflict: "knows another node with this node's name"
+            case .copy: "knows a copy of this node's database"
+            }
+        return "the seed \(seed), which \(state)"
+    }
+}
+
+extension Awaited {
+    fileprivate var sentence: String {
+        switch self {
+        case .replica(let name): "the member \(name), which is down: start it, or evict it"
+        case .comparison(let name): "a comparison with \(name)"
+        case .nodesKnown(let name): "a seed or member that \(name) waits for"
+        }
+    }
+}

@@ -1,0 +1,156 @@
+internal import NodeConfiguration
+internal import Operations
+internal import Replication
+internal import Store
+internal import Runtime
+internal import Prometheus
+
+/// The metrics of a node. `make docs` writes `docs/metrics.md` from this table.
+///
+/// A new metric is one entry: name, help, labels if any, and the function that reads its value.
+enum NodeMetrics {
+    /// A part of the table with its heading in the document.
+    struct Section {
+        let title: String
+        let metrics: [Metric<NodeFigures>]
+    }
+
+    static let sections = [
+        Section(title: "This program", metrics: program), Section(title: "HTTP", metrics: http),
+        Section(title: "Store", metrics: store), Section(title: "Replication", metrics: replication),
+        Section(title: "Membership", metrics: membership), Section(title: "Transport", metrics: transport),
+        Section(title: "Process", metrics: process),
+    ]
+
+    static let all = sections.flatMap(\.metrics)
+
+    private static let program: [Metric<NodeFigures>] = [
+        .metric(
+            "acs_build_info", .gauge, by: ["version", "transport"],
+            "Always 1. The labels name the version of this program and the transport of the node: none for a node that stands alone."
+        ) { [Sample([BuildInfo.version, $0.transportKind ?? "none"], 1)] },
+        .counters(
+            "prometheus_refused_series_total", by: "cause",
+            "Series that are left out of this page. Always 0: every metric is declared, and a scrape writes all of its series."
+        ) { _ in [("undeclared", 0), ("limit", 0)] },
+    ]
+
+    private static let http: [Metric<NodeFigures>] = [
+        .metric(
+            "http_requests_total", .counter, by: ["operation", "status"],
+            "Answered HTTP requests, refused ones included. operation is the id of the operation; none where no operation has the path and the method. status is other for a status that the operation does not document. Not counted: requests that the parser of HTTP/1 refuses, breaches of HTTP/2, and requests whose connection broke before the answer."
+        ) { $0.http.requests },
+        .metric(
+            "http_request_duration_seconds", .histogram, by: ["operation"],
+            "Time from a request's head until its answer was ready: the body was read and the write was durable. For a long list, until its first part was ready. The same requests as in http_requests_total."
+        ) { $0.http.durations },
+        .gauge("http_requests_in_flight", "HTTP requests in progress, this scrape included.") {
+            $0.http.inFlight.value
+        },
+        .gauge("http_connections", "Open HTTP connections, the scrape's own included.") { $0.http.connections.value },
+        .counter(
+            "http_accept_failures_total",
+            "Pauses of the HTTP listener because the process or the machine had no file descriptor, or no memory, for another connection."
+        ) { $0.http.acceptPauses.value },
+        .gauge(
+            "http_certificate_end_time_seconds",
+            "End of the validity of the certificate in node.http.tls.cert, in seconds since 1970; 0 without TLS."
+        ) { $0.certificateEnd },
+        .gauge(
+            "acs_event_readers", "Readers of /events. A reader counts until the node notices the end of its connection."
+        ) {
+            $0.events.readers
+        },
+        .counter(
+            "acs_events_total",
+            "Events of todos and members. The node makes them only while it has readers, and for five minutes more."
+        ) { $0.events.events },
+        .counter(
+            "acs_event_readers_cut_total", "Readers of /events that were cut off because they fell too far behind."
+        ) { $0.events.cutReaders },
+    ]
+
+    private static let store: [Metric<NodeFigures>] = [
+        .gauge("acs_store_todos", "Todos that this node shows.") { $0.store.todos },
+        .gauge("acs_store_records", "Records of all collections, declared on this node or not.") { $0.store.records },
+        .gauge(
+            "acs_store_mistyped_values",
+            "Values in declared collections that show as null, since they have another type than their field."
+        ) { $0.store.mistyped.values.reduce(0, +) },
+        .gauge("acs_store_rows", "Rows in this node's hash tree: todos, records, and tombstones of deleted ones.") {
+            Int(clamping: $0.store.summary?.count ?? 0)
+        },
+        .gauge(
+            "acs_store_fingerprint",
+            "The first 12 hexadecimal digits of the fingerprint, as a number. Nodes of one cluster with equal data have equal values."
+        ) { Int(($0.store.summary?.root ?? 0) >> 80) },
+        .gauge(
+            "acs_store_cluster_founded",
+            "1 once two or more nodes have formed this cluster and none was missing. Until then the node may become part of another cluster with the same name. 0 is normal for a single node."
+        ) { $0.store.isFounded ? 1 : 0 },
+        .gauge("acs_store_tombstones", "Tombstones of deleted todos and records that are not collected yet.") {
+            $0.store.tombstones
+        },
+        .gauge(
+            "acs_store_rescued_todos",
+            "Todos and records that this node has set aside as a guest. An operator restores or drops them."
+        ) { $0.store.rescued },
+        .metric(
+            "acs_store_commit_rows", .histogram,
+            "Rows per transaction, for transactions that changed a row: how many writes shared a commit. A row counts as often as it was written."
+        ) { [Sample([], $0.commits.rows)] },
+        .metric(
+            "acs_store_commit_duration_seconds", .histogram,
+            "Time from the begin of a transaction until its commit returned; with synchronous: full, until it was on the disk. Without the waits for the writer and for another program's lock. The same transactions as in acs_store_commit_rows."
+        ) { [Sample([], $0.commits.duration)] },
+        .gauge("acs_store_waiting_writes", "Writes of clients and merges from other nodes that wait for the writer.") {
+            $0.store.waitingWrites
+        },
+        .gauges(
+            "acs_store_disk_fault", by: "cause",
+            "1 while the disk takes no writes. cause is hanging if a call to the disk has not returned for 4 s; full or failing if the last write ended that way."
+        ) { figures in DiskFault.allCases.map { ($0.rawValue, figures.store.diskFault == $0 ? 1 : 0) } },
+        .counters(
+            "acs_store_outside_changes_total", by: "kind",
+            "Rows that this node found other than it had written them: inserted, edited or removed by another program, which became writes of this node; or damaged, which copies of other nodes replace. A damaged index, which is rebuilt from its rows, counts as one."
+        ) {
+            let changes = $0.store.outsideChanges
+            return [
+                ("inserted", changes.takenOver), ("edited", changes.edited), ("removed", changes.removed),
+                ("damaged", changes.allDamage),
+            ]
+        },
+        .counter("acs_store_scrub_passes_total", "Passes in which the scrub has compared all rows with the hash tree.")
+        {
+            $0.scrubPasses
+        },
+        .counter(
+            "acs_store_scrub_mismatches_total",
+            "Buckets of the hash tree whose rows were damaged, missing or unreadable. Damage that the node cannot repair counts in each pass."
+        ) { $0.store.outsideChanges.mismatchedBuckets },
+        .counter(
+            "acs_store_recovered_files_total",
+            "How often the node has written its database anew, since one of its files was removed."
+        ) { $0.store.outsideChanges.recoveredFiles },
+        .gauge("acs_store_database_bytes", "Size of the database file.") { Int($0.system.databaseBytes) },
+        .gauge("acs_store_log_bytes", "Size of the write-ahead log beside the database file.") {
+            Int($0.system.logBytes)
+        },
+    ]
+
+    private static let process: [Metric<NodeFigures>] = [
+        .metric("process_cpu_seconds_total", .counter, "Processor time of this process, user and system.") {
+            [Sample([], $0.system.processorSeconds)]
+        },
+        .gauge("process_resident_memory_bytes", "Resident memory of this process.") { Int($0.system.residentBytes) },
+        .gauge("process_virtual_memory_bytes", "Address space of this process.") { Int($0.system.virtualBytes) },
+        .gauge("process_open_fds", "Open file descriptors of this process.") { $0.system.openDescriptors },
+        .gauge("process_max_fds", "The soft limit of this process's file descriptors.") {
+            Int($0.system.maxDescriptors)
+        },
+        .metric("process_start_time_seconds", .gauge, "Start of this process, in seconds since 1970.") {
+            [Sample([], $0.system.startTime)]
+        },
+        .gauge("process_threads", "Threads of this process.") { Int($0.system.threads) },
+    ]
+}

@@ -1,0 +1,84 @@
+package import APIValues
+package import AutoClusterSyncNode
+internal import NodeConfiguration
+package import Operations
+internal import Runtime
+package import ServiceLifecycle
+internal import TransportKit
+
+/// The REST API of a node, with the parts that work beside its requests. A server of any kind can answer by it.
+package struct NodeAPI: Sendable {
+    /// All operations. A node in another program has only those of collections, health and metrics.
+    package let api: API
+    /// Health and metrics, for a second listener.
+    package let probes: [Endpoint]
+    /// The room for long answers that clients have not taken.
+    package let unsent: SharedRoom
+    /// Counts the requests for the metrics.
+    package let observer: any ServerObserver
+    /// The node must call these.
+    package let hooks: NodeHooks
+    /// These must run beside the server. They end the streams of events, so stop them first.
+    package let services: [(name: String, service: any Service)]
+
+    /// - Parameters:
+    ///   - certificateEnd: for the metrics, in seconds since 1970.
+    ///   - pages: makes further endpoints, which show the health.
+    package init(
+        _ parts: NodeParts, tokens: HTTPTokens, limits: HTTPLimits,
+        certificateEnd: @escaping @Sendable () -> Int? = { nil },
+        basePath: String, pages: (HealthEndpoints) -> [Endpoint] = { _ in [] }
+    ) {
+        let settings: Settings = parts.node.configuration
+        let (logger, kind, wantsToken) = (parts.node.logger, settings.cluster?.transport.kind, tokens.general != nil)
+        let status: StatusReporter = StatusReporter(settings: settings, parts: parts)
+        let health: HealthEndpoints = HealthEndpoints(
+            readiness: { parts.readiness }, status: { await status.report() }, transport: kind)
+        unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
+        let records: RecordEndpoints = RecordEndpoints(
+            settings.collections, parts: parts, unsent: unsent, basePath: basePath)
+        let feed: EventFeed = EventFeed(
+            nodeName: settings.nodeName, limits: EventLimits(limits), resources: records.resources)
+        let operators: AdminEndpoints = AdminEndpoints(
+            parts: parts, collections: settings.collections.map(\.layout), logger: logger)
+        var api: API = API.node(
+            parts, health: health, further: [feed.endpoint] + operators.all, unsent: unsent, basePath: basePath,
+            isReady: { parts.isServing })
+        api.endpoints = parts.isEmbedded ? health.all : api.endpoints + KeyEndpoints(parts: parts).all + pages(health)
+        let consistency: Consistency = Consistency(parts: parts, logger: logger)
+        api.endpoints = api.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
+        api.endpoints +=
+            records.all(consistency) + records.resources.map { consistency.around(feed.endpoint(of: $0, parts)) }
+        api.tags = records.tags + api.tags + [AdminEndpoints.tag]
+        (api.adminTokens, api.roles) = (tokens.admin, tokens.roles)
+        if parts.isEmbedded {
+            api.endpoints.removeAll(where: \.operation.isAdmin)
+        } else {
+            api = api.documented(limits: limits, wantsToken: wantsToken)
+        }
+        let figures: NodeFigures = NodeFigures(
+            http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
+            transportKind: kind)
+        let collector: MetricsCollector = MetricsCollector {
+            await figures.read(parts, feed, certificateEnd: certificateEnd())
+        }
+        api.endpoints.append(collector.endpoint)
+        (self.api, probes) = (api, health.all + [collector.endpoint])
+        observer = NodeObserver(metrics: figures.http, logger: logger)
+        hooks = NodeHooks(feed, figures.commits)
+        services = [
+            ("rates", RateService(history: health.rates, http: figures.http, feed: feed)), ("events", feed.stream),
+            ("live queries", feed.records),
+        ]
+    }
+}
+
+extension NodeHooks {
+    fileprivate init(_ feed: EventFeed, _ commits: CommitMetrics) {
+        self.init()
+        onCommit = { commits.record($0) }
+        onTodoChanges = { feed.note($0) }
+        onRecordChanges = { feed.note(records: $0) }
+        onMembershipEvent = { feed.note($0) }
+    }
+}

@@ -1,0 +1,45 @@
+package import AutoClusterSyncNode
+internal import NodeConfiguration
+package import Store
+
+/// The stop of the process that serves a node's API.
+package protocol ProcessStop: Sendable {
+    /// Whether the node was told to stop; it may still drain.
+    var isAsked: Bool { get }
+    /// Whether the stop has begun.
+    var isStopping: Bool { get }
+    /// Acts like SIGTERM.
+    func ask()
+}
+
+/// The node as its listeners see it: with the signals that stop its process.
+package final class NodeParts: Sendable {
+    /// All reads and writes of records go through it.
+    package let node: Node
+    /// See `Settings.HTTP.isBalanced`.
+    let isBalanced: Bool
+    private let signals: (any ProcessStop)?
+
+    /// `signals` is `nil` for a node in another program, which has a listener of its own.
+    package init(_ node: Node, signals: (any ProcessStop)?) {
+        // Only todos mind a balancer, and such a program has none.
+        (self.node, self.signals, isBalanced) = (node, signals, signals == nil || node.configuration.http.isBalanced)
+    }
+
+    var isEmbedded: Bool { signals == nil }
+
+    /// `nil` until the database is open.
+    package var store: Store? { node.store }
+
+    /// Whether the node serves todos. It still does while it drains.
+    package var isServing: Bool { node.isServing }
+
+    /// Whether the node ends its requests. It does not while it drains.
+    package var isStopping: Bool { signals?.isStopping == true }
+
+    /// That of the node, until it is told to stop.
+    package var readiness: NodeReadiness { signals?.isAsked == true ? .stopping : node.readiness }
+
+    /// Stops the node as SIGTERM does.
+    package func stop() { signals?.ask() }
+}

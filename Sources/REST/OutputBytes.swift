@@ -1,0 +1,66 @@
+internal import APIValues
+internal import NIOCore
+internal import Operations
+internal import Store
+
+/// Gives `body` the text as it stands between quotes. Most texts need no escapes, and are not copied.
+func withEscaped(_ text: String, _ body: (UnsafeBufferPointer<UInt8>) -> Void) {
+    var plain = text
+    plain.withUTF8 { bytes in
+        guard bytes.needsEscaping else { return body(bytes) }
+        var quoted = ByteBuffer()
+        quoted.writeJSON(text)
+        quoted.withUnsafeReadableBytes { quoted in
+            quoted[1..<(quoted.count - 1)].withMemoryRebound(to: UInt8.self, body)
+        }
+    }
+}
+
+extension UnsafeBufferPointer<UInt8> {
+    /// JSON demands escapes for quotes, backslashes and control characters, and for nothing else (RFC 8259 §7).
+    fileprivate var needsEscaping: Bool {
+        // The loop has no branch for each byte, so the compiler can check many bytes at once.
+        var found = false
+        for byte in self { found = found || byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") }
+        return found
+    }
+}
+
+/// Writes bytes one after the other into a buffer. Traps if the buffer is too small.
+struct OutputBytes {
+    private let room: UnsafeMutableRawBufferPointer
+    private(set) var count = 0
+
+    init(_ room: UnsafeMutableRawBufferPointer) { self.room = room }
+
+    mutating func put(_ text: StaticString) {
+        put(UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
+    }
+
+    mutating func put(_ bytes: UnsafeBufferPointer<UInt8>) {
+        precondition(bytes.count <= room.count - count, "no room for \(bytes.count) bytes")
+        UnsafeMutableRawBufferPointer(rebasing: room[count..<(count + bytes.count)]).copyMemory(
+            from: UnsafeRawBufferPointer(bytes))
+        count += bytes.count
+    }
+
+    /// Traps if `number` is negative.
+    mutating func put(_ number: Int64) {
+        var digits = 1
+        var rest = number / 10
+        while rest > 0 { (rest, digits) = (rest / 10, digits + 1) }
+        precondition(number >= 0 && digits <= room.count - count, "no room for \(number)")
+        rest = number
+        for place in stride(from: count + digits - 1, through: count, by: -1) {
+            room[place] = UInt8(ascii: "0") + UInt8(rest % 10)
+            rest /= 10
+        }
+        count += digits
+    }
+
+    /// Writes the time as a timestamp.
+    mutating func put(milliseconds: Int64) {
+        Timestamp.write(milliseconds, into: UnsafeMutableRawBufferPointer(rebasing: room[count...]))
+        count += Timestamp.byteCount
+    }
+}

@@ -1,0 +1,57 @@
+internal import APIValues
+internal import NIOCore
+internal import NodeConfiguration
+internal import Operations
+internal import Replication
+internal import Store
+
+/// Writes records with the same columns as JSON objects.
+struct RecordForm: Sendable {
+    /// What comes before each value.
+    private let names: [[UInt8]]
+
+    /// No name of a column needs an escape.
+    init(_ columns: [CollectionLayout.Column]) {
+        names = columns.enumerated().map { Array((($0 == 0 ? "{\"" : ",\"") + $1.name + "\":").utf8) }
+    }
+
+    /// Takes a value for each column.
+    func write(_ values: [FieldValue.Content], to text: inout ByteBuffer) {
+        for index in values.indices { text.write(values[index], after: names[index]) }
+        text.writeStaticString("}")
+    }
+}
+
+extension ByteBuffer {
+    /// Writes a member of an object. The usual values are one write, since lists have many of them.
+    fileprivate mutating func write(_ value: FieldValue.Content, after name: [UInt8]) {
+        func write(room: Int, _ body: (inout OutputBytes) -> Void) {
+            writeWithUnsafeMutableBytes(minimumWritableBytes: name.count + room) { bytes in
+                var output = OutputBytes(bytes)
+                name.withUnsafeBufferPointer { output.put($0) }
+                body(&output)
+                return output.count
+            }
+        }
+        switch value {
+        case .string(let text):
+            withEscaped(text) { text in
+                write(room: text.count + 2) {
+                    $0.put("\"")
+                    $0.put(text)
+                    $0.put("\"")
+                }
+            }
+        case .timestamp(let milliseconds):
+            write(room: Timestamp.byteCount + 2) {
+                $0.put("\"")
+                $0.put(milliseconds: milliseconds)
+                $0.put("\"")
+            }
+        case .boolean(let value): write(room: 5) { $0.put(value ? "true" : "false") }
+        case .null, .integer, .number, .json:
+            writeBytes(name)
+            writeJSON(value.json)
+        }
+    }
+}

@@ -1,0 +1,73 @@
+internal import AutoClusterSyncNode
+internal import NIOCore
+internal import Operations
+internal import Replication
+internal import Store
+
+/// The JSON array of a list of records. Without a limit it is read in pages while it is sent, so the node holds one page.
+///
+/// `@unchecked Sendable`: only the task that answers the request uses the list.
+final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sendable {
+    /// A page with a limit ends early at the first size, and a part of a whole list at the second.
+    private static let maximumBytes = (page: RecordSelection.maximumPageBytes, part: 256 << 10)
+    private static let slowPart = Duration.milliseconds(20)
+
+    private let node: Node
+    private let isPaged: Bool
+    private let share: SharedRoom.Share
+    private let isWanted: @Sendable () -> Bool
+    private var query: RecordQuery
+    private var (isAtStart, isAtEnd) = (true, false)
+    private var first: ByteBuffer?
+    private var heldBytes = 0
+
+    init(_ list: RecordList, _ node: Node, _ unsent: SharedRoom, for client: Client) {
+        (self.node, isPaged, query, isWanted) = (node, list.isPaged, list.selection.query, client.isThere)
+        share = unsent.share(of: client.address().flatMap { ClientNetwork($0) })
+        query.maxBytes = isPaged ? Self.maximumBytes.page : Self.maximumBytes.part
+    }
+
+    deinit { share.give(heldBytes) }
+
+    /// Reads the first page, so a failure can still be the answer. Returns the text and the cursor of the next page if
+    /// that is the whole answer. Otherwise this sequence has the text.
+    func begin() async throws -> (text: ByteBuffer, next: [FieldValue.Content]?)? {
+        guard !share.isUsedUp else { throw Problem.unavailable }
+        let text = try await read()
+        guard !isAtEnd else { return (text, query.cursor) }
+        first = text
+        return nil
+    }
+
+    func makeAsyncIterator() -> RecordListText { self }
+
+    func next() async throws -> ByteBuffer? {
+        if let text = first.take() { return text }
+        return isAtEnd ? nil : try await read()
+    }
+
+    private func read() async throws -> ByteBuffer {
+        guard isWanted() else { throw CancellationError() }
+        let start = ContinuousClock.now
+        let page = try await node.page(query)
+        // Where no index serves the order, each part costs a sort of the whole table. Larger parts are fewer.
+        if !isPaged, !query.order.isEmpty, .now - start > Self.slowPart, query.maxBytes < Self.maximumBytes.page / 2 {
+            (query.limit, query.maxBytes) = (query.limit * 2, query.maxBytes * 2)
+        }
+        (query.cursor, isAtEnd) = (page.next, isPaged || page.next == nil)
+        let form = RecordForm(query.columns)
+        var text = ByteBuffer()
+        text.reserveCapacity(3 + page.rows.count * query.columns.count * 32)
+        if isAtStart { text.writeStaticString("[") }
+        for (index, row) in page.rows.enumerated() {
+            if index > 0 || !isAtStart { text.writeStaticString(",") }
+            form.write(row, to: &text)
+        }
+        if isAtEnd { text.writeStaticString("]\n") }
+        // The server counts a whole answer itself.
+        let bytes = isAtStart && isAtEnd ? 0 : text.readableBytes
+        share.add(bytes - heldBytes)
+        (heldBytes, isAtStart) = (bytes, false)
+        return text
+    }
+}

@@ -1,0 +1,152 @@
+internal import APIValues
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import NodeConfiguration
+package import Operations
+internal import Replication
+internal import Store
+
+extension Schema {
+    static func array(of element: Self, upTo count: Int) -> Self {
+        array(of: element).checked(documentedAs: [("maxItems", .integer(count))]) { value in
+            if case .array(let all) = value, all.count > count { "expected at most \(count) items" } else { nil }
+        }
+    }
+
+}
+
+extension Problem {
+    static let noSuchCollection = Problem(status: .notFound, detail: "this node declares no such collection")
+    static let noSuchRecord = Problem(status: .notFound, detail: "record not found")
+    static let wrongBatchMethod = Problem(
+        status: .methodNotAllowed, detail: "POST is for a collection, and the other methods for a record",
+        headers: [.allow: "POST"])
+    static let duplicateRecord = Problem(status: .conflict, detail: "a record with this id already exists")
+}
+
+extension Operation {
+    static let collectionsTag = "collections"
+    /// The body of a write, or of a batch. It has room for a hundred values of the largest size.
+    package static let maximumRecordBytes = 8 << 20
+
+    /// `GET /api`.
+    package static let listCollections = Operation(
+        id: "list-collections", method: .get, path: "/api", tag: collectionsTag,
+        summary: "List the declared collections",
+        answer: Answer(
+            status: .ok, note: "The collections of this node's configuration that the caller may read.",
+            schema: .array(
+                of: .object(
+                    named: "DeclaredCollection",
+                    [
+                        .required("name", .string()), .required("count", .integer(0...Int64.max)),
+                        .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
+                        .optional("ttl", .any), .optional("write_concern", .string()), .optional("access", .any),
+                    ])))
+    ).onRecords()
+
+    static let batch = Operation(
+        id: "write-batch", method: .post, path: "/api/_batch", tag: collectionsTag,
+        summary: "Write many records at once",
+        note:
+            "One transaction on this node. The first request that fails gives the batch its status, `index` names it, and "
+            + "nothing is written. Other nodes may see a part for a moment.",
+        body: RecordBatch.schema,
+        answer: Answer(
+            status: .ok, note: "An answer for each request.",
+            schema: .object(
+                named: "BatchAnswer",
+                [
+                    .required(
+                        "responses",
+                        .array(
+                            of: .object(
+                                named: "BatchResponse",
+                                [.required("status", .integer(200...299)), .required("body", .any)])))
+                ])),
+        errors: [.noSuchRecord, .wrongBatchMethod, .duplicateRecord, .preconditionFailed]
+    ).onRecords()
+
+    func open(to access: Access) -> Self {
+        var operation = self
+        operation.access = access == Access(followsServer: true) ? nil : access
+        return operation
+    }
+
+    /// Such an operation takes large bodies, and no parameter that it does not know.
+    func onRecords(query: QueryRule = .closed) -> Self {
+        var operation = self
+        (operation.queryRule, operation.maximumBodyBytes) = (query, Self.maximumRecordBytes)
+        return operation
+    }
+}
+
+extension RecordResource {
+    /// A record in an answer.
+    var shown: Schema {
+        let fields = declaration.layout.fields.map { Schema.Property.optional($0.name, $0.type.schema.orNull) }
+        return .object(
+            named: declaration.name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
+    }
+
+    /// The operations of the collection.
+    var operations: (list: Operation, get: Operation, writes: [Operation]) {
+        let (name, record) = (declaration.name, self.shown)
+        let tag = Operation.Header(name: .eTag, note: "The strong tag of this version, on every node that has it.")
+        let location = Operation.Header(name: .location, note: "The path of the new record.")
+        let shown = Operation.Answer(status: .ok, note: "The record as it is now.", schema: record, headers: [tag])
+        let created = Operation.Answer(
+            status: .created, note: "The new record.", schema: record, headers: [location, tag])
+        func one(
+            _ verb: String, _ method: HTTPRequest.Method, _ summary: String, _ body: Schema?, _ answer: Operation.Answer
+        )
+            -> Operation
+        {
+            Operation(
+                id: "\(verb)-\(name)-record", method: method, path: "/api/\(name)/{id}", tag: "/api/\(name)",
+                summary: summary,
+                parameters: [
+                    .init("id", in: .path, .recordID, "The record's id, percent-encoded."), .ifMatch, .ifNoneMatch,
+                ],
+                body: body, answer: answer, errors: method == .put ? [] : [.noSuchRecord]
+            ).onRecords()
+        }
+        var put = one("put", .put, "Create a record, or replace its declared fields", rules.replace, shown)
+        put.otherAnswers = [created]
+        let post = Operation(
+            id: "create-\(name)-record", method: .post, path: "/api/\(name)", tag: "/api/\(name)",
+            summary: "Create a record",
+            body: rules.create, answer: created, errors: [.duplicateRecord]
+        ).onRecords()
+        let list = Operation(
+            id: "list-\(name)-records", method: .get, path: "/api/\(name)", tag: "/api/\(name)",
+            summary: "List records",
+            note: RecordList.note, parameters: RecordList.parameters + [.ifMatch, .ifNoneMatch],
+            answer: Operation.Answer(
+                status: .ok, note: "The records.", schema: .array(of: record), headers: [.listTag, .nextPage])
+        ).onRecords(query: .free)
+        let writes = [
+            post, put, one("patch", .patch, "Write the named fields; null clears one", rules.patch, shown),
+            one("delete", .delete, "Delete a record", nil, .init(status: .noContent, note: "The record was deleted.")),
+        ]
+        let guarded = writes.map { write in
+            var write = write.open(to: declaration.writers)
+            // Also without a declared ttl, so that the refusal can say what to declare.
+            if write.method != .delete { write.parameters.append(TimeToLive.parameter) }
+            return write
+        }
+        let get = one("get", .get, "Get a record", nil, shown)
+        return (list.open(to: declaration.readers), get.open(to: declaration.readers), guarded)
+    }
+}
+
+extension TimeToLive {
+    static let parameter: Operation.Parameter = Operation.Parameter(
+        "ttl", in: .query,
+        .string(
+            pattern: Schema.Pattern(expression: "^(never|[1-9][0-9]{0,3}(ms|s|m|h|d))$", expectation: expectation) {
+                TimeToLive($0) != nil
+            }
+        ).example("90s"),
+        "The record's time to live from this write on, in place of the collection's: a duration, or `never`.")
+}

@@ -1,0 +1,101 @@
+internal import APIValues
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import NIOCore
+internal import NodeConfiguration
+internal import Operations
+internal import Replication
+internal import Store
+
+/// One collection as clients see it. It turns their requests into writes, and the outcomes into answers.
+final class RecordResource: Sendable {
+    /// What a write answers, alone or in a batch.
+    struct Answer {
+        let status: HTTPResponse.Status
+        /// `nil` after a delete.
+        var row: EncodedRow?
+        /// The caller may not read, and gets only the id of a record that others may have written.
+        var isHidden = false
+    }
+
+    let declaration: CollectionDeclaration
+    let rules: RecordRules
+    /// With the base path of a proxy.
+    let path: String
+    /// Another declaration shows other lists of the same records.
+    let digest: String
+    private let columns: [CollectionLayout.Column]
+    let form: RecordForm
+
+    init(_ declaration: CollectionDeclaration, basePath: String) {
+        (self.declaration, path) = (declaration, "\(basePath)/api/\(declaration.name)")
+        (columns, digest) = (declaration.layout.columns, [declaration].digest ?? "")
+        (form, rules) = (RecordForm(columns), RecordRules(declaration))
+    }
+
+    func location(of row: EncodedRow) -> String { "\(path)/\(PercentEncoding.encode(row.key.id, keeping: "-._~"))" }
+
+    /// `id`: that in the path. The body must have passed the schema of its method. `ttl`: that of the query.
+    func write(
+        _ method: HTTPRequest.Method, id: String?, _ body: JSONObject, if conditions: Preconditions,
+        ttl: TimeToLive? = nil
+    ) throws(Problem) -> RecordWrite {
+        do throws(NodeError) {
+            var write = try rules.write(Self.action(of: method), id: id, body, timeToLive: ttl)
+            if !conditions.isEmpty { write.condition = { conditions.allowWrite(over: $0.map { EntityTag($0) }) } }
+            return write
+        } catch { throw Problem(error) }
+    }
+
+    static func action(of method: HTTPRequest.Method) -> RecordWrite.Action {
+        switch method {
+        case .post: .create
+        case .put: .put
+        case .patch: .patch
+        default: .delete
+        }
+    }
+
+    func answer(to outcome: RecordOutcome, for caller: Caller = Caller()) throws(Problem) -> Answer {
+        let isHidden = caller.refusal(by: declaration.readers) != nil
+        switch outcome {
+        case .created(let row): return Answer(status: .created, row: row)
+        case .updated(let row), .unchanged(let row): return Answer(status: .ok, row: row, isHidden: isHidden)
+        case .deleted: return Answer(status: .noContent)
+        case .missing: throw .noSuchRecord
+        case .refused: throw .preconditionFailed
+        case .exists(let row):
+            var problem = Problem.duplicateRecord
+            problem.headers[.location] = location(of: row)
+            if !isHidden { problem.members = JSONObject([("record", json(row))]) }
+            throw problem
+        }
+    }
+
+    /// What `form` takes.
+    func values(of record: UserRecord) -> [FieldValue.Content] { columns.map(record.content) }
+
+    func body(of answer: Answer) -> JSONValue {
+        answer.row.map { answer.isHidden ? ["id": .string($0.key.id)] : json($0) } ?? .null
+    }
+
+    /// The text of `json`.
+    func text(_ row: EncodedRow) -> ByteBuffer {
+        var text = ByteBuffer()
+        guard let record = row.record else { return text }
+        let values = values(of: record)
+        text.reserveCapacity(row.bytes.count + 32 * values.count)
+        form.write(values, to: &text)
+        return text
+    }
+
+    /// The id, `created_at` and every declared field.
+    func json(_ row: EncodedRow) -> JSONValue {
+        row.record.map { .object(JSONObject($0.members(declaration.layout))) } ?? .null
+    }
+}
+
+extension EntityTag {
+    /// The strong tag of a record. It is the same on every node that has this version.
+    init(_ row: EncodedRow) { self.init(isWeak: false, opaque: row.versionText) }
+}

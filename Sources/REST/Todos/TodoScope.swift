@@ -1,0 +1,73 @@
+internal import APIValues
+internal import Operations
+internal import Store
+
+/// Where the paths, tags and cursors of todos hold.
+enum TodoScope: Equatable, Sendable {
+    /// They are made of this node's ids of todos. The value is the id of the node.
+    case node(UInt64)
+    /// They are made of `extern_id`, for a node behind a balancer.
+    case cluster
+
+    /// Release 0.2.0 gave out cursors of 32 digits, which name no node.
+    static let cursorPattern: Schema.Pattern = Schema.Pattern(
+        expression: "^[0-9a-f]{16}(([0-9a-f]{16}){1,2}|-([0-9a-f]{2})+)$"
+    ) { text in
+        let parts = text.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false).map(bytes)
+        let counts = parts.compactMap { $0?.count }
+        return counts.count == parts.count
+            && (counts == [16] || counts == [24] || (counts.count == 2 && counts[0] == 8 && counts[1] > 0))
+    }
+
+    func path(of todo: Todo) -> String {
+        guard self == .cluster else { return "/todos/\(todo.id)" }
+        return "/todos/by-extern-id/\(PercentEncoding.encode(todo.externID, keeping: "-._~"))"
+    }
+
+    func tag(of todo: Todo) -> EntityTag { EntityTag(self == .cluster ? todo.sharedVersion : todo.version) }
+
+    /// Whether the first place comes before the second in the list, which shows the newest todo first.
+    func isOrdered(_ first: TodoCursor, _ second: TodoCursor) -> Bool {
+        guard first.createdAtMilliseconds == second.createdAtMilliseconds else {
+            return first.createdAtMilliseconds > second.createdAtMilliseconds
+        }
+        return self == .cluster
+            ? second.externID.utf8.lexicographicallyPrecedes(first.externID.utf8) : first.id > second.id
+    }
+
+    func text(of cursor: TodoCursor) -> String {
+        let time = Self.digits(UInt64(bitPattern: cursor.createdAtMilliseconds))
+        guard case .node(let node) = self else { return time + "-" + cursor.externID.utf8.map(Self.digits).joined() }
+        return time + Self.digits(UInt64(bitPattern: cursor.id)) + Self.digits(node)
+    }
+
+    /// The text must fit `cursorPattern`. Throws a 422 for a cursor that holds elsewhere.
+    func cursor(_ text: String) throws(Problem) -> TodoCursor {
+        func number(_ index: Int) -> UInt64 { UInt64(text.dropFirst(16 * index).prefix(16), radix: 16) ?? 0 }
+        let time = Int64(bitPattern: number(0))
+        switch (self, text.contains("-")) {
+        case (.cluster, true):
+            let key = String(decoding: Self.bytes(text.dropFirst(17).utf8) ?? [], as: UTF8.self)
+            return TodoCursor(createdAtMilliseconds: time, id: 0, externID: key)
+        case (.node(let node), false) where text.utf8.count == 32 || number(2) == node:
+            return TodoCursor(createdAtMilliseconds: time, id: Int64(bitPattern: number(1)))
+        default:
+            let message =
+                "the cursor is another node's; ask that node, or set node.http.balanced on all nodes and begin again"
+            throw .invalid(RequestFaults(list: [.init(message: message, location: "query.cursor")]))
+        }
+    }
+
+    private static func digits<Number: FixedWidthInteger>(_ number: Number) -> String {
+        let digits = String(number, radix: 16)
+        return String(repeating: "0", count: Number.bitWidth / 4 - digits.utf8.count) + digits
+    }
+
+    /// `nil` unless the text has pairs of hexadecimal digits in lower case.
+    private static func bytes(_ text: Substring.UTF8View) -> [UInt8]? {
+        let alphabet = Array("0123456789abcdef".utf8)
+        let values = text.compactMap { alphabet.firstIndex(of: $0) }
+        guard values.count == text.count, values.count.isMultiple(of: 2) else { return nil }
+        return stride(from: 0, to: values.count, by: 2).map { UInt8(values[$0] << 4 | values[$0 + 1]) }
+    }
+}

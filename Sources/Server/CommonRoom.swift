@@ -1,0 +1,28 @@
+internal import APIValues
+internal import HTTPTypes
+internal import Operations
+
+/// The resources that all connections of a server share. No client may take all of them.
+struct CommonRoom: Sendable {
+    typealias BodyLimit = @Sendable (HTTPRequest) -> Int?
+
+    /// The memory of unfinished requests: bodies, headers, and the streams of HTTP/2.
+    let requests: SharedRoom
+    /// The memory of answers that clients have not taken yet.
+    let unsent: SharedRoom
+    let places: ConnectionPlaces
+    /// See `Operation.maximumBodyBytes`.
+    let largerBodyLimit: BodyLimit
+
+    /// - Parameter isTight: whether the process is short of descriptors.
+    init(_ api: API, limits: HTTPLimits, unsent: SharedRoom, isTight: @escaping @Sendable () -> Bool) {
+        let routes = RouteTable(api.endpoints.filter { $0.operation.maximumBodyBytes != nil }, basePath: api.basePath)
+        largerBodyLimit = { request in
+            guard case .endpoint(let endpoint, _) = routes.match(request.method, request.pathBytes) else { return nil }
+            return endpoint.operation.maximumBodyBytes
+        }
+        requests = SharedRoom(maximum: limits.maximumRequestBytes)
+        self.unsent = unsent
+        places = ConnectionPlaces(maximum: limits.maximumConnections, isTight: isTight)
+    }
+}

@@ -1,0 +1,157 @@
+internal import HTTPTypes
+internal import NIOCore
+internal import NIOHTTP1
+internal import NIOHTTPTypes
+internal import NIOHTTPTypesHTTP1
+internal import Operations
+
+/// Adds the rules of HTTP/1 that the libraries leave out. It also converts between the types of HTTP/1 and those
+/// that all versions share.
+///
+/// The connection closes after the answer, and the answer says so, in these cases:
+///
+/// - The client uses HTTP/1.0.
+/// - The client asks for it, in any spelling (RFC 9112 §9.3).
+/// - The client offers another protocol, or sends `CONNECT`. The decoder reads nothing more after that. Some clients
+///   offer HTTP/2 with their first request, and would wait for ever for the answer to their second.
+///
+/// A client that sent `Expect: 100-continue` is told to send the body when the responder is about to read it (RFC 9110
+/// §10.1.1).
+///
+/// A request is refused if it names no host, several hosts or an invalid host, or has a transfer coding besides
+/// `chunked` (RFC 9112 §3.2, §6.1). With HTTP/1.0 it may name no host.
+final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
+    typealias InboundIn = HTTPServerRequestPart
+    typealias InboundOut = HTTPRequestPart
+    typealias OutboundIn = HTTPResponsePart
+    typealias OutboundOut = HTTPServerResponsePart
+
+    /// Sent down the pipeline by the responder when it is about to read the body of the request that is answered next.
+    struct BodyWanted: Sendable {}
+
+    /// A request whose answer has not ended.
+    private struct Pending {
+        /// Whether the version is not HTTP/1.1.
+        var isOld: Bool
+        var isHead: Bool
+        var awaitsContinue: Bool
+    }
+
+    /// The oldest first.
+    private var pending = CircularBuffer<Pending>(initialCapacity: 4)
+    private var isRefused = false
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard !isRefused else { return }
+        switch unwrapInboundIn(data) {
+        case .head(let head): read(head, context)
+        case .body(let buffer): context.fireChannelRead(wrapInboundOut(.body(buffer)))
+        case .end: context.fireChannelRead(wrapInboundOut(.end(nil)))
+        }
+    }
+
+    private func read(_ head: HTTPRequestHead, _ context: ChannelHandlerContext) {
+        let fields = Fields(head.headers)
+        let (isOld, isHead) = (head.version != .http1_1, head.method == .HEAD)
+        var request: HTTPRequest
+        do {
+            try fields.check(isOld: isOld)
+            request = try Self.convert(head, host: fields.host)
+        } catch {
+            isRefused = true
+            let refusal = ConnectionHandler.Refusal(problem: error as? Problem ?? .unreadable, isHead: isHead)
+            return context.fireErrorCaught(refusal)
+        }
+        if !head.isKeepAlive || isOld || fields.offersUpgrade || head.method == .CONNECT {
+            request.headerFields[.connection] = "close"
+        }
+        pending.append(Pending(isOld: isOld, isHead: isHead, awaitsContinue: !isOld && fields.awaitContinue))
+        context.fireChannelRead(wrapInboundOut(.head(request)))
+    }
+
+    /// The library parses each target as a URL, in case it names a host. A target that begins with a slash names none.
+    private static func convert(_ head: HTTPRequestHead, host: String?) throws -> HTTPRequest {
+        guard head.uri.utf8.first == UInt8(ascii: "/") else {
+            var request = try HTTPRequest(head, secure: false, splitCookie: false)
+            // The host of the target counts instead of the field `Host` (RFC 9112 §3.2.2).
+            if let start = head.uri.firstRange(of: "://")?.upperBound {
+                let authority = String(head.uri[start...].prefix { !"/?#".contains($0) })
+                guard HostField.isSound(authority) else { throw Problem.unclearHost }
+                request.authority = authority
+            }
+            return request
+        }
+        return HTTPRequest(
+            method: try HTTPRequest.Method(head.method), scheme: "http", authority: host, path: head.uri,
+            headerFields: HTTPFields(head.headers, splitCookie: false))
+    }
+
+    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+        let part: HTTPServerResponsePart
+        switch unwrapOutboundIn(data) {
+        case .head(let response):
+            var head = HTTPResponseHead(response)
+            // Otherwise the encoder would send chunks, which HTTP/1.0 does not know.
+            if pending.first?.isOld == true { head.version = .http1_0 }
+            // The client needs no `100 Continue` once it gets the answer.
+            if !pending.isEmpty { pending[pending.startIndex].awaitsContinue = false }
+            part = .head(head)
+        case .body(let buffer): part = .body(.byteBuffer(buffer))
+        case .end:
+            // The encoder would write the last chunk of a body, which an answer to `HEAD` must not have (RFC 9112 §6.3).
+            // An empty part writes nothing, and its promise succeeds in its turn.
+            part = pending.popFirst()?.isHead == true ? .body(.byteBuffer(ByteBuffer())) : .end(nil)
+        }
+        context.write(wrapOutboundOut(part), promise: promise)
+    }
+
+    func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
+        guard event is BodyWanted else { return context.triggerUserOutboundEvent(event, promise: promise) }
+        promise?.succeed()
+        guard pending.first?.awaitsContinue == true else { return }
+        pending[pending.startIndex].awaitsContinue = false
+        context.writeAndFlush(
+            wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
+    }
+}
+
+/// The facts in a request's header that matter to the connection.
+private struct Fields {
+    private var hostCount = 0
+    private var areHostsSound = true
+    private var codings: [String] = []
+    private(set) var host: String?
+    private(set) var awaitContinue = false
+    private(set) var offersUpgrade = false
+
+    init(_ headers: HTTPHeaders) {
+        for (name, value) in headers {
+            // Most names have another length.
+            switch name.utf8.count {
+            case 4:
+                guard name.lowercased() == "host" else { break }
+                (host, hostCount) = (value, hostCount + 1)
+                areHostsSound = areHostsSound && HostField.isSound(value)
+            case 6: if name.lowercased() == "expect" { awaitContinue = value.lowercased() == "100-continue" }
+            case 7: if name.lowercased() == "upgrade" { offersUpgrade = true }
+            case 17: if name.lowercased() == "transfer-encoding" { codings.append(value.lowercased()) }
+            default: break
+            }
+        }
+    }
+
+    /// Whether another coding stands before the final `chunked`. Without a final `chunked`, the end of the body would
+    /// be unknown.
+    private var haveUnknownCoding: Bool {
+        let names = codings.joined(separator: ",").split(separator: ",").map { $0.filter { $0 != " " && $0 != "\t" } }
+        return names.last == "chunked" && names.count > 1 && !names.dropLast().contains("chunked")
+    }
+
+    /// Throws the reason for which the request is refused. `isOld`: the version is not HTTP/1.1.
+    func check(isOld: Bool) throws(Problem) {
+        guard codings.isEmpty || (codings == ["chunked"] && !isOld) else {
+            throw !isOld && haveUnknownCoding ? .unknownCoding : .unclearBody
+        }
+        guard areHostsSound, hostCount == 1 || (hostCount == 0 && isOld) else { throw .unclearHost }
+    }
+}

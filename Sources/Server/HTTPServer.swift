@@ -1,0 +1,118 @@
+package import APIValues
+internal import Glibc
+internal import Hummingbird
+internal import HummingbirdCore
+package import Logging
+internal import NIOCore
+internal import NIOPosix
+package import NIOSSL
+package import Operations
+package import Runtime
+internal import ServiceLifecycle
+
+/// Serves an API at an address until it is shut down gracefully. Then the server accepts no more connections, finishes
+/// the requests that have begun, and returns. A client that takes an answer slowly can delay the end, so the caller
+/// should set a deadline.
+package struct HTTPServer: Service {
+    private let host: String
+    private let port: UInt16
+    private let limits: HTTPLimits
+    private let tls: LockedBox<NIOSSLContext>?
+    private let responder: Responder
+    private let common: CommonRoom
+    private let observer: (any ServerObserver)?
+    private let logger: Logger
+    private let onListening: @Sendable (UInt16) async -> Void
+
+    /// - Parameters:
+    ///   - port: 0 takes any free port. `onListening` receives the number.
+    ///   - tls: each new connection uses the current context; `nil`: the server speaks HTTP without TLS.
+    ///   - browsers: `nil`: no other origin may write, and without tokens and TLS the server answers only to addresses and to
+    ///     names without a dot.
+    ///   - tokens: each request must have one of them; `nil`: requests need none.
+    ///   - unsent: the room for long answers; endpoints that write such answers share it. `nil`: a room of the server's
+    ///     own.
+    ///   - isTight: whether the process is short of descriptors. Few new connections are served then.
+    ///   - logger: for messages of the library, at the level `debug`.
+    ///   - onListening: called once, with the port, when the server accepts connections.
+    package init(
+        _ api: API, host: String = "127.0.0.1", port: UInt16, limits: HTTPLimits = HTTPLimits(),
+        tls: LockedBox<NIOSSLContext>? = nil, browsers: BrowserRules? = nil, tokens: AccessTokens? = nil,
+        unsent: SharedRoom? = nil, isTight: @escaping @Sendable () -> Bool = { false },
+        observer: (any ServerObserver)? = nil, logger: Logger,
+        onListening: @escaping @Sendable (UInt16) async -> Void = { _ in }
+    ) {
+        self.host = host
+        self.port = port
+        self.limits = limits
+        self.tls = tls
+        // A token, or a certificate, keeps out a page that points its own name at the server.
+        let standard = BrowserRules(hosts: tokens == nil && tls == nil ? [] : nil, settings: api.browserSettings)
+        responder = Responder(
+            api, limits: limits, browsers: browsers ?? standard, tokens: tokens, observer: observer)
+        common = CommonRoom(
+            api, limits: limits, unsent: unsent ?? SharedRoom(maximum: limits.maximumUnsentBytes), isTight: isTight)
+        self.observer = observer
+        self.logger = logger
+        self.onListening = onListening
+    }
+
+    /// Throws `HTTPServerError` when the address cannot be bound.
+    package func run() async throws {
+        // At the level `info`, the library repeats the report of `onListening`. It also reports each graceful end as an
+        // error.
+        var libraryLogger = logger
+        if logger.logLevel > .debug { libraryLogger.logLevel = .critical }
+        let (onListening, observer) = (onListening, observer)
+        let server = channel.server(
+            configuration: ServerConfiguration(
+                address: .hostname(host, port: Int(port)), backlog: 1024,
+                availableConnectionsDelegate: ObservedConnections(limits, observer, libraryLogger)),
+            onServerRunning: { channel in
+                try? await channel.eventLoop.submit {
+                    try channel.pipeline.syncOperations.addHandler(
+                        AcceptPause { observer?.acceptPaused(reason: String(cString: strerror($0.errnoCode))) },
+                        position: .first)
+                }.get()
+                // The port is `nil` if the server was told to stop meanwhile.
+                guard let port = channel.localAddress?.port else { return }
+                await onListening(UInt16(truncatingIfNeeded: port))
+            }, eventLoopGroup: MultiThreadedEventLoopGroup.singleton, logger: libraryLogger)
+        do {
+            // Only listening can fail. Later failures are those of single connections.
+            try await server.run()
+        } catch is CancellationError {
+            throw CancellationError()
+        } catch {
+            throw HTTPServerError.cannotListen(host: host, port: port, reason: Self.reason(error))
+        }
+    }
+
+    private var channel: any ServerChildChannel {
+        let plain = PlainChannel(responder: responder, limits: limits, common: common)
+        guard let tls else { return PlacedChannel(places: common.places, connection: plain) }
+        return PlacedChannel(places: common.places, connection: SecureChannel(context: tls, plain: plain))
+    }
+
+    private static func reason(_ error: any Error) -> String {
+        switch error {
+        case let error as IOError: String(cString: strerror(error.errnoCode)).lowercased()
+        case is SocketAddressError, is SocketAddressError.UnknownHost: "no such host"
+        default: "\(error)"
+        }
+    }
+}
+
+/// The reason why a server does not run. It has bound no port.
+package enum HTTPServerError: Error, Equatable, CustomStringConvertible {
+    /// `reason` is the error text of the system.
+    case cannotListen(host: String, port: UInt16, reason: String)
+
+    /// One sentence for the operator.
+    package var description: String {
+        switch self {
+        case .cannotListen(let host, let port, let reason):
+            "cannot listen for HTTP on \(host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]" : host):\(port): \(reason)"
+        }
+    }
+}

@@ -1,0 +1,73 @@
+internal import APIValues
+internal import HTTPTypes
+internal import Hummingbird
+internal import HummingbirdCore
+internal import Logging
+internal import NIOCore
+internal import NIOHTTP1
+internal import Operations
+
+/// HTTP/1 on a connection, and the way from each request of any version to the `Responder`.
+///
+/// DESIGN.md explains why this is not Hummingbird's own channel.
+struct PlainChannel: ServerChildChannel {
+    let responder: Responder
+    let limits: HTTPLimits
+    let common: CommonRoom
+    let date = HTTPDate()
+
+    func setup(channel: any Channel, logger: Logger) -> EventLoopFuture<ServedConnection> {
+        channel.eventLoop.makeCompletedFuture {
+            channel.keepSendQueueShort()
+            var decoder = NIOHTTPDecoderLimitConfiguration()
+            decoder.maxHeaderFieldSize = limits.maximumHeaderFieldBytes
+            decoder.maxHeaderListSize = limits.maximumHeaderBytes
+            decoder.maxHeaderFieldCount = limits.maximumHeaderCount
+            let pipeline = channel.pipeline.syncOperations
+            try pipeline.addHandler(InputValve())
+            // `ConnectionHandler` orders requests and answers errors. The type of a field lets no invalid one exist.
+            try pipeline.configureHTTPServerPipeline(
+                withPipeliningAssistance: false, withErrorHandling: false, withOutboundHeaderValidation: false,
+                withEncoderConfiguration: .init(), withDecoderLimitConfiguration: decoder)
+            try pipeline.addHandler(HTTP1Rules())
+            return try ServedConnection(channel, limits: limits, common: common, date: date, isHTTP2: false)
+        }
+    }
+
+    func handle(value connection: ServedConnection, logger: Logger) async {
+        let (channel, isHTTP2) = (connection.channel, connection.isHTTP2)
+        let unsent = common.unsent.share(of: channel.remoteAddress.flatMap { ClientNetwork($0) })
+        let placed = isHTTP2 ? channel.parent ?? channel : channel
+        let client = Client(
+            isThere: { channel.isActive }, address: { channel.remoteAddress },
+            isGuest: { [places = common.places] in places.isGuest(placed) }, hasRoom: { !unsent.isUsedUp },
+            askForBody: { if !isHTTP2 { channel.triggerUserOutboundEvent(HTTP1Rules.BodyWanted(), promise: nil) } },
+            cut: { channel.close(promise: nil) })
+        await connection.serve { request, body in
+            // The decoder of HTTP/1 refuses long headers itself. The decoder of HTTP/2 checks only the sum of all fields,
+            // and its limit is 16 KiB until the client has confirmed the server's settings.
+            var refusal: Problem? = isHTTP2 && !limits.allow(request.headerFields) ? .headersTooLarge : nil
+            if request.method != .get, request.method != .head, await placed.isAbandoned { refusal = .abandoned }
+            var response = try await responder.respond(to: request, body: body, from: client, refusal: refusal)
+            response.headers.append(date.now)
+            // `HTTP1Rules` has put this field into each request after which the connection ends.
+            if request.headerFields.value(of: .connection) == "close" { response.headers[.connection] = "close" }
+            return response
+        }
+    }
+}
+
+extension HTTPLimits {
+    /// Whether the number of fields and their sizes are within the limits.
+    fileprivate func allow(_ fields: HTTPFields) -> Bool {
+        var (count, totalBytes) = (0, 0)
+        // `StreamGuard` adds that field; no client of HTTP/2 sends it.
+        for field in fields where field.name != .transferEncoding {
+            count += 1
+            let bytes = field.name.rawName.utf8.count + field.value.utf8.count
+            guard bytes <= maximumHeaderFieldBytes else { return false }
+            totalBytes += bytes
+        }
+        return count <= maximumHeaderCount && totalBytes <= maximumHeaderBytes
+    }
+}
