@@ -1,7 +1,6 @@
+import APIValues
 import HTTPTypes
 import Operations
-
-@testable import APIValues
 
 actor Shelf {
     private(set) var titles = ["9780141439518": "Pride and Prejudice"]

@@ -16,6 +16,7 @@ struct OpenAPITests {
               on_sale: boolean
               added: timestamp
               details: json
+          sessions: {fields: {user: string}, ttl: 1h}
         """
 
     /// The first node has the declaration.

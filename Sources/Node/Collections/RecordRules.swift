@@ -9,6 +9,9 @@ internal import Transport
 package final class RecordRules: Sendable {
     /// Most writes of one batch.
     package static let maximumBatchCount: Int = 1_000
+    /// For a write with a time to live, to a collection without one.
+    package static let timeToLiveAdvice: String =
+        "the collection declares no ttl; declare `ttl: never` to give one to single records"
 
     /// The collection.
     package let declaration: CollectionDeclaration
@@ -63,8 +66,7 @@ package final class RecordRules: Sendable {
         throws(NodeError) -> RecordWrite
     {
         guard timeToLive == nil || declaration.timeToLive != nil else {
-            let message = "the collection declares no ttl; declare `ttl: never` to give one to single records"
-            throw NodeError(faults: [RequestFault(message: message, location: "query.ttl")])
+            throw NodeError(faults: [RequestFault(message: Self.timeToLiveAdvice, location: "query.ttl")])
         }
         let given = body["id"]?.recordID
         if let id, let given, ByteString(id) != ByteString(given) {

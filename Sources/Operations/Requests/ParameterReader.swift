@@ -47,7 +47,8 @@ struct ParameterReader {
             }
             if operation.queryRule == .free { return (texts[0], texts[1]) }
             if !operation.parameters.contains(where: { $0.place == .query && $0.name == texts[0] }) {
-                faults.add("unknown parameter", at: location, nil)
+                let advice = operation.unsupportedParameters.first { $0.names.contains(texts[0]) }?.advice
+                faults.add(advice.map { "unsupported parameter; \($0)" } ?? "unknown parameter", at: location, nil)
             }
             return nil
         }

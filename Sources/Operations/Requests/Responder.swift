@@ -115,8 +115,9 @@ package final class Responder: Sendable {
         }
         var reader = ParameterReader(request: call.request, pathSegments: segments)
         arguments.parameters = endpoint.operation.parameters.map { ($0.name, reader.read($0, &faults)) }
-        reader.refuse(endpoint.operation.unsupportedParameters, &faults)
-        if endpoint.operation.queryRule != .ignored {
+        if endpoint.operation.queryRule == .ignored {
+            reader.refuse(endpoint.operation.unsupportedParameters, &faults)
+        } else {
             arguments.query = reader.formItems(for: endpoint.operation, &faults)
         }
         if let schema = endpoint.operation.body {

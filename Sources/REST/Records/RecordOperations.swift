@@ -131,8 +131,12 @@ extension RecordResource {
         ]
         let guarded = writes.map { write in
             var write = write.open(to: declaration.writers)
-            // Also without a declared ttl, so that the refusal can say what to declare.
-            if write.method != .delete { write.parameters.append(TimeToLive.parameter) }
+            guard write.method != .delete else { return write }
+            if declaration.timeToLive == nil {
+                write.unsupportedParameters = [.init(TimeToLive.parameter.name, advice: RecordRules.timeToLiveAdvice)]
+            } else {
+                write.parameters.append(TimeToLive.parameter)
+            }
             return write
         }
         let get = one("get", .get, "Get a record", nil, shown)
