@@ -65,14 +65,16 @@ struct SyncTokenTests {
         var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))
         var messages: [[UInt8]] = []
         for case .broadcast(let message, _) in origin.committed([row("a")], at: .zero) { messages.append(message) }
-        messages.append(ReplicationMessage.encode(.init(sender: NodeID(1), heads: [origin.ownHead]), as: .question))
+        messages.append(
+            ReplicationMessage.encode(.init(sender: origin.ownHead.stream, heads: [origin.ownHead]), as: .question))
         let effects = receiver.receive(
             messages.map { Arrival(message: $0, sender: address(1), delivery: .unicast) }, at: .zero)
         #expect(effects.count == 1 && receiver.engine.advanceWaits(at: .zero) == [])
         for case .merge(let merge, _) in effects {
             _ = receiver.merged(merge, MergeOutcome(isNews: [true], passedOverCount: passedOverCount), at: .zero)
         }
-        let answer = ReplicationMessage.encode(.init(sender: NodeID(2), heads: [origin.ownHead]), as: .answer)
+        let answer = ReplicationMessage.encode(
+            .init(sender: receiver.engine.ownHead.stream, heads: [origin.ownHead]), as: .answer)
         #expect(receiver.engine.advanceWaits(at: .zero) == (passedOverCount > 0 ? [] : [.send(answer, to: address(1))]))
     }
 

@@ -4,13 +4,15 @@ internal import Transport
 /// nodes that are down, and of nodes that it does not reach.
 ///
 /// A peer offers a head when it holds it. A whole walk with that peer which begins afterwards makes it a head of this
-/// node too.
+/// node too. Offer and walk must be of one start of the peer: a copy of its database has its id, and other rows.
 struct HeldHeads: Sendable {
     static let limit: Int = 4_096
     private static let maxOffersPerPeer: Int = 64
 
     private var held: [StreamID: UInt64] = [:]
     private var offers: [NodeID: [StreamID: (head: UInt64, at: EngineInstant)]] = [:]
+    /// The start of each node that has made its offers.
+    private var starts: [NodeID: UInt64] = [:]
 
     var count: Int { held.count }
 
@@ -23,7 +25,10 @@ struct HeldHeads: Sendable {
     }
 
     /// An offer beyond `held` stays until its walk, since a walk that is under way counts only for earlier offers.
-    mutating func note(_ offer: ReplicationMessage.StreamHead, from node: NodeID, held: UInt64, at now: EngineInstant) {
+    mutating func note(_ offer: ReplicationMessage.StreamHead, from peer: StreamID, held: UInt64, at now: EngineInstant)
+    {
+        let node: NodeID = peer.origin
+        if starts.updateValue(peer.start, forKey: node) != peer.start { offers[node] = nil }
         guard offer.head > held, offers[node]?[offer.stream]?.head ?? 0 <= held else { return }
         if offers[node]?.count == Self.maxOffersPerPeer { offers[node] = nil }
         offers[node, default: [:]][offer.stream] = (offer.head, now)
@@ -31,8 +36,10 @@ struct HeldHeads: Sendable {
 
     func offer(of node: NodeID, in stream: StreamID) -> UInt64 { offers[node]?[stream]?.head ?? 0 }
 
-    /// All that `node` had at `began` is here.
-    mutating func noteWalk(with node: NodeID, since began: EngineInstant) {
+    /// All that this start of a node had at `began` is here.
+    mutating func noteWalk(with peer: StreamID, since began: EngineInstant) {
+        let node: NodeID = peer.origin
+        guard starts[node] == peer.start else { return forget(node) }
         let earlier = (offers[node] ?? [:]).filter { $0.value.at <= began }
         for (stream, offer) in earlier.sorted(by: { $0.key.precedes($1.key) }) {
             hold(offer.head, of: stream)
@@ -40,7 +47,7 @@ struct HeldHeads: Sendable {
         }
     }
 
-    mutating func forget(_ node: NodeID) { offers[node] = nil }
+    mutating func forget(_ node: NodeID) { (offers[node], starts[node]) = (nil, nil) }
 }
 
 extension StreamID {

@@ -61,7 +61,7 @@ extension ReplicationEngine {
 
     /// A peer asks how far this node holds some streams.
     mutating func receive(question: ReplicationMessage.Heads, at now: EngineInstant) -> [Effect] {
-        guard let peer = table[question.sender] else { return [] }
+        guard let peer = table[question.sender.origin] else { return [] }
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         var answer: [Head] = []
         for wanted in question.heads {
@@ -77,11 +77,12 @@ extension ReplicationEngine {
 
     /// A peer holds these heads.
     mutating func receive(answer: ReplicationMessage.Heads, at now: EngineInstant) {
-        guard table.has(answer.sender) else { return }
+        guard table.has(answer.sender.origin) else { return }
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         for told in answer.heads {
             if told.stream == own.id {
-                waits.confirmed[answer.sender] = max(waits.confirmed[answer.sender] ?? 0, min(told.head, own.head))
+                let node: NodeID = answer.sender.origin
+                waits.confirmed[node] = max(waits.confirmed[node] ?? 0, min(told.head, own.head))
             } else {
                 heldHeads.note(told, from: answer.sender, held: held(told.stream, holding), at: now)
             }
@@ -151,11 +152,11 @@ extension ReplicationEngine {
     }
 
     private func ask(_ nodes: [NodeID], for heads: [Head]) -> [Effect] {
-        let message = ReplicationMessage.encode(.init(sender: own.id.origin, heads: heads), as: .question)
+        let message = ReplicationMessage.encode(.init(sender: own.id, heads: heads), as: .question)
         return nodes.compactMap { table[$0] }.filter(\.versions.carriesRecords).map { .send(message, to: $0.address) }
     }
 
     private func tell(_ peer: ReplicationPeer, _ heads: [Head]) -> Effect {
-        .send(ReplicationMessage.encode(.init(sender: own.id.origin, heads: heads), as: .answer), to: peer.address)
+        .send(ReplicationMessage.encode(.init(sender: own.id, heads: heads), as: .answer), to: peer.address)
     }
 }

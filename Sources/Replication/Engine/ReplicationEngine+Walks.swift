@@ -61,8 +61,8 @@ extension ReplicationEngine {
         if walk.reason == .handOver, outcome.isHandedOver { effects += endHandOver(.safe) }
         noteGap(node, at: now)
         // Another database may answer at the peer's address. Its own head comes first.
-        if outcome.isComplete, walk.heads.first?.stream.origin == node {
-            heldHeads.noteWalk(with: node, since: walk.began)
+        if outcome.isComplete, let start = walk.heads.first?.stream, start.origin == node {
+            heldHeads.noteWalk(with: start, since: walk.began)
             noteSweepWalk(with: node, since: walk.began)
         }
         return effects + gcWalkEnded(with: node, outcome, began: walk.began, at: now) + advanceSweep(at: now)

@@ -1,4 +1,4 @@
-package import Transport
+internal import Transport
 
 /// Messages of replication outside of walks. Integers are big-endian. Each message begins
 /// with a version u8: the first version that has its layout.
@@ -6,7 +6,7 @@ package import Transport
 ///     changes    kind u8 1, origin u64, start u64, sequence u64, cluster u64, rows (see `RowCodec`) to the end
 ///     heartbeat  kind u8 2, see `Heartbeat+Encoding`
 ///     pull       kind u8 3, origin u64, start u64, then per range of numbers: first u64, count u8
-///     question   kind u8 4, sender u64, then 1 to 15 heads: origin u64, start u64, head u64
+///     question   kind u8 4, sender u64, start u64, then 1 to 15 heads: origin u64, start u64, head u64
 ///     answer     kind u8 5, the same layout
 ///
 /// If a message has an unknown version, only the version is read.
@@ -80,8 +80,8 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The content of a question or an answer.
     package struct Heads: Hashable, Sendable {
-        /// The node that asks or answers.
-        package var sender: NodeID
+        /// The start of the node that asks or answers.
+        package var sender: StreamID
         /// 1 to `SyncToken.maxHeads`.
         package var heads: [StreamHead]
     }
@@ -149,7 +149,8 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// The bytes of a question or an answer.
     package static func encode(_ heads: Heads, as kind: Kind) -> [UInt8] {
         var bytes = [recordsVersion, kind.rawValue]
-        bytes.append(bigEndian: heads.sender.rawValue)
+        bytes.append(bigEndian: heads.sender.origin.rawValue)
+        bytes.append(bigEndian: heads.sender.start)
         for head in heads.heads { head.append(to: &bytes) }
         return bytes
     }
@@ -205,7 +206,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     private static func readHeads(_ reader: inout ByteReader) throws -> Heads {
-        var heads = Heads(sender: NodeID(try reader.integer()), heads: [])
+        var heads = Heads(sender: try StreamID(from: &reader), heads: [])
         repeat {
             guard heads.heads.count < SyncToken.maxHeads else { throw Failure.malformed }
             heads.heads.append(try StreamHead(from: &reader))

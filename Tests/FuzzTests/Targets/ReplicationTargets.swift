@@ -36,7 +36,8 @@ extension FuzzTarget {
             name: "replication-messages",
             samples: { random in
                 let heads = ReplicationMessage.Heads(
-                    sender: NodeID(2), heads: [.init(stream: StreamID(origin: NodeID(1), start: 1), head: 1)])
+                    sender: StreamID(origin: NodeID(2), start: 1),
+                    heads: [.init(stream: StreamID(origin: NodeID(1), start: 1), head: 1)])
                 return (0..<200).map { _ in random.replicationMessage() }
                     + [.question, .answer].map { ReplicationMessage.encode(heads, as: $0) }
             },
