@@ -1,4 +1,5 @@
 package import APIValues
+public import protocol Foundation.LocalizedError
 internal import Replication
 package import Store
 
@@ -7,7 +8,7 @@ package import Store
 /// ```swift
 /// do { try await products.create(tea) } catch let error where error.code == .alreadyExists {}
 /// ```
-public struct NodeError: Error, Sendable, CustomStringConvertible {
+public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
     /// The kind of an error. Later versions may add codes.
     public struct Code: Hashable, Sendable, CustomStringConvertible {
         /// The name of the code.
@@ -31,7 +32,7 @@ public struct NodeError: Error, Sendable, CustomStringConvertible {
         public static let alreadyExists: Code = Code("alreadyExists")
         /// The record is missing, or has another version than the write wants.
         public static let versionMismatch: Code = Code("versionMismatch")
-        /// A stored record does not fit the Swift type. If a write throws this, the write is done.
+        /// A stored record does not fit the Swift type. If an update throws this after its write, that is done.
         public static let undecodable: Code = Code("undecodable")
         /// A batch has too many writes or bytes.
         public static let tooLarge: Code = Code("tooLarge")
@@ -67,6 +68,9 @@ public struct NodeError: Error, Sendable, CustomStringConvertible {
     package private(set) var requestFaults: [RequestFault] = []
     /// The cause, if it is one of the store.
     package private(set) var storeError: StoreError?
+
+    /// The description.
+    public var errorDescription: String? { description }
 
     /// For ``Code/invalid``: all broken rules, up to 100.
     public var faults: [Fault] {

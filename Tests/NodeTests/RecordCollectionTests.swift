@@ -133,6 +133,31 @@ struct RecordCollectionTests {
         }
     }
 
+    private struct Keyed: Codable, Equatable {
+        var id: UUID?
+        var name = "Tea"
+    }
+
+    private struct Numbered: Codable {
+        var id: Int?
+        var name = "Tea"
+    }
+
+    @Test("A UUID names one record, and a record that its type could not read is not written")
+    func ids() async throws {
+        try await nodes.withItems { items, node in
+            let keyed = try node.collection("items", of: Keyed.self)
+            let made = try await keyed.create(Keyed())
+            try await keyed.put(made)
+            #expect(try await keyed.get(made.id?.uuidString ?? "") == made)
+            let error = try await failure { try await node.collection("items").create(Numbered()) }
+            #expect(error.code == .invalid && error.localizedDescription.hasSuffix("id is no Int"))
+            #expect(try await items.count() == 1)
+            let lower = try await items.create(Item()).id ?? ""
+            #expect(try await failure { _ = try await keyed.get(lower) }.code == .undecodable)
+        }
+    }
+
     @Test("Conditions, orders, pages and whole lists agree with Swift's own")
     func queries() async throws {
         try await nodes.withItems { items, node in

@@ -115,7 +115,10 @@ router.delete("cart/{product}") { request, context -> HTTPResponse.Status in
     try await carts.delete(lineID(request, context).id) ? .noContent : .notFound
 }
 
-try await Application(
-    router: router, configuration: .init(address: .hostname("127.0.0.1", port: port)), services: [node]
-)
-.runService()
+do {
+    let address: BindAddress = .hostname("127.0.0.1", port: port)
+    try await Application(router: router, configuration: .init(address: address), services: [node]).runService()
+} catch {
+    print(error)
+    exit(1)
+}

@@ -10,7 +10,10 @@ extension Node {
     /// The store, while callers may use it.
     var servingStore: Store {
         get throws(NodeError) {
-            guard isServing, !life.hasEnded, let store else { throw NodeError(notReady: readiness) }
+            guard isServing, !life.hasEnded, let store else {
+                guard let reason = life.reasonNotToRun else { throw NodeError(notReady: readiness) }
+                throw NodeError(.notReady, readiness == .starting || life.hasEnded ? reason : readiness.message)
+            }
             return store
         }
     }

@@ -26,6 +26,15 @@ final class CollectionShape: Sendable {
 
     func values(of record: UserRecord) -> [FieldValue.Content] { columns.map(record.content) }
 
+    /// The columns of a new record with this valid body. Its times are placeholders.
+    func preview(of body: JSONObject, id: String) -> [FieldValue.Content] {
+        let time: FieldValue.Content = .timestamp(milliseconds: 0)
+        let fields: [FieldValue.Content] = rules.declaration.fields.map { field in
+            (body[field.name] ?? field.defaultValue).flatMap(field.type.content) ?? .null
+        }
+        return [.string(id), time] + fields + (rules.declaration.layout.hasExpiry ? [time] : [])
+    }
+
     /// The members of an encoded value, under the names of the columns.
     func body(of value: some Encodable) throws(NodeError) -> JSONObject {
         guard case .object(let object) = try RecordCoding.json(of: value) else {

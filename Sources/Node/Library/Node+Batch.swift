@@ -19,8 +19,7 @@ extension Node {
             _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil
         ) throws(NodeError) -> String {
             let shape: CollectionShape = collection.shape
-            let write: RecordWrite = try shape.write(
-                .create, id: nil, shape.body(of: record), expires: expires, ifVersion: nil)
+            let write: RecordWrite = try collection.plan(.create, record, expires: expires, ifVersion: nil)
             try add(write, shape)
             return write.key.id
         }
@@ -31,7 +30,7 @@ extension Node {
             ifVersion version: String? = nil
         ) throws(NodeError) {
             let shape: CollectionShape = collection.shape
-            try add(shape.write(.put, id: nil, shape.body(of: record), expires: expires, ifVersion: version), shape)
+            try add(collection.plan(.put, record, expires: expires, ifVersion: version), shape)
         }
 
         /// Adds an update.

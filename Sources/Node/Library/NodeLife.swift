@@ -18,6 +18,11 @@ final class NodeLife: Sendable {
     /// Why the node will not become ready any more; `nil` until its run has ended.
     var end: NodeError? { ending.value }
 
+    /// One sentence, before the run and after it.
+    var reasonNotToRun: String? {
+        hasBegun.isSet ? end?.description : "the node does not run yet; give it to a ServiceGroup, or call run"
+    }
+
     /// They pass each event on to those that are attached at that time.
     var hooks: NodeHooks {
         var hooks: NodeHooks = NodeHooks()

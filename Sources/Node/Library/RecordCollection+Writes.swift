@@ -13,8 +13,7 @@ extension RecordCollection {
     public func create(_ record: Record, expires: Node.Expiry? = nil, concern: Node.WriteConcern? = nil)
         async throws(NodeError) -> Record
     {
-        try await write(
-            shape.write(.create, id: nil, shape.body(of: record), expires: expires, ifVersion: nil), concern)
+        try await write(plan(.create, record, expires: expires, ifVersion: nil), concern)
     }
 
     /// Creates the record, or replaces all its declared fields. A field that the type lacks gets its default, or `nil`.
@@ -23,8 +22,7 @@ extension RecordCollection {
         _ record: Record, expires: Node.Expiry? = nil, ifVersion version: String? = nil,
         concern: Node.WriteConcern? = nil
     ) async throws(NodeError) -> Record {
-        try await write(
-            shape.write(.put, id: nil, shape.body(of: record), expires: expires, ifVersion: version), concern)
+        try await write(plan(.put, record, expires: expires, ifVersion: version), concern)
     }
 
     /// Writes only these fields; `nil` clears one. Writes of other nodes to other fields stay.
@@ -82,6 +80,25 @@ extension RecordCollection {
             guard error.code == .notFound else { throw error }
             guard version == nil else { throw .otherVersion }
             return false
+        }
+    }
+
+    /// The write of a whole record. Throws `invalid` also if the type could not read the record back.
+    func plan(_ action: RecordWrite.Action, _ record: Record, expires: Node.Expiry?, ifVersion version: String?)
+        throws(NodeError) -> RecordWrite
+    {
+        let body: JSONObject = try shape.body(of: record)
+        let write: RecordWrite = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
+        do throws(NodeError) {
+            _ = try decode(shape.preview(of: body, id: write.key.id))
+            return write
+        } catch {
+            // The id of the type may be a `UUID`, which Foundation writes in upper case.
+            let id: String = write.key.id.uppercased()
+            guard (body["id"] ?? .null) == .null, (try? decode(shape.preview(of: body, id: id))) != nil else {
+                throw NodeError(.invalid, "nothing is written, since \(error)")
+            }
+            return try shape.write(action, id: id, body, expires: expires, ifVersion: version)
         }
     }
 

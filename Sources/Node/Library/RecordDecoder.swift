@@ -102,6 +102,11 @@ struct RecordDecoder: Decoder {
             default: nil
             }
         if let plain { return plain }
+        // Its next write would make a second record.
+        if place == 0, type == UUID.self || type == UUID?.self, case .string(let id) = values[0], id != id.uppercased()
+        {
+            throw Misfit(field: "id", reason: "is not in upper case, as a UUID writes it; make the property a String")
+        }
         do { return try RecordCoding.decode(type, from: values[place]) } catch {
             // An integer that is written as an id is stored as its digits.
             if place == 0, case .string(let text) = values[0], let number = Int64(text), String(number) == text,
