@@ -41,7 +41,9 @@ extension ReplicationEngine {
         guard let walk = endWalk(with: node, .success(outcome), at: now) else { return [] }
         if outcome.isProductive { stats.productiveWalks += 1 }
         stats.walkRoundTrips += outcome.roundTrips
-        streams.update(node) { $0.walkEnded(walk) }
+        // Another database may answer at the peer's address. Its own head comes first.
+        let start: StreamID? = walk.heads.first?.stream
+        if start?.origin ?? node == node { streams.update(node) { $0.walkEnded(walk) } }
         if !outcome.isWhole { waits.passedOverAt = now }
         if outcome.isWhole {
             noteCovered(walk.heads, at: now)
@@ -60,8 +62,7 @@ extension ReplicationEngine {
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
         if walk.reason == .handOver, outcome.isHandedOver { effects += endHandOver(.safe) }
         noteGap(node, at: now)
-        // Another database may answer at the peer's address. Its own head comes first.
-        if outcome.isComplete, let start = walk.heads.first?.stream, start.origin == node {
+        if outcome.isComplete, let start, start.origin == node {
             heldHeads.noteWalk(with: start, since: walk.began)
             noteSweepWalk(with: node, since: walk.began)
         }
