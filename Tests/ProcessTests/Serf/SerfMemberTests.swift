@@ -62,23 +62,25 @@ struct SerfMemberTests {
     func probes() async throws {
         // One network at a time, since two may get the same addresses.
         for key in ["", MixedCluster.key] {
-            let network = try TestNetwork(3)
-            let cluster = try MixedCluster(nodes: 2, agents: 1, key: key, network: network)
+            // An agent draws its helpers at random, three times for each member. It would miss a single possible helper
+            // in (2/3)^9 = 2.6 % of its probes, and misses both of two in (1/2)^12 = 0.02 %.
+            let network = try TestNetwork(4)
+            let cluster = try MixedCluster(nodes: 3, agents: 1, key: key, network: network)
             let agent = cluster.agents[0]
             // Such an agent announces its IPv4 address in 16 bytes.
-            agent.bind = agent.address.replacingOccurrences(of: network.hosts[2], with: "0.0.0.0")
+            agent.bind = agent.address.replacingOccurrences(of: network.hosts[3], with: "0.0.0.0")
             try await cluster.start()
-            try await cluster.nodes.founded(0..<2)
+            try await cluster.nodes.founded(0..<3)
 
-            try network.loseDatagrams(of: 2)
+            try network.loseDatagrams(of: 3)
             try await cluster.eventually("the agent falls back on TCP") {
                 agent.lines.count { $0.contains("Was able to connect to node-") } >= 2
             }
             try network.heal()
             let relays = "acs_membership_relays_total"
             let before = try #require(try await cluster.nodes[1].scrape()[relays])
-            try network.cut([0, 2])
-            // The node asks once a second, so the agent has had its turn too.
+            try network.cut([0, 3])
+            // The node asks every 1.5 s, so the agent has had its turn too.
             try await cluster.eventually("node-2 relays") {
                 try await cluster.nodes[1].scrape()[relays] ?? 0 >= before + 7
             }
