@@ -1,0 +1,153 @@
+"""Gives the systems the same work in turns, and checks that they did it."""
+import statistics
+import sys
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from .cluster import JOINER, NODES, Cluster
+from .load import LoadClient, Request
+from .ours import Ours
+from .processes import Failure, wait_until
+from .records import PAGE_SIZE, Catalogue
+from .results import Row
+
+PAGE_CONNECTIONS = 16
+WARM_UP_SECONDS = 0.5
+# The servers are at rest when all of them together use less than this share of one core.
+REST_CORES = 0.2
+
+
+@dataclass(frozen=True)
+class Settings:
+    round_count: int
+    turn_seconds: float
+    record_count: int
+
+
+class Measurements:
+    def __init__(self, ours: Ours, couchdb: Cluster, etcd: Cluster, client: LoadClient, settings: Settings) -> None:
+        self._ours, self._couchdb, self._etcd = ours, couchdb, etcd
+        self._client, self._settings = client, settings
+        self._catalogue = Catalogue(settings.record_count)
+        self._clusters = [ours, couchdb, etcd]
+        self._patience_seconds = 120 + settings.record_count / 500
+
+    def run(self) -> list[Row]:
+        """The creates come last, since they leave each system with another number of records."""
+        idle = self._memory("memory per node, idle and empty")
+        for cluster in self._clusters:
+            print(f"loading {self._catalogue.count:,} records into {cluster.name}", file=sys.stderr)
+            cluster.fill(self._catalogue)
+            self._drain(cluster, self._catalogue.count)
+        sync, pages, visible = self._first_sync(), self._pages(), self._visible()
+        creates = [self._creates(count, is_majority) for is_majority in [False, True] for count in [1, 64]]
+        return [*creates, visible, pages, sync, idle, self._memory("memory per node, after the work")]
+
+    def _turns(self, row: Row, clusters: Sequence[Cluster]) -> Iterator[tuple[int, Cluster]]:
+        """Each round begins with another system."""
+        print(f"measuring {row.name}", file=sys.stderr)
+        for round_index in range(self._settings.round_count):
+            for offset in range(len(clusters)):
+                cluster = clusters[(round_index + offset) % len(clusters)]
+                cluster.prepare()
+                self._rest()
+                yield round_index, cluster
+
+    def _rest(self) -> None:
+        """Waits until no system has work left from an earlier turn."""
+        def cpu_seconds() -> float:
+            return sum(server.cpu_seconds() for cluster in self._clusters for server in cluster.servers.values())
+
+        def is_at_rest() -> bool:
+            before, start = cpu_seconds(), time.monotonic()
+            time.sleep(0.25)
+            return cpu_seconds() - before < REST_CORES * (time.monotonic() - start)
+
+        wait_until("all servers are at rest", is_at_rest, self._patience_seconds, pause_seconds=0)
+
+    def _drain(self, cluster: Cluster, least_count: int) -> None:
+        """Requests that were under way at the end of a turn may add to the count."""
+        def has_drained() -> bool:
+            counts = {cluster.count(node) or 0 for node in NODES}
+            return len(counts) == 1 and counts.pop() >= least_count
+
+        cluster.wait(f"all nodes have {least_count:,} records", has_drained, self._patience_seconds, pause_seconds=0.2)
+
+    def _memory(self, name: str) -> Row:
+        row = Row(name, "MB")
+        self._rest()
+        for cluster in self._clusters:
+            row.add(cluster.name, statistics.mean(cluster.servers[node].resident_megabytes() for node in NODES))
+        return row
+
+    def _creates(self, connection_count: int, is_majority: bool) -> Row:
+        connections = "1 connection" if connection_count == 1 else f"{connection_count} connections"
+        row = Row(f"create on {'a majority' if is_majority else 'one disk'}, {connections}", "creates/s")
+        for round_index, cluster in self._turns(row, [self._ours, self._etcd if is_majority else self._couchdb]):
+            request = self._ours.majority_request() if is_majority and cluster is self._ours else (
+                cluster.create_request())
+            if round_index == 0:
+                self._write(cluster, request, connection_count, WARM_UP_SECONDS)
+                self._rest()
+            row.add(cluster.name, self._write(cluster, request, connection_count, self._settings.turn_seconds))
+        return row
+
+    def _write(self, cluster: Cluster, request: Request, connection_count: int, seconds: float) -> float:
+        before = cluster.count(0) or 0
+        load = self._client.run(request, connection_count, seconds)
+        # gRPC reports an error with the status 200, so only the count proves a success.
+        self._drain(cluster, before + load.answer_count)
+        return load.per_second
+
+    def _visible(self) -> Row:
+        row = Row("POST until visible on all three, p50", "ms")
+        for round_index, cluster in self._turns(row, self._clusters):
+            times: list[float] = []
+            end = time.monotonic() + self._settings.turn_seconds
+            while not times or time.monotonic() < end:
+                times.append(self._seconds_until_visible(cluster, f"v{round_index:03}-{len(times):06}"))
+                # The rest of one write's replication must not delay the next write.
+                time.sleep(0.02)
+            row.add(cluster.name, statistics.median(times) * 1000)
+        return row
+
+    @staticmethod
+    def _seconds_until_visible(cluster: Cluster, record_id: str) -> float:
+        start = time.perf_counter()
+        cluster.create(record_id)
+        # The answer says that the record is visible on node 0.
+        for node in NODES[1:]:
+            wait_until(f"a write is visible ({cluster.name})", partial(cluster.has, node, record_id), 30, 0.0002)
+        return time.perf_counter() - start
+
+    def _pages(self) -> Row:
+        row = Row(f"filtered page of {PAGE_SIZE}, {PAGE_CONNECTIONS} connections", "pages/s")
+        for round_index, cluster in self._turns(row, self._clusters):
+            category = self._catalogue.category(round_index)
+            records, page_bytes = cluster.page(category)
+            if records != self._catalogue.page(round_index):
+                raise Failure(f"{cluster.name} answered with a wrong page for the category {category}")
+            request = cluster.page_request(category)
+            if round_index == 0:
+                self._client.run(request, PAGE_CONNECTIONS, WARM_UP_SECONDS)
+            load = self._client.run(request, PAGE_CONNECTIONS, self._settings.turn_seconds)
+            if load.body_bytes < load.answer_count * page_bytes:
+                raise Failure(f"{cluster.name} answered with short pages under load")
+            row.add(cluster.name, load.per_second)
+        return row
+
+    def _first_sync(self) -> Row:
+        row = Row(f"first sync of {self._catalogue.count:,} records", "s")
+        for _, cluster in self._turns(row, self._clusters):
+            cluster.announce_joiner()
+            start = time.perf_counter()
+            cluster.start_joiner()
+            cluster.wait("the new node serves all records", partial(self._has_all, cluster), self._patience_seconds)
+            row.add(cluster.name, time.perf_counter() - start)
+            cluster.remove_joiner()
+        return row
+
+    def _has_all(self, cluster: Cluster) -> bool:
+        return cluster.count(JOINER) == self._catalogue.count

@@ -1,0 +1,97 @@
+"""Three nodes of auto-cluster-sync, with a declared collection and the default transport."""
+from dataclasses import replace
+from pathlib import Path
+
+from .cluster import JOINER, NODES, Cluster
+from .http1 import HTTPClient
+from .load import Request
+from .processes import HOST, free_port, output_of
+from .records import NEW, PAGE_SIZE, Catalogue, Fields, encode
+
+PATH = "/api/products"
+CONFIGURATION = """\
+log_level: error
+node:
+  name: {name}
+  transport: {{bind_addr: "{host}:{peer_port}"}}
+  http: {{host: {host}, port: {port}}}
+  database: {{path: node.db, synchronous: full}}
+cluster:
+  seeds: {seeds}
+collections:
+  products:
+    fields: {{name: string, category: string, price: integer, note: string}}
+    indexes: [[category, price]]
+"""
+
+
+class Ours(Cluster):
+    name = "auto-cluster-sync"
+    promise = "The write is on the disk of one node, and with `w=majority` on two. Reads on other nodes may be stale."
+
+    def __init__(self, program: str, directory: Path) -> None:
+        super().__init__(program, directory)
+        self._ports: dict[int, int] = {}
+        self._clients: dict[int, HTTPClient] = {}
+        self._seed_ports: list[int] = []
+        self._start_count = 0
+
+    def start(self) -> None:
+        self._seed_ports = [free_port() for _ in NODES]
+        for node in NODES:
+            self._start_node(node, self._seed_ports[node])
+        self.wait("the nodes are synced", lambda: all(self._is_synced(node) for node in NODES))
+
+    def version(self) -> str:
+        return output_of([self.program, "--version"]).strip()
+
+    def fill(self, catalogue: Catalogue) -> None:
+        for batch in catalogue.batches(1000):
+            requests = [{"method": "POST", "url": PATH, "body": {"id": key, **batch[key]}} for key in batch]
+            self._clients[0].request("POST", "/api/_batch", encode({"requests": requests})).require(200)
+
+    def count(self, node: int) -> int | None:
+        answer = self._clients[node].request("GET", f"{PATH}?limit=1&count=true").require(200, 503)
+        return int(answer.headers["x-total-count"]) if answer.status == 200 else None
+
+    def create(self, record_id: str) -> None:
+        self._clients[0].request("POST", PATH, encode({"id": record_id, **NEW})).require(201)
+
+    def has(self, node: int, record_id: str) -> bool:
+        return self._clients[node].request("GET", f"{PATH}/{record_id}").require(200, 404).status == 200
+
+    def create_request(self) -> Request:
+        return Request(self._ports[0], PATH, 201, encode(NEW))
+
+    def majority_request(self) -> Request:
+        """A write that misses its majority gets 202, which fails the run."""
+        return replace(self.create_request(), path=f"{PATH}?w=majority")
+
+    def page_request(self, category: str) -> Request:
+        return Request(self._ports[0], f"{PATH}?category={category}&sort=price&limit={PAGE_SIZE}", 200)
+
+    def page(self, category: str) -> tuple[list[Fields], int]:
+        answer = self._clients[0].request("GET", self.page_request(category).path).require(200)
+        return [{name: record[name] for name in NEW} for record in answer.json()], len(answer.body)
+
+    def start_joiner(self) -> None:
+        self._start_node(JOINER, free_port())
+
+    def remove_joiner(self) -> None:
+        # A node that only stops would still count for the majority.
+        self.wait("the new node is synced", lambda: self._is_synced(JOINER))
+        output_of([self.program, "leave", "--url", f"http://{HOST}:{self._ports[JOINER]}"])
+        self._discard(JOINER)
+
+    def _start_node(self, node: int, peer_port: int) -> None:
+        self._start_count += 1
+        self._ports[node] = free_port()
+        self._clients[node] = HTTPClient(self._ports[node])
+        seeds = [f"{HOST}:{port}" for port in self._seed_ports]
+        (self._node_directory(node) / "node.yaml").write_text(CONFIGURATION.format(
+            name=f"node-{self._start_count}", host=HOST, peer_port=peer_port, port=self._ports[node], seeds=seeds))
+        self._launch(node, ["-config", "node.yaml"])
+
+    def _is_synced(self, node: int) -> bool:
+        answer = self._clients[node].request("GET", "/health/info")
+        return answer.status == 200 and answer.json().get("synced") is True

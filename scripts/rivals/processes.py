@@ -1,0 +1,102 @@
+"""Child processes, their ports and their use of the machine, and waits with a deadline."""
+import contextlib
+import os
+import signal
+import socket
+import subprocess
+import time
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+
+HOST = "127.0.0.1"
+
+
+class Failure(Exception):
+    """The run cannot give a true figure. The message names the cause."""
+
+
+def wait_until(what: str, condition: Callable[[], bool], seconds: float, pause_seconds: float = 0.05) -> None:
+    """A server that refuses the connection has not met the condition yet."""
+    deadline = time.monotonic() + seconds
+    while True:
+        cause = ""
+        try:
+            if condition():
+                return
+        except (ConnectionError, TimeoutError) as error:
+            cause = f": {error}"
+        if time.monotonic() > deadline:
+            raise Failure(f"waited {seconds:.0f} s in vain until {what}{cause}")
+        time.sleep(pause_seconds)
+
+
+def output_of(command: Sequence[str], seconds: float = 30) -> str:
+    """Runs a command to its end. `subprocess.run` kills the command at the deadline, and on Ctrl-C."""
+    try:
+        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds)
+    except (OSError, subprocess.TimeoutExpired) as error:
+        raise Failure(f"{command[0]}: {error}") from error
+    if result.returncode != 0:
+        raise Failure(f"{command[0]} ended with status {result.returncode}: {result.stderr.strip()}")
+    return result.stdout
+
+
+_given_ports: set[int] = set()
+
+
+def free_port() -> int:
+    """A port of the loopback interface that is free for TCP and UDP, and that no earlier call has returned."""
+    for _ in range(1000):
+        with socket.socket() as stream, socket.socket(type=socket.SOCK_DGRAM) as datagrams:
+            stream.bind((HOST, 0))
+            port: int = stream.getsockname()[1]
+            with contextlib.suppress(OSError):
+                datagrams.bind((HOST, port))
+                if port not in _given_ports:
+                    _given_ports.add(port)
+                    return port
+    raise Failure("found no free port")
+
+
+class Server:
+    """A server with its own directory and log. It inherits no settings from the environment."""
+
+    def __init__(self, command: Sequence[str], directory: Path, variables: Mapping[str, str] | None = None) -> None:
+        self._log = directory / "log"
+        inherited = {name: os.environ[name] for name in ["PATH", "LD_LIBRARY_PATH"] if name in os.environ}
+        environment = {**inherited, "HOME": str(directory), **(variables or {})}
+        with self._log.open("wb") as log:
+            # In a session of its own, the server does not get the terminal's Ctrl-C.
+            self._process = subprocess.Popen(
+                command, cwd=directory, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                start_new_session=True)
+
+    def require_running(self) -> None:
+        if (status := self._process.poll()) is not None:
+            tail = self._log.read_text(errors="replace")[-1500:]
+            raise Failure(f"{self._log.parent.name} ended with status {status}:\n{tail}")
+
+    def resident_megabytes(self) -> float:
+        return sum(int(fields[21]) for fields in self._family().values()) * os.sysconf("SC_PAGE_SIZE") / 1e6
+
+    def cpu_seconds(self) -> float:
+        return sum(int(fields[11]) + int(fields[12]) for fields in self._family().values()) / os.sysconf("SC_CLK_TCK")
+
+    def stop(self) -> None:
+        """Kills the server and its descendants. Their data is thrown away, so they need no clean shutdown."""
+        if self._process.poll() is None:
+            for pid in self._family():
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
+            self._process.wait(30)
+
+    def _family(self) -> dict[int, list[str]]:
+        """For the server and each descendant, the fields of /proc/PID/stat that follow the name (proc(5))."""
+        everyone = {}
+        for path in Path("/proc").glob("[0-9]*/stat"):
+            with contextlib.suppress(OSError):
+                everyone[int(path.parent.name)] = path.read_text(errors="replace").rpartition(")")[2].split()
+        pids = [self._process.pid]
+        for parent in pids:
+            pids += [pid for pid, fields in everyone.items() if fields and int(fields[1]) == parent]
+        return {pid: everyone[pid] for pid in pids if everyone.get(pid)}

@@ -1,0 +1,48 @@
+"""The records that all systems get."""
+import json
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+Fields = dict[str, str | int]
+
+PAGE_SIZE = 100
+CATEGORY_SIZE = 2 * PAGE_SIZE
+
+
+def fields(category: str, price: int) -> Fields:
+    return {"name": f"Green tea no. {price}", "category": category, "price": price,
+            "note": "Loose leaves from the first harvest, in a tin of 100 g."}
+
+
+def encode(value: object) -> bytes:
+    return json.dumps(value, separators=(",", ":")).encode()
+
+
+# The record of every timed write. No page has its category.
+NEW = fields("new", 350)
+
+
+@dataclass(frozen=True)
+class Catalogue:
+    """The records that are loaded before the timed work. Records of one category are not neighbours by id."""
+
+    count: int
+
+    def batches(self, size: int) -> Iterator[dict[str, Fields]]:
+        for start in range(0, self.count, size):
+            yield {f"r{index:08}": self._record(index) for index in range(start, min(start + size, self.count))}
+
+    def category(self, index: int) -> str:
+        return f"c{index % self._category_count:06}"
+
+    def page(self, index: int) -> list[Fields]:
+        """The cheapest records of `category(index)`."""
+        first = index % self._category_count
+        return [self._record(first + rank * self._category_count) for rank in range(PAGE_SIZE)]
+
+    @property
+    def _category_count(self) -> int:
+        return self.count // CATEGORY_SIZE
+
+    def _record(self, index: int) -> Fields:
+        return fields(self.category(index), 100 + index // self._category_count)

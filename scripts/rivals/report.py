@@ -1,0 +1,76 @@
+"""The results as text: for the terminal, as JSON, and for the manual."""
+import json
+import textwrap
+from dataclasses import asdict
+from pathlib import Path
+
+from .processes import Failure
+from .results import Results, number
+
+START_MARK, END_MARK = "<!-- rivals -->", "<!-- /rivals -->"
+RATIOS = "A ratio above 1 means that auto-cluster-sync is ahead by that factor."
+UNEQUAL = ("etcd is called through gRPC. Its creates add revisions to one key, and its page is a range of keys with a "
+           "limit, since it has no filters. CouchDB's page comes from a view, which its writes do not update.")
+
+
+def terminal(results: Results) -> str:
+    table = _table(results)
+    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
+    lines = ["  ".join([name.ljust(widths[0]), *map(str.rjust, cells, widths[1:])]) for name, *cells in table]
+    promises = [_wrap(f"{one.name} {one.version}: {one.promise}".replace("`", ""), "  ") for one in results.systems]
+    behind = [f"  {row.name}, against {rival}" for row in results.rows for rival in results.rivals
+              if (ratio := row.ratio(rival)) is not None and ratio <= 1]
+    verdict = ["Not ahead in:", *behind] if behind else ["Ahead in every row."]
+    blocks = [["At the answer to a write:", *promises], lines, [RATIOS, *verdict], [_wrap(UNEQUAL)], _notes(results)]
+    return "\n\n".join("\n".join(block) for block in blocks)
+
+
+def as_json(results: Results) -> str:
+    document = asdict(results)
+    for entry, row in zip(document["rows"], results.rows, strict=True):
+        entry["medians"] = {system: row.median(system) for system in row.samples}
+        entry["ratios"] = {rival: row.ratio(rival) for rival in results.rivals if rival in row.samples}
+    return json.dumps(document, indent=2) + "\n"
+
+
+def split_page(page: Path) -> tuple[str, str]:
+    """The text before and after the marks."""
+    before, start, rest = page.read_text(encoding="utf-8").partition(START_MARK)
+    _, end, after = rest.partition(END_MARK)
+    if not start or not end:
+        raise Failure(f"{page} lacks the marks {START_MARK} and {END_MARK}")
+    return before, after
+
+
+def fill_page(page: Path, plot: Path, results: Results) -> None:
+    before, after = split_page(page)
+    promises = [[one.name, one.version, one.promise] for one in results.systems]
+    blocks = [
+        f"![auto-cluster-sync beside CouchDB and etcd]({plot.name})",
+        _markdown(_table(results), "---:"), RATIOS, *_notes(results),
+        _markdown([["system", "version", "at the answer to a write"], *promises], "---"),
+    ]
+    page.write_text(before + "\n\n".join([START_MARK, *blocks, END_MARK]) + after, encoding="utf-8")
+
+
+def _table(results: Results) -> list[list[str]]:
+    names = [system.name for system in results.systems]
+    rows = [
+        [f"{row.name} ({row.unit})", *(number(row.median(name)) for name in names),
+         *(number(row.ratio(rival)) for rival in results.rivals)]
+        for row in results.rows
+    ]
+    return [["three nodes", *names, *(f"ratio to {rival}" for rival in results.rivals)], *rows]
+
+
+def _notes(results: Results) -> list[str]:
+    return [_wrap(results.origin), *(_wrap(f"Warning: {warning}") for warning in results.warnings)]
+
+
+def _markdown(table: list[list[str]], alignment: str) -> str:
+    rule = ["---", *[alignment] * (len(table[0]) - 1)]
+    return "\n".join(f"| {' | '.join(cells)} |" for cells in [table[0], rule, *table[1:]])
+
+
+def _wrap(text: str, indent: str = "") -> str:
+    return textwrap.fill(text, 120, initial_indent=indent, subsequent_indent=indent * 2, break_on_hyphens=False)
