@@ -45,8 +45,12 @@ docs: install-for-tests
 	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 swift test --filter 'AppTests.*(Document|ShippedConfiguration)'
 
 # With Swift's libraries inside, the executable needs no Swift on its machine, and takes less memory and time.
+# Only what ships has data for debuggers, which makes a build longer.
+DEBUG_INFO = none
+dist deb: DEBUG_INFO = dwarf
 build: install
-	swift build -c release --product auto-cluster-sync --static-swift-stdlib --toolset toolset.json
+	CC="$(CURDIR)/scripts/cc" swift build -c release --product auto-cluster-sync --static-swift-stdlib \
+		--toolset toolset.json -debug-info-format $(DEBUG_INFO)
 
 dist: build install-for-packages
 	scripts/make-dist

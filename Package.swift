@@ -41,13 +41,6 @@ let compact: LinkerSetting = .unsafeFlags(
             "--symbol-ordering-file=\(Context.packageDirectory)/Sources/Executable/symbol-order.txt",
         ]).flatMap { ["-Xlinker", $0] }, .when(configuration: .release))
 
-let livePage: [Resource] = [
-    "live.html", "live.css", "live-view.js", "live-node.js", "live-cluster.js", "live-rates.js", "live-range.js",
-    "live-writes.js", "live-editor.js", "live-list.js", "live-record-pages.js", "live-record-form.js",
-    "live-records.js",
-    "live-page.js",
-].map { .embedInCode("Page/\($0)") }
-
 let package = Package(
     name: "auto-cluster-sync",
     products: [
@@ -66,7 +59,7 @@ let package = Package(
         .library(name: "TransportZMQ", targets: ["TransportZMQ"]),
     ],
     dependencies: [
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
@@ -77,8 +70,9 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
-        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
+        // Only for tests.
+        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         // Only for `swift package generate-documentation`.
         .package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0"),
     ],
@@ -87,6 +81,7 @@ let package = Package(
         .systemLibrary(name: "CLibZMQ", providers: [.apt(["libzmq3-dev"])]),
         .systemLibrary(name: "CSodium", providers: [.apt(["libsodium-dev"])]),
         .target(name: "CSockets"),
+        .target(name: "CPages", exclude: ["docs", "frame", "live"]),
         // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
         .target(name: "CZMQGuard", publicHeadersPath: "."),
         // Where no Swift module imports them, nothing else tells the linker.
@@ -122,7 +117,7 @@ let package = Package(
         .target(
             name: "Operations",
             dependencies: [
-                "APIValues", "CSodium", "Runtime",
+                "APIValues", "CPages", "CSodium", "Runtime",
                 .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "Hummingbird", package: "hummingbird"),
                 .product(name: "HummingbirdCore", package: "hummingbird"),
@@ -130,12 +125,7 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "Tracing", package: "swift-distributed-tracing"),
                 .product(name: "Yams", package: "Yams"),
-            ], exclude: ["DESIGN.md", "README.md"],
-            resources: [
-                "Page/page.html", "Page/page.css", "Page/page.js", "Reference/docs.html", "Reference/docs.css",
-                "Reference/docs-model.js", "Reference/docs-request.js", "Reference/docs-view.js",
-                "Reference/docs-answer.js", "Reference/docs-try.js", "Reference/docs-page.js",
-            ].map { .embedInCode($0) }, swiftSettings: strict + inlined),
+            ], exclude: ["DESIGN.md", "README.md"], swiftSettings: strict + inlined),
         .target(
             name: "Cluster", dependencies: ["Keys", "Membership", "Replication", "Transport"], exclude: ["DESIGN.md"],
             swiftSettings: strict + fast),
@@ -251,11 +241,10 @@ let package = Package(
         .target(
             name: "AutoClusterSync",
             dependencies: [
-                "APIValues", "AutoClusterSyncNode", "Benchmarks", "Cluster", "Commands", "Keys", "Membership",
+                "APIValues", "AutoClusterSyncNode", "Benchmarks", "CPages", "Cluster", "Commands", "Keys", "Membership",
                 "NodeConfiguration", "NodeREST", "Operations", "OperationsServer", "Prometheus", "Replication",
                 "Reports", "Runtime", "SerfRPC", "Store", "Transport", "TransportKit", deques,
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -266,7 +255,7 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
                 .product(name: "UnixSignals", package: "swift-service-lifecycle"),
                 .product(name: "Yams", package: "Yams"),
-            ], path: "Sources/App", exclude: ["DESIGN.md", "RecordFiles/DESIGN.md"], resources: livePage,
+            ], path: "Sources/App", exclude: ["DESIGN.md", "RecordFiles/DESIGN.md"],
             swiftSettings: strict),
         .executableTarget(
             name: "Executable", dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],

@@ -5,7 +5,7 @@ let package: Package = Package(
     name: "sessions",
     dependencies: [
         .package(name: "auto-cluster-sync", path: "../.."),
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
     ],
     targets: [
         .executableTarget(

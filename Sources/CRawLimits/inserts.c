@@ -7,8 +7,7 @@
 
 static const char settings[] = "PRAGMA synchronous = FULL; PRAGMA cache_size = -8000; PRAGMA secure_delete = FAST;"
                                "PRAGMA wal_autocheckpoint = 4000; PRAGMA journal_size_limit = 67108864";
-static const char filler[] =
-    "buy milk, call the plumber, write to grandmother, water the plants, pay the rent, then rest.";
+static const char filler[] = "buy milk and call the plumber";
 
 /// A fixed sequence of numbers that look random.
 static uint64_t scrambled(uint64_t number) {
@@ -21,10 +20,9 @@ static int run(sqlite3_stmt *statement) {
     return sqlite3_reset(statement);
 }
 
-static int insert(const rl_inserts *inserts, sqlite3_stmt *todo, sqlite3_stmt *stamps, uint64_t number) {
+static int insert(sqlite3_stmt *todo, sqlite3_stmt *stamps, uint64_t number) {
     uint64_t noise = scrambled(number);
-    uint64_t place = inserts->has_random_times ? (noise >> 16) % inserts->max_rows : number;
-    uint64_t milliseconds = 1750000000000u + place * 37;
+    uint64_t milliseconds = 1750000000000u + number * 37;
     char key[33], date[32];
     snprintf(key, sizeof key, "%016llx%016llx", (unsigned long long)number, (unsigned long long)noise);
     time_t seconds = (time_t)(milliseconds / 1000);
@@ -32,7 +30,7 @@ static int insert(const rl_inserts *inserts, sqlite3_stmt *todo, sqlite3_stmt *s
     size_t length = strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &parts));
     snprintf(date + length, sizeof date - length, ".%03uZ", (unsigned)(milliseconds % 1000));
     sqlite3_bind_text(todo, 1, key, -1, SQLITE_TRANSIENT);
-    sqlite3_bind_text(todo, 2, filler, inserts->has_random_times ? 14 + (int)((noise >> 40) % 78) : 29, SQLITE_STATIC);
+    sqlite3_bind_text(todo, 2, filler, 29, SQLITE_STATIC);
     sqlite3_bind_text(todo, 3, date, -1, SQLITE_TRANSIENT);
     int code = run(todo);
     if (code != SQLITE_OK) return code;
@@ -80,7 +78,7 @@ static int commit(rl_database *database, const rl_inserts *inserts) {
     sqlite3_stmt **statements = database->statements;
     int code = run(statements[BEGIN_WRITE]);
     for (uint32_t row = 0; row < inserts->rows_per_commit && code == SQLITE_OK; row++) {
-        code = insert(inserts, statements[INSERT_TODO], statements[INSERT_STAMPS], database->row_count++);
+        code = insert(statements[INSERT_TODO], statements[INSERT_STAMPS], database->row_count++);
     }
     return code == SQLITE_OK ? run(statements[COMMIT]) : code;
 }

@@ -6,8 +6,9 @@ package import Transport
 extension NodeCore {
     /// An event outside the core.
     package enum Input: Sendable {
-        /// The first input, given once: the seeds as `host:port`, and the members of an earlier run.
-        case begin(seeds: [String], knownMembers: [KnownMember])
+        /// The first input, given once: the seeds as `host:port`, the members of an earlier run, and whether the store is
+        /// in a bulk load.
+        case begin(seeds: [String], knownMembers: [KnownMember], isBulkLoading: Bool = false)
         /// Messages of one channel. On `replication` at most `wantedArrivals(on:)`.
         case arrived([Arrival], on: Channel)
         /// The transport reports that a peer gets this node's broadcasts from now on.
@@ -24,6 +25,8 @@ extension NodeCore {
         case mergeFailed(ReplicationEngine.MergeToken)
         /// The store has carried out the request of `.collect`; `nil`: it has failed.
         case collected(GCRequest, GCAnswer?)
+        /// The store has carried out `.endBulkLoad`, or has failed and tries again by itself.
+        case bulkLoadEnded
         /// The operator's `leave`: stop serving, leave the roster, and hand over. Ends with the event `retirementEnded`.
         case retire
         /// Takes `retire` back.
@@ -87,6 +90,8 @@ extension NodeCore {
         case waitEnded(UInt64, Wait.End)
         /// Let the store replace the records that expired up to this wall time by tombstones. The core awaits no report.
         case sweep(upTo: Int64)
+        /// Let the store build the indexes that a bulk load has left out, and report `.bulkLoadEnded`.
+        case endBulkLoad
         /// Ask the name service, then report `.resolved`.
         case resolve(String)
         /// Let the store take over this cluster identity. A walk may ask for the same. `Moment.cluster` shows when it

@@ -50,7 +50,7 @@ package struct NodeCore: Sendable {
         self.keys = KeyEngine(keys, name: local.name)
         founding = ClusterFounding(name: local.cluster?.name, membership.joining, at: now)
         replicationExchanges = ReplicationExchanges(
-            node: local.nodeID, maxServedWalks: replication.maxServedWalks)
+            node: local.nodeID, maxServedWalks: replication.maxServedWalks, walkLimit: replication.walkLimit)
     }
 
     // MARK: - State
@@ -146,9 +146,9 @@ package struct NodeCore: Sendable {
             tellSurroundings(moment, &out)
         }
         switch input {
-        case .begin(let seeds, let known):
+        case .begin(let seeds, let known, let isBulkLoading):
             let hasData = moment.summary.count > 0 || !moment.gc.floor.isEmpty
-            replication.begin(moment.summary, at: moment.time)
+            replication.begin(moment.summary, isBulkLoading: isBulkLoading, at: moment.time)
             let others = moment.gc.roster.replicas.filter { $0.nodeID != membership.local.nodeID }
             founding.begin(hasData: hasData, knowsOthers: !others.isEmpty)
             let effects = membership.join(seeds: seeds, knownMembers: known, hasData: hasData, at: moment.time)
@@ -173,6 +173,8 @@ package struct NodeCore: Sendable {
         case .mergeFailed(let token): merged(token, nil, moment, &out)
         case .collected(let request, let answer):
             carryOut(replication.collected(request, answer, at: moment.time), moment, &out)
+        case .bulkLoadEnded:
+            carryOut(replication.bulkLoadEnded(summary: moment.summary, at: moment.time), moment, &out)
         case .retire: carryOut(replication.retire(at: moment.time), moment, &out)
         case .stay: carryOut(replication.stay(), moment, &out)
         case .evict(let name, let isForced):
@@ -435,6 +437,7 @@ package struct NodeCore: Sendable {
             case .collect(let request): out.append(.collect(request))
             case .waitEnded(let id, let end): out.append(.waitEnded(id, end))
             case .sweep(let time): out.append(.sweep(upTo: time))
+            case .endBulkLoad: out.append(.endBulkLoad)
             case .walk(let peer):
                 carryOut(replicationExchanges.walk(with: peer, &replication, moment, &out), moment, &out)
             case .emit(let event):

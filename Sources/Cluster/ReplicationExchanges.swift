@@ -28,6 +28,7 @@ struct ReplicationExchanges: Sendable {
 
     private let node: NodeID
     private let maxServedWalks: Int
+    private let walkLimit: WalkLimit
     /// A peer's busy disk may need some of the patience. If a donor takes longer, this node turns to another one.
     private var talks = Conversations<Talk>(on: .replication, patience: .seconds(10))
     private var pushes = PushQueues()
@@ -38,8 +39,8 @@ struct ReplicationExchanges: Sendable {
     private var began: [ExchangeID: EngineInstant] = [:]
     private(set) var traffic = ExchangeTraffic()
 
-    init(node: NodeID, maxServedWalks: Int) {
-        self.node = node
+    init(node: NodeID, maxServedWalks: Int, walkLimit: WalkLimit) {
+        (self.node, self.walkLimit) = (node, walkLimit)
         self.maxServedWalks = maxServedWalks
     }
 
@@ -152,7 +153,7 @@ struct ReplicationExchanges: Sendable {
             var walking = Walking(
                 WalkInitiator(
                     node: node, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
-                    errand: engine.errand(with: donor)))
+                    errand: engine.errand(with: donor), limit: walkLimit))
             began[id] = moment.time
             let turn = walking.begin()
             return follow(turn, id, walking, with: donor.nodeID, .leading, &engine, moment, &out)
@@ -176,6 +177,7 @@ struct ReplicationExchanges: Sendable {
                 if isFresh { engine.noteClock(of: other, wallMilliseconds, at: moment.time) }
                 engine.walkAccepted(by: other, heads, summary: moment.summary, at: moment.time)
             case (.leading, .gc(let state)): engine.noteState(state, of: other)
+            case (.leading, .rows): engine.walkProgressed(with: other, at: moment.time)
             default: break
             }
             let turn = try walking.received(message)
@@ -237,7 +239,9 @@ struct ReplicationExchanges: Sendable {
         var step = ExchangeStep(messages: turn.messages, next: .receive)
         switch turn.next {
         case .receive: break
-        case .ask(let question): step.next = .ask(engine.vet(question, of: other, at: moment.time))
+        case .ask(let question):
+            let admitted: WalkQuestion = engine.admitBulkLoad(question, of: other)
+            step.next = .ask(engine.vet(admitted, of: other, at: moment.time))
         case .finished(let outcome):
             close(id, sending: turn.messages, at: moment.time, &out)
             guard case .following(let since) = role else {
@@ -271,7 +275,7 @@ struct ReplicationExchanges: Sendable {
         var walking = Walking(
             WalkResponder(
                 node: node, isSynced: engine.isSynced, wallMilliseconds: UInt64(clamping: moment.wallMilliseconds),
-                heads: engine.storedHeads(for: leader, at: moment.time)))
+                heads: engine.storedHeads(for: leader, at: moment.time), limit: walkLimit))
         let turn = try walking.received(open)
         servedWalks.insert(id)
         return follow(turn, id, walking, with: leader, .following(since: moment.time), &engine, moment, &out)

@@ -18,6 +18,10 @@ package struct ProcessFigures: Sendable {
     package var peakResidentBytes: Int { statusBytes("VmHWM:") }
     /// Size of the address space.
     package var virtualBytes: Int { statusBytes("VmSize:") }
+    /// Bytes that the process has sent to disks. A file system in memory counts none.
+    package var writtenBytes: Int {
+        KernelFile.value(of: "write_bytes:", in: "/proc/\(pid)/io").flatMap { Int($0) } ?? 0
+    }
     /// Number of threads, running or waiting.
     package var threadCount: Int { entries("task").count }
 

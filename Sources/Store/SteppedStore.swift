@@ -1,5 +1,6 @@
 package import Membership
 package import Replication
+internal import Runtime
 package import Transport
 
 /// The store without threads, for simulations. Its caller acts as the writer and the reader. The caller decides when a
@@ -37,6 +38,8 @@ package final class SteppedStore {
     package var hasRecords: Bool { opened.rows.shared.hasRecords }
     /// See `Store.nextExpiry`.
     package var nextExpiry: Int64? { opened.rows.shared.nextExpiry }
+    /// See `Store.isBulkLoading`.
+    package var isBulkLoading: Bool { opened.rows.shared.resumeKey != nil }
     /// See `Store.outsideChanges`.
     package var outsideChanges: OutsideChanges { opened.rows.shared.outsideChanges }
     /// How often the writer has read all rows since the opening, other than for a new key of the tree.
@@ -120,10 +123,17 @@ package final class SteppedStore {
 
     /// See `Store.merge`.
     package func merge(
-        _ rows: [EncodedRow], from floor: Floor = Floor(),
+        _ rows: [EncodedRow], from floor: Floor = Floor(), isBulk: Bool = false,
         then reply: @escaping (Result<MergeOutcome, StoreError>) -> Void
     ) {
-        opened.queue.submit(MergeRequest(rows: rows, from: floor, reply: reply))
+        opened.queue.submit(MergeRequest(rows: rows, from: floor, isBulk: isBulk, reply: reply))
+    }
+
+    /// See `Store.endBulkLoad`.
+    package func endBulkLoad(then reply: @escaping (Result<Void, StoreError>) -> Void) {
+        opened.rows.shared.isBulkLoadOver.set(true)
+        opened.queue.submit(
+            chore: LocalWrite(bytes: 0, reply: reply) { (core) throws(StoreError) in try core.endBulkLoadIfDue() })
     }
 
     /// See `Store.collect`.
@@ -199,6 +209,11 @@ package final class SteppedStore {
         var isDone = true
         switch job {
         case .prove: isDone = try opened.core.prove(rowCount: 16)
+        case .checkIndexes:
+            if try !IndexSums.areAllSound(in: opened.core.database.files, isCancelled: { false }) {
+                try opened.core.readAfterDamage()
+            }
+            opened.rows.shared.hasUncheckedIndexes.set(false)
         case .scrub: try scrub.step(opened.rows.shared, reader)
         case .repair(let isAfterScrub): try opened.core.repair(buckets: isAfterScrub ? scrub.suspects : [])
         case .shrink(let isRepeated): isDone = try opened.core.shrink(isRepeated: isRepeated)
@@ -226,7 +241,7 @@ package final class SteppedStore {
     // MARK: Transactions
 
     /// Whether a request waits, or a transaction is under way.
-    package var isBusy: Bool { !batch.isEmpty || opened.queue.waitingCount > 0 }
+    package var isBusy: Bool { !batch.isEmpty || opened.queue.waitingCount > 0 || opened.queue.hasChores }
 
     /// Begins a transaction with the first of the waiting requests, up to these limits; `false`: none waits, or a
     /// transaction is under way.

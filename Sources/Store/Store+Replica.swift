@@ -1,13 +1,28 @@
 package import Replication
+internal import Runtime
 
 extension Store {
     /// Writes more than 2,000 rows or 4 MiB in several transactions, so that other writes need not wait for all of
     /// them. If it fails, some of these may be committed. Merging the rows again is harmless.
-    package func merge(_ rows: [EncodedRow], from floor: Floor = Floor()) async throws(StoreError) -> MergeOutcome {
+    /// `isBulk`: see `WalkQuestion.bulkLoad`.
+    package func merge(_ rows: [EncodedRow], from floor: Floor = Floor(), isBulk: Bool = false) async throws(StoreError)
+        -> MergeOutcome
+    {
         let result: Result<MergeOutcome, StoreError> = await withCheckedContinuation { continuation in
-            writer.queue.submit(MergeRequest(rows: rows, from: floor, reply: FirstAnswer(continuation).take))
+            writer.queue.submit(
+                MergeRequest(rows: rows, from: floor, isBulk: isBulk, reply: FirstAnswer(continuation).take))
         }
         return try result.get()
+    }
+
+    /// Whether the file lacks its indexes for lists.
+    package var isBulkLoading: Bool { rows.shared.resumeKey != nil }
+
+    /// Builds the indexes that a bulk load has left out. Writes wait meanwhile, for a second or two per million rows. If
+    /// this throws, each `repair` tries again.
+    package func endBulkLoad() async throws(StoreError) {
+        rows.shared.isBulkLoadOver.set(true)
+        try await chore { (core) throws(StoreError) in try core.endBulkLoadIfDue() }
     }
 
     /// See `WalkQuestion.adopt`. Writes wait meanwhile, for a second per million rows. Readers do not.
@@ -19,6 +34,7 @@ extension Store {
     package func answer(_ question: WalkQuestion) async throws(StoreError) -> WalkAnswer {
         switch question {
         case .merge(let rows, let floor): return .merge(try await merge(rows, from: floor))
+        case .bulkLoad(let rows, let floor): return .merge(try await merge(rows, from: floor, isBulk: true))
         case .collect(let request): return .collect(try await collect(request))
         case .adopt(let cluster):
             try await adopt(cluster)

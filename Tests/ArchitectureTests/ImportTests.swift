@@ -15,7 +15,7 @@ struct ImportTests {
             "Synchronization",
             "Foundation", "Glibc",
             "HTTPTypes", "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL", "Operations",
-            "AsyncHTTPClient", "NIOHTTP1", "NIOPosix", "Prometheus",
+            "CPages", "NIOHTTP1", "NIOPosix", "Prometheus",
             "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "SerfRPC", "UnixSignals",
             "APIValues", "NodeConfiguration", "NodeREST", "OperationsServer", "Yams",
@@ -44,7 +44,8 @@ struct ImportTests {
         // APIs and their server: neither todos nor clusters.
         "APIValues": ["NIOCore"],
         "Operations": [
-            "APIValues", "CSodium", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore", "NIOCore",
+            "APIValues", "CPages", "CSodium", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore",
+            "NIOCore",
             "Runtime", "ServiceLifecycle", "Synchronization", "Tracing", "Yams",
         ],
         "Server": [
@@ -98,7 +99,7 @@ struct ImportTests {
         // Uses the C library's logarithm.
         "Reports": ["Glibc"],
         "Prometheus": ["Synchronization"],
-        "CLibZMQ": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
+        "CLibZMQ": [], "CPages": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
     ]
 
     @Test("Every folder of Sources is in the table")

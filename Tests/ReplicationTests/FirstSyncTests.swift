@@ -43,6 +43,20 @@ struct FirstSyncTests {
         }
     }
 
+    @Test("after a donor has failed, the next one is a peer that is still heard")
+    func avoidsSilent() throws {
+        for seed: UInt64 in 1...20 {
+            var engine = joinedEngine(peers: [2, 3, 4, 5], seed: seed)
+            let effects = engine.receive([2, 3, 4, 5].map { heartbeat(from: $0) }, at: milliseconds(10))
+            let donor = try #require((2...5 as ClosedRange<UInt64>).first { effects.contains(.walk(peer($0))) })
+            let heard: UInt64 = donor == 2 ? 3 : 2
+            _ = run(&engine, to: milliseconds(9_500))
+            _ = engine.receive([heartbeat(from: heard)], at: milliseconds(9_500))
+            _ = engine.walkFailed(with: NodeID(donor), .exchange(.noAnswer), at: milliseconds(10_010))
+            #expect(engine.advance(to: milliseconds(10_010)).filter(isWalk) == [.walk(peer(heard))], "seed \(seed)")
+        }
+    }
+
     @Test("the first heartbeat of a peer is answered within 10 ms, the next one is not")
     func answersFirst() {
         var engine = joinedEngine(peers: [2])

@@ -57,6 +57,11 @@ enum WalkMessageSamples {
                 .init(
                     lowestVersion: 1, highestVersion: 1, node: NodeID(7), cluster: .tested, summary: .empty, topSums: []
                 )),
+            .open(
+                .init(
+                    lowestVersion: 3, highestVersion: 3, node: NodeID(7), cluster: .tested,
+                    summary: TreeSummary(root: 99, count: 3), topSums: sums,
+                    terms: WalkTerms(WalkErrand(), digest: 5, isGuest: false), resumeKey: RowKey(.record, "notes/é"))),
             .foreignOpen(4...9),
             .sums([.init(top: 3, sums: sums), .init(top: 255, sums: sums)]), .sums([]),
             .digests([BucketDigests(bucket: 65_535, entries: [.init(keyHash: 1, rowHash: .max)])]),

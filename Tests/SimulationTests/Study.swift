@@ -13,6 +13,8 @@ struct Study: Sendable, CustomStringConvertible {
     var setUpCost: Duration = .zero
     /// The costs of the seeds from 1 to this one are added.
     var lastSeed: UInt64 = 1
+    var store: StoreKind = .memory
+    var hasSmallPages = false
     let measure: @Sendable (World) -> Double
 
     var description: String { "\(mechanism): \(cost)" }
@@ -20,6 +22,7 @@ struct Study: Sendable, CustomStringConvertible {
     func result(isOff: Bool) -> Double {
         var options = WorldOptions()
         (options.nodeCount, options.transport, options.setUpCost) = (nodes, transport, setUpCost)
+        (options.store, options.faults.smallPages) = (store, hasSmallPages ? 1 : 0)
         options.without = isOff ? [mechanism] : []
         return (1...lastSeed).map { measure(World(options, seed: $0)) }.reduce(0, +)
     }
@@ -64,6 +67,39 @@ struct Study: Sendable, CustomStringConvertible {
             }
             _ = world.reach(within: .seconds(10)) { $0.isSynced(2) }
             return Double(world.nodes[2].process?.core.replication.stats.walkRoundTrips ?? 0)
+        },
+        Study(mechanism: .bulkLoad, cost: "kB that a first sync writes", nodes: 3, store: .sqlite, hasSmallPages: true)
+        {
+            world in
+            world.fillTwo(1_500)
+            world.start(2)
+            _ = world.reach(within: .seconds(10)) { $0.isSynced(2) }
+            return Double((world.nodes[2].files?.writtenBytes ?? 0) / 1_000)
+        },
+        Study(mechanism: .resume, cost: "kB of exchanges after a crash in a first sync", nodes: 3, hasSmallPages: true)
+        {
+            world in
+            world.fillTwo(400)
+            world.start(2)
+            world.awaitLoad(of: 200)
+            world.crash(2, downTime: .zero)
+            let before = world.stats.exchangeBytes
+            _ = world.reach(within: .seconds(10)) { $0.isSynced(2) }
+            return Double((world.stats.exchangeBytes - before) / 1_000)
+        },
+        Study(
+            mechanism: .loneLoad, cost: "rows that a slow node gets from an unsynced donor", nodes: 3,
+            hasSmallPages: true
+        ) {
+            world in
+            world.start(0)
+            _ = world.reach(within: .seconds(40)) { $0.isServing(0) }
+            world.fill(800)
+            world.nodes[1].disk.slowUntil = world.now + .seconds(60)
+            world.start(1)
+            _ = world.reach(within: .seconds(30)) { $0.isServing(1) }
+            world.run(seconds: 2)
+            return Double(world.nodes[1].process?.core.replication.stats.walkRowsReceived ?? 0)
         },
         Study(mechanism: .firstPeer, cost: "seconds until a new cluster is synced, up to 5", nodes: 40) { world in
             world.form(within: .seconds(5))

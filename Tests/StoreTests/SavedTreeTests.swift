@@ -168,7 +168,7 @@ struct SavedTreeTests {
         #expect(openFailure(path) != nil)
     }
 
-    @Test("After a crash the indexes are compared, although the tree is saved")
+    @Test("After a crash the store opens from its saved tree, and compares the indexes afterwards")
     func damagedIndex() async throws {
         try await save()
         do {
@@ -182,7 +182,13 @@ struct SavedTreeTests {
             )
         }
         let store = try open()
-        #expect(store.outsideChanges == OutsideChanges(damagedIndexes: 2))
+        var (schedule, scrub) = (UpkeepSchedule(gcInterval: nil), Scrub())
+        #expect(store.outsideChanges == OutsideChanges())
+        for job in [UpkeepSchedule.Job.repair(isAfterScrub: false), .checkIndexes] {
+            #expect(schedule.nextJob(store.upkeepStatus, at: .zero) == job)
+            schedule.note(try await store.perform(job, &scrub).0.get(), of: job, duration: .zero, at: .zero)
+        }
+        #expect(store.outsideChanges == OutsideChanges(damagedIndexes: 2) && !store.upkeepStatus.hasUncheckedIndexes)
         await store.close()
     }
 

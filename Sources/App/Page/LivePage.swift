@@ -1,3 +1,4 @@
+internal import CPages
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
@@ -13,15 +14,7 @@ extension Operation {
 
 /// The page `/`: the members, the rates and the todos, kept current by events.
 struct LivePage: Sendable {
-    private let page = HTMLPage(
-        title: "auto-cluster-sync", body: PackageResources.live_html, style: PackageResources.live_css,
-        modules: [
-            PackageResources.live_view_js, PackageResources.live_record_pages_js, PackageResources.live_node_js,
-            PackageResources.live_cluster_js,
-            PackageResources.live_rates_js, PackageResources.live_range_js, PackageResources.live_writes_js,
-            PackageResources.live_editor_js, PackageResources.live_list_js, PackageResources.live_record_form_js,
-            PackageResources.live_records_js, PackageResources.live_page_js,
-        ])
+    private let page = HTMLPage(title: "auto-cluster-sync", files: acs_live_page)
 
     /// - Parameter state: JSON for the first paint: `{"info":…,"rates":…,"todos":…}`, or `null` if the node wants a
     ///   token. `todos` has the newest todos, or is `null` while the node is not ready.

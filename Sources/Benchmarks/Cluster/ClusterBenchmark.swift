@@ -20,6 +20,8 @@ package struct ClusterBenchmark: Sendable {
         case crowd
         /// `Options.largeTodos` todos.
         case large
+        /// The first sync and the import of as many rows, beside SQLite alone.
+        case loads
         /// Records of a collection beside todos.
         case collections
         /// Write concern, tokens, live queries and expiry on three nodes, over the first transport.
@@ -104,6 +106,9 @@ package struct ClusterBenchmark: Sendable {
             guard options.largeTodos > 0 else { return ([], nil) }
             let (table, chart) = try await LargeBenchmark(fleet: fleet, options: options).run(progress)
             return ([table], chart)
+        case .loads:
+            guard options.largeTodos > 0 else { return ([], nil) }
+            return (try await LoadBenchmark(fleet: fleet, options: options).run(progress), nil)
         case .collections: return ([try await CollectionBenchmark(fleet: fleet, options: options).run(progress)], nil)
         case .consistency:
             let consistency = ConsistencyBenchmark(fleet: fleet, options: options)

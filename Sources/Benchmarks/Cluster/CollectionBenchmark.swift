@@ -111,12 +111,8 @@ struct CollectionBenchmark: Sendable {
             let node = try MeasuredNode.alone(
                 "import-\(side)-\(round)", in: fleet, collections: side == 0 ? "{wide: {fields: {\(fields)}}}" : "")
             defer { node.stop() }
-            let arguments = ["import", "\(side).csv", "--url", "http://127.0.0.1:\(node.httpPort)"]
-            let stopwatch = Stopwatch()
-            let process = try? fleet.start(arguments + (side == 0 ? ["--collection", "wide"] : []), log: node.logPath)
-            if let process { fleet.end(process, after: 300) }
-            guard process?.terminationStatus == 0 else { throw .node("the import has failed", log: node.logEnd) }
-            return Double(options.todos) / stopwatch.seconds
+            return Double(options.todos)
+                / (try node.runImport(["\(side).csv"] + (side == 0 ? ["--collection", "wide"] : [])))
         }
         return ("import", samples)
     }

@@ -69,6 +69,8 @@ final class MeasuredNode {
     }
 
     var databasePath: String { "\(fleet.directory)/\(name).db" }
+    /// Without the log, which a stopped node has moved into the file.
+    var databaseBytes: Int { (try? FileManager.default.attributesOfItem(atPath: databasePath)[.size]) as? Int ?? 0 }
     var logPath: String { "\(fleet.directory)/\(name).log" }
 
     func start() throws(BenchmarkError) {
@@ -107,6 +109,22 @@ final class MeasuredNode {
         guard let process = process.take() else { return }
         process.terminate()
         fleet.end(process, after: 10)
+    }
+
+    /// Stops the node, and removes its database.
+    func wipe() {
+        stop()
+        for suffix in ["", "-wal", "-shm"] { unlink(databasePath + suffix) }
+    }
+
+    /// Runs the command `import` with these arguments, and returns its seconds.
+    func runImport(_ arguments: [String]) throws(BenchmarkError) -> Double {
+        let stopwatch: Stopwatch = Stopwatch()
+        let process: Process? = try? fleet.start(
+            ["import", "--url", "http://127.0.0.1:\(httpPort)"] + arguments, log: logPath)
+        if let process { fleet.end(process, after: 3_600) }
+        guard process?.terminationStatus == 0 else { throw .node("the import has failed", log: logEnd) }
+        return stopwatch.seconds
     }
 
     // MARK: Requests

@@ -1,3 +1,4 @@
+internal import Glibc
 internal import Replication
 internal import Runtime
 internal import Store
@@ -9,6 +10,7 @@ enum SampleRows {
     /// The node that wrote all rows.
     private static let origin = NodeID(0x5a17_0000_0000_0001)
     private static let firstMilliseconds: Int64 = 1_750_000_000_000
+    private static let batch: Int = 8_000
     private static let filler =
         "buy milk, call the plumber, write to grandmother, water the plants, pay the rent, then rest."
 
@@ -36,7 +38,8 @@ enum SampleRows {
             fields: values.map { .init(name: ArraySlice($0.utf8), value: FieldValue($1), stamp: presence.stamp) })
     }
 
-    /// Makes a database through a store, and returns its path. With a layout it has records, and otherwise todos.
+    /// Makes a database through a store, and returns its path. With a layout it has records, and otherwise todos. They lie
+    /// in the order of their keys, as after a first sync.
     static func makeFile(_ name: String, count: Int, layout: CollectionLayout? = nil, in fleet: Fleet) async throws
         -> String
     {
@@ -45,17 +48,39 @@ enum SampleRows {
         let store = try await Blocking.run {
             var configuration = StoreConfiguration(path: path)
             // Making the rows is not measured, so it need not be durable.
-            (configuration.synchronous, configuration.checkpointPages) = (.normal, 200_000)
+            configuration.synchronous = .normal
             configuration.collections = layout.map { [$0] } ?? []
             return try Store.open(configuration)
         }
-        for start in stride(from: 0, to: numbers.count, by: StoreLimits.batch) {
+        for start in stride(from: 0, to: numbers.count, by: batch) {
             try Task.checkCancellation()
-            let rows = numbers[start..<min(start + StoreLimits.batch, numbers.count)].map { number in
+            let rows = numbers[start..<min(start + batch, numbers.count)].map { number in
                 layout.map { EncodedRow(record(number, in: $0.name)) } ?? EncodedRow(row(number))
             }
-            _ = try await store.merge(rows)
+            _ = try await store.merge(rows, isBulk: true)
         }
+        try await store.endBulkLoad()
+        await store.close()
+        return path
+    }
+
+    /// Like `makeFile`, but the rows do not lie in the order of their keys, as on a node that clients have filled.
+    static func makeRealFile(_ name: String, count: Int, layout: CollectionLayout? = nil, in fleet: Fleet) async throws
+        -> String
+    {
+        let sorted: String = try await makeFile("sorted-" + name, count: count, layout: layout, in: fleet)
+        defer { unlink(sorted) }
+        let path: String = "\(fleet.directory)/\(name)"
+        let store: Store = try await Blocking.run {
+            let orders: [String: String] = [
+                "todos": "created_at", "stamps": "presence_time", "acs_records": "checksum",
+            ]
+            try DatabaseCopy.make(path, from: sorted, orders: orders)
+            var configuration: StoreConfiguration = StoreConfiguration(path: path)
+            configuration.collections = layout.map { [$0] } ?? []
+            return try Store.open(configuration)
+        }
+        // The end saves the tree.
         await store.close()
         return path
     }

@@ -19,11 +19,9 @@ typedef struct rl_inserts {
     /// The loop ends after this many rows, or after this time.
     uint64_t max_rows;
     double max_seconds;
-    /// Keys always grow. Creation times grow too, unless this is set: a full sync brings them in random order.
-    int has_random_times;
 } rl_inserts;
 
-/// Inserts todos and their stamps. Looks nothing up, and computes no hash. Returns the rows per second, or the negated
+/// Inserts todos and their stamps, with growing keys and times. Looks nothing up, and computes no hash. Returns the rows per second, or the negated
 /// result code of SQLite.
 double rl_sqlite_inserts(const rl_inserts *inserts);
 

@@ -22,6 +22,7 @@ package actor NodeDriver {
         case adopt(ClusterIdentity)
         case collect(GCRequest)
         case saveKeys(KeyringFile)
+        case endBulkLoad
     }
 
     private var core: NodeCore
@@ -74,7 +75,7 @@ package actor NodeDriver {
 
     /// Looks for `seeds` and for the members of an earlier run. Runs until cancelled.
     func run(seeds: [String]) async {
-        await feed(.begin(seeds: seeds, knownMembers: await knownMembers()))
+        await feed(.begin(seeds: seeds, knownMembers: await knownMembers(), isBulkLoading: store.isBulkLoading))
         await withDiscardingTaskGroup { group in
             for channel in Channel.allCases {
                 group.addTask { await self.receiveArrivals(on: channel) }
@@ -276,6 +277,7 @@ package actor NodeDriver {
             case .eviction(let answer): eviction = answer
             case .waitEnded(let id, let end): waiters?.removeValue(forKey: id)?.resume(returning: end)
             case .sweep(let time): sweeps.append([time])
+            case .endBulkLoad: jobs.append([.endBulkLoad])
             case .openAPI: gate.set(Self.closure(of: &core, at: moment))
             case .emit(let event):
                 if case .replication(.closed) = event { movesGate = true }
@@ -326,6 +328,9 @@ package actor NodeDriver {
         case .adopt(let cluster):
             // The core asks again if this fails.
             do { try await store.adopt(cluster) } catch { log.noteStoreFailure(error, at: clock.now) }
+        case .endBulkLoad:
+            do { try await store.endBulkLoad() } catch { log.noteStoreFailure(error, at: clock.now) }
+            await feed(.bulkLoadEnded)
         case .collect(let request):
             var answer: GCAnswer?
             do { answer = try await store.collect(request) } catch { log.noteStoreFailure(error, at: clock.now) }

@@ -1,3 +1,4 @@
+package import CPages
 internal import Foundation
 package import HTTPTypes
 package import NIOCore
@@ -14,12 +15,13 @@ package struct HTMLPage: Sendable {
 
     /// All arguments are trusted UTF-8: none is escaped.
     ///
-    /// `modules` are JavaScript modules, each behind the modules that it imports. The page joins them into one module.
+    /// The page joins the JavaScript modules into one module.
     /// So each `import` must fill one line and must not rename, and top-level names must differ between the modules.
-    package init(title: String, body: [UInt8], style: [UInt8], modules: [[UInt8]]) {
-        let style = PackageResources.page_css + style
-        let script = Self.joined([PackageResources.page_js] + modules)
-        var frame = PackageResources.page_html[...]
+    package init(title: String, files: acs_page) {
+        func bytes(_ text: UnsafePointer<UInt8>) -> [UInt8] { Array(String(cString: text).utf8) }
+        let (body, style): ([UInt8], [UInt8]) = (bytes(files.body), bytes(acs_frame_page.style) + bytes(files.style))
+        let script = Self.joined([bytes(acs_frame_page.script), bytes(files.script)])
+        var frame = bytes(acs_frame_page.body)[...]
         func text(before marker: String) -> [UInt8] {
             guard let place = frame.firstRange(of: Array(marker.utf8)) else {
                 preconditionFailure("page.html has no \(marker)")

@@ -1,3 +1,4 @@
+internal import CPages
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
@@ -16,12 +17,7 @@ struct DocsEndpoint: Sendable {
 
     /// - Parameter openAPI: the OpenAPI document as JSON.
     init(openAPI: ByteBuffer) {
-        let page = HTMLPage(
-            title: "API reference", body: PackageResources.docs_html, style: PackageResources.docs_css,
-            modules: [
-                PackageResources.docs_model_js, PackageResources.docs_request_js, PackageResources.docs_view_js,
-                PackageResources.docs_answer_js, PackageResources.docs_try_js, PackageResources.docs_page_js,
-            ])
+        let page = HTMLPage(title: "API reference", files: acs_docs_page)
         content = page.content(document: openAPI)
         entityTag = EntityTag(of: content)
         var headers = page.headers

@@ -115,7 +115,12 @@ package struct AdminEndpoints: Sendable {
                 createdAtMilliseconds: object.string("created_at").flatMap(Timestamp.parse))
         }
         let count = try await parts.writable.create(todos)
-        return .json(.ok, ["created": .integer(count), "skipped": .integer(todos.count - count)])
+        return .json(
+            .ok,
+            [
+                "created": .integer(count), "skipped": .integer(todos.count - count),
+                "max_bytes": .integer(Operations.Operation.maximumImportBytes),
+            ])
     }
 
     /// The lines of an export.

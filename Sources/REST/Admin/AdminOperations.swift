@@ -20,8 +20,10 @@ extension Schema {
                 + #"T[0-9]{2}:[0-9]{2}:[0-5][0-9](\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"#,
             expectation: "a time such as 2026-01-02T03:04:05.678Z or 2026-01-02T04:04:05+01:00"
         ) { text in
-            guard Timestamp.parse(text) != nil, text.contains("T"), !text.contains(" ") else { return false }
-            if text.hasSuffix("Z") { return true }
+            let bytes: String.UTF8View = text.utf8
+            guard Timestamp.parse(text) != nil, bytes.contains(UInt8(ascii: "T")), !bytes.contains(UInt8(ascii: " "))
+            else { return false }
+            if bytes.last == UInt8(ascii: "Z") { return true }
             return text.suffix(6).contains(where: "+-".contains)
                 && !["0001-01-01", "9999-12-31"].contains(text.prefix(10))
         }
@@ -33,6 +35,7 @@ extension Schema {
         [
             .required("created", integer(0...Int64.max).example(1)),
             .required("skipped", integer(0...Int64.max).noted("Todos whose `extern_id` existed.")),
+            .required("max_bytes", integer(0...Int64.max).noted("A request may have this many bytes.")),
         ])
 }
 
@@ -85,11 +88,20 @@ extension Operation {
     }
 
     /// `POST` of many todos.
-    package static let importTodos = Operation(
-        id: "admin-import", method: .post, path: "/admin/import", tag: AdminEndpoints.tag.name, summary: "Import todos",
-        note: "Creates the todos in one transaction. A todo whose `extern_id` exists stays as it is.",
-        body: .importRequest, answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .importResult),
-        isAdmin: true)
+    package static let importTodos: Operation = {
+        var operation: Operation = Operation(
+            id: "admin-import", method: .post, path: "/admin/import", tag: AdminEndpoints.tag.name,
+            summary: "Import todos",
+            note: "Creates the todos in one transaction. A todo whose `extern_id` exists stays as it is.",
+            body: .importRequest,
+            answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .importResult),
+            isAdmin: true)
+        operation.maximumBodyBytes = maximumImportBytes
+        return operation
+    }()
+
+    /// The largest body of `importTodos`, unless the node's own limit is higher. Other writes wait for its commit.
+    package static let maximumImportBytes: Int = 1 << 20
 }
 
 extension Problem {

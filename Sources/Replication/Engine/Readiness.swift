@@ -2,15 +2,23 @@ internal import Transport
 
 /// The phases of a start.
 struct Readiness: Sendable {
+    enum BulkLoad: Sendable {
+        /// The store may lack its indexes for lists.
+        case loading
+        /// The store builds them. Then the node opens.
+        case ending
+    }
+
+    var bulkLoad: BulkLoad?
     /// The first sync, while it lasts.
     var sync: FirstSync?
     private(set) var isReady = false
-    /// The database had no row at this start.
+    /// The database had no row at this start, or only those of a bulk load.
     private var beganEmpty = false
     private(set) var beganAt = EngineInstant.zero
 
     /// Neither a first sync nor an opening without one has begun.
-    var isUndecided: Bool { sync == nil && !isReady }
+    var isUndecided: Bool { sync == nil && !isReady && bulkLoad != .ending }
 
     /// All data of this node came from other nodes.
     var isBlank: Bool { beganEmpty && !isReady }

@@ -46,6 +46,8 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var maxWalks = 2
     /// Walks that this node answers at the same time. It refuses further ones as busy.
     package var maxServedWalks = 8
+    /// How much a walk reads and holds at once.
+    package var walkLimit: WalkLimit = WalkLimit()
     /// How long the first sync may make no progress. After that the node opens and says that it is not synced.
     package var syncTimeout: Duration = .seconds(30)
     /// How long a joined node without any peer waits before it opens without a donor. Also the longest time, from the
@@ -75,7 +77,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
 
     /// A rule that the simulator can switch off. Its `Mechanism` of the same name describes it.
     package enum Switch: String, Sendable {
-        case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart
+        case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, confirmations, sweep, sweepProof, sweepClock
     }
 

@@ -32,6 +32,7 @@ extension ReplicationEngine {
         case .collect(.forget(let rows)) where doubtsFloor(of: peer, at: now): return .collect(.dispute(rows))
         // The rounds of a snapshot's node seem to include those that it has forgotten.
         case .merge(let rows, _) where gc.admission.past == .evictedUnproven: return .merge(rows, from: Floor())
+        case .bulkLoad(let rows, _) where gc.admission.past == .evictedUnproven: return .bulkLoad(rows, from: Floor())
         default: return question
         }
     }
@@ -85,7 +86,7 @@ extension ReplicationEngine {
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
         return WalkErrand(
             purpose: purpose, seniority: copies.seniority, donor: purpose == .repair ? nil : peer.nodeID,
-            version: versions.upperBound)
+            version: versions.upperBound, mayResume: mayResume(with: peer))
     }
 
     mutating func askCopy(at now: EngineInstant) -> [Effect] {

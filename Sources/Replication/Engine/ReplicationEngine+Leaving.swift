@@ -21,7 +21,7 @@ extension ReplicationEngine {
         if let end = handOver.verdict(table, own: summary, mark: mark, isAlone: otherReplicas.isEmpty, at: now) {
             return endHandOver(end)
         }
-        let heirs = table.ranked(peers, using: &generator)
+        let heirs = ranked(peers, at: now)
         return begin(request(.handOver, with: heirs, until: handOver.deadline), at: now).map(Effect.walk)
     }
 

@@ -2,9 +2,11 @@ package import Transport
 
 /// The start of a node, until it is open.
 extension ReplicationEngine {
-    /// `own`: what the database held at this start, before any data came from other nodes.
-    package mutating func begin(_ own: TreeSummary, at now: EngineInstant) {
-        readiness.noteStart(isEmpty: isEmpty(own), at: now)
+    /// `own`: what the database held at this start, before any data came from other nodes. `isBulkLoading`: the last
+    /// process has ended during a bulk load.
+    package mutating func begin(_ own: TreeSummary, isBulkLoading: Bool = false, at now: EngineInstant) {
+        if isBulkLoading { readiness.bulkLoad = .loading }
+        readiness.noteStart(isEmpty: isEmpty(own) || isBulkLoading, at: now)
         gc.admission.begin(isNewcomer: !isEmpty(own) && !gc.state.roster.knows(self.own.id.origin))
     }
 
@@ -22,7 +24,7 @@ extension ReplicationEngine {
 
     /// Why the node has not opened yet.
     package func startClosure(_ summary: TreeSummary) -> Closure {
-        if readiness.sync?.isIdle(table, configuration) == false { return .syncing }
+        if readiness.sync?.isIdle(table, configuration) == false || readiness.bulkLoad == .ending { return .syncing }
         return mismatch(summary) ?? .awaitingSeeds
     }
 
@@ -46,7 +48,7 @@ extension ReplicationEngine {
         case .wait: return []
         case .open: return becomeReady(summary, at: now)
         case .ask(let donors, let notBefore, let deadline):
-            let donors = table.ranked(donors, using: &generator)
+            let donors = ranked(donors, at: now)
             guard let donor = begin(request(.firstSync, with: donors, from: notBefore, until: deadline), at: now).first
             else { return [] }
             readiness.sync?.walkBegan(with: donor.nodeID)
@@ -82,7 +84,17 @@ extension ReplicationEngine {
         return max(end, readiness.beganAt + configuration.emptyWait)
     }
 
-    private mutating func becomeReady(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+    /// See `PeerTable.ranked`. In a large cluster the last heartbeat of a peer may be old.
+    mutating func ranked(_ peers: [ReplicationPeer], at now: EngineInstant) -> [ReplicationPeer] {
+        table.ranked(
+            peers, overdueAfter: isLarge ? nil : configuration.heartbeatInterval * 2, using: &generator, at: now)
+    }
+
+    mutating func becomeReady(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        guard readiness.bulkLoad == nil else {
+            (readiness.sync, readiness.bulkLoad) = (nil, .ending)
+            return [.endBulkLoad]
+        }
         readiness.open()
         _ = judgeProof()
         if !proof.holds { streams.expectNothing() }

@@ -3,7 +3,7 @@ package import Transport
 /// The one rule for "synced". See DESIGN.md, "Synced".
 extension ReplicationEngine {
     /// Whether this node has the cluster's data: a comparison has proved it, and the data of all peers keeps coming.
-    package var isSynced: Bool { proof.holds && !hasObstacle && closure == nil && !isLeaving }
+    package var isSynced: Bool { isReady && proof.holds && !hasObstacle && closure == nil && !isLeaving }
 
     /// What the proof waits for, besides seeds; empty while it holds.
     package var awaited: [Awaited] {

@@ -125,6 +125,10 @@ extension ReplicationEngine {
 
     /// Begins the walks of a request that may begin now, and returns their peers.
     mutating func begin(_ request: WalkRequest, at now: EngineInstant) -> [ReplicationPeer] {
+        var request: WalkRequest = request
+        if [.comparison, .round, .sweep].contains(request.reason) {
+            request.candidates.removeAll { isLoading($0.nodeID, at: now) }
+        }
         let begun = walks.begin(request, streams, at: now)
         if request.reason != .copy { stats.startedWalks += begun.count }
         return begun

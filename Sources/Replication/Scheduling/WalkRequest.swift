@@ -91,7 +91,7 @@ extension ReplicationConfiguration {
 struct WalkRequest: Sendable {
     let reason: WalkReason
     /// The best one first.
-    let candidates: [ReplicationPeer]
+    var candidates: [ReplicationPeer]
     var notBefore: EngineInstant = .zero
     /// No walk begins after it; `nil`: the request waits as long as it has to.
     var deadline: EngineInstant?

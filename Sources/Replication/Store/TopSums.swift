@@ -10,10 +10,14 @@ package struct TopSums: Hashable, Sendable {
     package let gc: GCState
     /// The ticket of the fence.
     package let ticket: Fence.Ticket
+    /// The last key of the bulk load that is under way; `nil`: none is.
+    package let resumeKey: RowKey?
 
     /// Creates the top of a tree. All parts must be of one moment.
-    package init(summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity, fence: Fence = Fence()) {
-        (gc, ticket) = (fence.state, fence.ticket)
+    package init(
+        summary: TreeSummary, sums: [UInt64], cluster: ClusterIdentity, fence: Fence = Fence(), resumeKey: RowKey? = nil
+    ) {
+        (gc, ticket, self.resumeKey) = (fence.state, fence.ticket, resumeKey)
         self.summary = summary
         self.sums = sums
         self.cluster = cluster

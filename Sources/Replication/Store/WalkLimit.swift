@@ -9,6 +9,8 @@ package struct WalkLimit: Hashable, Sendable {
     package var maxRows = 4_096
     /// Bytes of the rows read, and of those held.
     package var maxBytes = 2 * 1024 * 1024
+    /// Bytes of one page of rows in key order.
+    package var pageBytes: Int = WalkMessage.targetBytes
 
     /// The limits of all walks but those of tests.
     package init() {}

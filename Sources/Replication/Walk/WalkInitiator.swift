@@ -13,6 +13,8 @@ package struct WalkInitiator: Walk {
         case adopting
         /// The initiator has opened, and the donor has not accepted yet.
         case calling(isEmpty: Bool)
+        /// The initiator has opened with the last key of its bulk load. The rows after that key come, or a reason to open again.
+        case resuming
         /// `isEmpty`: this node has no row, so rows may come in key order.
         case opened(isEmpty: Bool)
         case comparingSums([WalkMessage.TopSums])
@@ -33,7 +35,13 @@ package struct WalkInitiator: Walk {
         case over
     }
 
-    private enum AfterMerge { case filling, batch }
+    private enum AfterMerge {
+        case filling, resuming, batch
+        /// The pages have ended, and the walk with them.
+        case ending(WalkMessage.Done)
+        /// The pages have ended, and a comparison follows.
+        case reopening
+    }
 
     private let node: NodeID
     private let wallMilliseconds: UInt64
@@ -45,6 +53,8 @@ package struct WalkInitiator: Walk {
     private var unsent: ArraySlice<BucketDigests> = []
     private var sentEntries = 0
     private var hasAdopted = false
+    private var mayResume: Bool
+    private var pages: PageBuffer
     private var visit: WalkVisit
     private var outcome = WalkOutcome()
 
@@ -53,7 +63,7 @@ package struct WalkInitiator: Walk {
     package init(
         node: NodeID, wallMilliseconds: UInt64 = 0, errand: WalkErrand? = WalkErrand(), limit: WalkLimit = WalkLimit()
     ) {
-        visit = WalkVisit(errand)
+        (visit, mayResume, pages) = (WalkVisit(errand), errand?.mayResume == true, PageBuffer(limit))
         self.node = node
         self.wallMilliseconds = wallMilliseconds
         self.limit = limit
@@ -73,15 +83,7 @@ package struct WalkInitiator: Walk {
     /// Goes on with an answer of the store.
     package mutating func answered(_ answer: WalkAnswer) throws(WalkError) -> WalkTurn {
         switch (state, answer) {
-        case (.summing, .topSums(let top)):
-            let summary = top.summary
-            state = .calling(isEmpty: summary.count == 0)
-            let (terms, messages) = visit.open(top)
-            let open = WalkMessage.Open(
-                lowestVersion: terms == nil ? 1 : 2, highestVersion: visit.highestVersion, node: node,
-                wallMilliseconds: wallMilliseconds, cluster: top.cluster, summary: summary,
-                topSums: summary.count == 0 ? [] : top.sums, terms: terms)
-            return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
+        case (.summing, .topSums(let top)): return open(top)
         case (.forgetting(let next), .collect(let answer)):
             if case .done(let removed) = answer { outcome.rescuedCount += removed.count { !$0.isDeleted } }
             if case .kept(let count) = answer { outcome.keptCount += count }
@@ -106,7 +108,10 @@ package struct WalkInitiator: Walk {
             outcome.note(merge)
             switch after {
             case .filling: state = .opened(isEmpty: true)
+            case .resuming: state = .resuming
             case .batch: state = .batchSent
+            case .ending(let done): return end(done)
+            case .reopening: return reopen()
             }
             return WalkTurn(then: .receive)
         case (.loadingDigests, .digests(let digests)):
@@ -128,11 +133,11 @@ package struct WalkInitiator: Walk {
         case (.calling(let isEmpty), .accepted):
             state = .opened(isEmpty: isEmpty)
             return WalkTurn(then: .receive)
-        case (.calling, .cluster(let cluster)) where !hasAdopted:
+        case (.calling, .cluster(let cluster)) where !hasAdopted, (.resuming, .cluster(let cluster)) where !hasAdopted:
             hasAdopted = true
             state = .adopting
             return WalkTurn(then: .ask(.adopt(cluster)))
-        case (.calling, .gc(let theirs)):
+        case (.calling, .gc(let theirs)), (.resuming, .gc(let theirs)):
             state = .meeting
             return WalkTurn(then: .ask(.collect(try visit.meet(theirs))))
         case (.opened, .gc(let theirs)), (.finishing, .gc(let theirs)):
@@ -142,10 +147,15 @@ package struct WalkInitiator: Walk {
             guard visit.isGuest else { throw .malformed }
             state = .forgetting(then: state)
             return WalkTurn(then: .ask(.collect(.forget(rows))))
-        case (.opened, .done(let done)), (.finishing, .done(let done)): return end(done)
+        case (.opened, .done(let done)), (.finishing, .done(let done)):
+            return pages.isEmpty ? end(done) : storePages(then: .ending(done))
         case (.opened(isEmpty: true), .rows(let rows)):
-            state = .merging(then: .filling)
-            return WalkTurn(then: .ask(.merge(rows, from: visit.donorFloor)))
+            pages.append(rows)
+            return pages.isFull ? storePages(then: .filling) : WalkTurn(then: .receive)
+        case (.resuming, .rows(let rows)):
+            guard !rows.isEmpty else { return pages.isEmpty ? reopen() : storePages(then: .reopening) }
+            pages.append(rows)
+            return pages.isFull ? storePages(then: .resuming) : WalkTurn(then: .receive)
         case (.opened(isEmpty: false), .sums(let tops)):
             // Each top may come once. With more, a peer could make the list of buckets grow without end.
             guard differing.count + tops.count * HashTree.fanOut <= 2 * HashTree.bucketCount else {
@@ -168,6 +178,29 @@ package struct WalkInitiator: Walk {
             return wants.isEmpty ? endBatch([]) : loadWanted(wants[...])
         default: throw .malformed
         }
+    }
+
+    private mutating func open(_ top: TopSums) -> WalkTurn {
+        let isEmpty: Bool = top.summary.count == 0
+        let resumeKey: RowKey? = mayResume && !isEmpty ? top.resumeKey : nil
+        state = resumeKey == nil ? .calling(isEmpty: isEmpty) : .resuming
+        let (terms, messages) = visit.open(top)
+        let open = WalkMessage.Open(
+            lowestVersion: resumeKey != nil ? WalkMessage.resumeVersion : terms != nil ? 2 : 1,
+            highestVersion: visit.highestVersion, node: node, wallMilliseconds: wallMilliseconds, cluster: top.cluster,
+            summary: top.summary, topSums: isEmpty ? [] : top.sums, terms: terms, resumeKey: resumeKey)
+        return WalkTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
+    }
+
+    /// Rows before the key of a bulk load may have changed, so only a comparison makes the walk whole.
+    private mutating func reopen() -> WalkTurn {
+        (state, mayResume) = (.summing, false)
+        return WalkTurn(then: .ask(.topSums))
+    }
+
+    private mutating func storePages(then next: AfterMerge) -> WalkTurn {
+        state = .merging(then: next)
+        return WalkTurn(then: .ask(pages.take(from: visit.donorFloor)))
     }
 
     private mutating func end(_ done: WalkMessage.Done) -> WalkTurn {

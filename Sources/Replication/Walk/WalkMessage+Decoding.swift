@@ -115,6 +115,12 @@ extension WalkMessage {
             lowestVersion: lowest, highestVersion: highest, node: node, wallMilliseconds: wallMilliseconds,
             cluster: cluster, summary: TreeSummary(root: root, count: count), topSums: sums)
         if lowest >= 2 { open.terms = try WalkTerms(from: &reader) }
+        if lowest >= resumeVersion {
+            guard let kind = RowKey.Kind(rawValue: try reader.integer()), reader.remaining <= Row.maxKeyBytes,
+                let text = ByteString(utf8: try reader.slice(reader.remaining))
+            else { throw Failure.malformed }
+            open.resumeKey = RowKey(kind, text)
+        }
         guard reader.isAtEnd else { throw Failure.malformed }
         return .open(open)
     }

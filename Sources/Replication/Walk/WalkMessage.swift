@@ -25,7 +25,9 @@ package import Transport
 ///     proposal   13, a `Floor`, then tombstones to the end
 ///     refused    14, tombstones to the end, each with the key and the stamp of presence of a refused row
 ///
-/// Version 3 adds no message. Its rows may be records.
+/// In version 3 rows may be records, and an `open` ends with the last key of an interrupted bulk load: kind u8, then the text
+/// to the end. In place of `accepted` the donor sends the rows after that key in key order, and an empty `rows` message.
+/// The initiator then opens again in version 2.
 ///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version. A node opens in version 2 if the peer's tags name that version.
@@ -82,8 +84,10 @@ package enum WalkMessage: Hashable, Sendable {
         package var summary: TreeSummary
         /// The 256 sums below the root; empty for an empty replica.
         package var topSums: [UInt64]
-        /// Present exactly if `lowestVersion` is 2.
+        /// Present exactly if `lowestVersion` is 2 or more.
         package var terms: WalkTerms?
+        /// See `TopSums.resumeKey`. Present exactly if `lowestVersion` is 3.
+        package var resumeKey: RowKey?
     }
 
     /// The donor's last message.
@@ -136,6 +140,8 @@ package enum WalkMessage: Hashable, Sendable {
 
     /// The versions that this program has: those of the replication channel.
     package static let versions = ReplicationMessage.versions
+    /// The first version whose donors resume a bulk load.
+    static let resumeVersion: UInt8 = 3
     /// Heads in one `accepted`, at most: those of all followed streams, and the donor's own.
     package static let maxHeads = 4_097
     /// The approximate size of messages with rows or digests.
@@ -241,6 +247,7 @@ package enum WalkMessage: Hashable, Sendable {
         bytes.append(bigEndian: open.summary.count)
         for sum in open.topSums { bytes.append(bigEndian: sum) }
         open.terms?.append(to: &bytes)
+        if let key = open.resumeKey { bytes += [key.kind.rawValue] + key.text.utf8 }
         return bytes
     }
 }

@@ -12,7 +12,8 @@ package struct WalkResponder: Walk {
         case summing(WalkMessage.Open)
         /// The store takes over the initiator's cluster.
         case adopting(WalkMessage.Open)
-        case paging
+        /// `isResuming`: the initiator opens again after the last page.
+        case paging(isResuming: Bool)
         /// The sums of these tops are still to be sent. The store reads those of the first few.
         case sendingSums([UInt8])
         case serving
@@ -38,6 +39,7 @@ package struct WalkResponder: Walk {
     private var wanted: [BucketWant] = []
     /// One of the two sides was already asked to take over the other's cluster.
     private var hasAgreed = false
+    private var hasResumed: Bool = false
     private var hosting = WalkHosting()
     private var outcome = WalkOutcome()
 
@@ -109,6 +111,11 @@ package struct WalkResponder: Walk {
                 state = .waiting
                 return WalkTurn(sending: [WalkMessage.gc(top.gc).encoded()], then: .receive)
             }
+            if let key = open.resumeKey {
+                guard !hasResumed else { throw .malformed }
+                (state, hasResumed) = (.paging(isResuming: true), true)
+                return WalkTurn(then: .ask(.page(after: key, maxBytes: limit.pageBytes)))
+            }
             var turn = begin(open, top)
             turn.messages.insert(
                 WalkMessage.accepted(wallMilliseconds: wallMilliseconds, heads: heads).encoded(), at: 0)
@@ -118,16 +125,16 @@ package struct WalkResponder: Walk {
             var turn = nextSums(Array(tops.dropFirst(chunk.count)))
             turn.messages.insert(WalkMessage.sums(chunk).encoded(), at: 0)
             return turn
-        case (.paging, .page(let page)):
+        case (.paging(let isResuming), .page(let page)):
             outcome.sentCount += page.rows.count
             let messages = WalkMessage.rowMessages(page.rows)
             guard !page.isLast, let last = page.rows.last else {
-                var turn = done()
+                if isResuming { state = .waiting }
+                var turn = isResuming ? WalkTurn(sending: [WalkMessage.rows([]).encoded()], then: .receive) : done()
                 turn.messages = messages + turn.messages
                 return turn
             }
-            return WalkTurn(
-                sending: messages, then: .ask(.page(after: last.key, maxBytes: WalkMessage.targetBytes)))
+            return WalkTurn(sending: messages, then: .ask(.page(after: last.key, maxBytes: limit.pageBytes)))
         case (.comparing(let theirs), .compare(let comparison)):
             wanted += comparison.wanted
             return send(comparison.ours, theirs.dropFirst(comparison.ours.bucketCount))
@@ -178,8 +185,8 @@ package struct WalkResponder: Walk {
     private mutating func begin(_ open: WalkMessage.Open, _ top: TopSums) -> WalkTurn {
         if open.summary == top.summary { return done() }
         if open.summary.count == 0 {
-            state = .paging
-            return WalkTurn(then: .ask(.page(after: nil, maxBytes: WalkMessage.targetBytes)))
+            state = .paging(isResuming: false)
+            return WalkTurn(then: .ask(.page(after: nil, maxBytes: limit.pageBytes)))
         }
         let tops = zip(open.topSums, top.sums).enumerated().filter { $1.0 != $1.1 }.map { UInt8($0.offset) }
         return nextSums(tops)

@@ -18,13 +18,15 @@ package struct WalkErrand: Hashable, Sendable {
     let donor: NodeID?
     /// The highest version that the leader speaks.
     let version: UInt8
+    /// Whether to ask for the rest of an interrupted bulk load.
+    let mayResume: Bool
 
     /// By default an ordinary walk.
     package init(
         purpose: WalkPurpose = .repair, seniority: UInt64 = 0, donor: NodeID? = nil,
-        version: UInt8 = ReplicationMessage.versions.upperBound
+        version: UInt8 = ReplicationMessage.versions.upperBound, mayResume: Bool = false
     ) {
-        (self.donor, self.version) = (donor, version)
+        (self.donor, self.version, self.mayResume) = (donor, version, mayResume)
         self.purpose = purpose
         self.seniority = seniority
     }

@@ -10,7 +10,7 @@ extension World {
             guard before?.presence != encoded.todo.presence else { return }
             checkCreate(encoded.todo, on: node)
             noteStored(encoded.todo, on: node)
-        case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
+        case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.todo, on: node) }
         case (.adopt, _): noteAdoption(on: node)
         case (.collect(.select, _), _): node.roundBeganAt = now

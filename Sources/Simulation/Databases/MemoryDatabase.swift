@@ -40,6 +40,8 @@ final class MemoryDatabase: NodeDatabase {
     var hasRecords: Bool { replica.hasRecords }
     var nextExpiry: Int64? { replica.expiries.values.min() }
 
+    var isBulkLoading: Bool { replica.resumeKey != nil }
+
     func knownMembers() -> [KnownMember] { members }
 
     func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer { replica.answer(question, at: wall) }
@@ -56,7 +58,7 @@ final class MemoryDatabase: NodeDatabase {
             locals.append(work)
             localCount += 1
         case .save(let members): self.members = members
-        case .merge, .walkMerge, .adopt, .collect, .sweep: merges.append((work, localCount))
+        case .merge, .walkMerge, .adopt, .collect, .sweep, .endBulkLoad: merges.append((work, localCount))
         }
         return nil
     }
@@ -85,7 +87,7 @@ final class MemoryDatabase: NodeDatabase {
     private static func isGivenUpWhenBegun(_ work: DatabaseWork) -> Bool {
         switch work {
         case .write, .merge, .walkMerge: true
-        case .collect, .save, .adopt, .sweep: false
+        case .collect, .save, .adopt, .sweep, .endBulkLoad: false
         }
     }
 
@@ -121,8 +123,13 @@ final class MemoryDatabase: NodeDatabase {
             let before = replica.rows[write.key]?.todo
             guard let row = apply(write, wall.forWrite(arrivedAt: write.arrival)) else { return .refused }
             return .written(row, before: before)
-        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
+        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, isBulk: false):
             return .merged(replica.merge(rows, from: floor, at: wall))
+        case .walkMerge(_, let rows, let floor, isBulk: true):
+            return .merged(replica.bulkLoad(rows, from: floor, at: wall))
+        case .endBulkLoad:
+            replica.endBulkLoad()
+            return .indexed
         case .collect(let request, _): return .collected(replica.collect(request, at: wall))
         case .save: return .saved
         case .sweep(let time): return .swept(replica.sweep(upTo: time, at: wall))

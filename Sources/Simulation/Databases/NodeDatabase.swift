@@ -57,6 +57,8 @@ protocol NodeDatabase: Replica, AnyObject {
     var hasRecords: Bool { get }
     /// See `Moment.nextExpiry`.
     var nextExpiry: Int64? { get }
+    /// See `Store.isBulkLoading`.
+    var isBulkLoading: Bool { get }
     /// The faults of the disk under the database.
     var faults: DiskFaults { get set }
 
@@ -99,7 +101,8 @@ enum DatabaseWork {
     case write(ClientWrite)
     case merge(ReplicationEngine.MergeToken, [EncodedRow], from: Floor)
     /// Rows from a walk of the process.
-    case walkMerge(ExchangeID, [EncodedRow], from: Floor)
+    case walkMerge(ExchangeID, [EncodedRow], from: Floor, isBulk: Bool)
+    case endBulkLoad
     /// A request of a walk, or of the process itself.
     case collect(GCRequest, for: ExchangeID?)
     case save([KnownMember])
@@ -118,6 +121,7 @@ struct DatabaseResult {
         case merged(MergeOutcome)
         case collected(GCAnswer)
         case saved
+        case indexed
         /// The expired records that have become tombstones.
         case swept([UserRecord])
         case adopted

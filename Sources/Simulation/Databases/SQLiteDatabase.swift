@@ -169,6 +169,9 @@ final class SQLiteDatabase: NodeDatabase {
     var damageCount: Int { store?.damageCount ?? 0 }
 
     var nextExpiry: Int64? { store?.nextExpiry }
+    var isBulkLoading: Bool { store?.isBulkLoading == true }
+    /// See `VirtualDisk.writtenBytes`.
+    var writtenBytes: Int { disk.writtenBytes }
     var hasRecords: Bool {
         hadRecords = store?.hasRecords ?? (hadRecords || rows.values.contains { $0.record != nil })
         return hadRecords
@@ -290,8 +293,10 @@ final class SQLiteDatabase: NodeDatabase {
                 }
                 note(request, result) { .collected($0) }
             }
-        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor):
-            store.merge(rows, from: floor) { [unowned self] result in
+        case .endBulkLoad: store.endBulkLoad { [unowned self] result in note(request, result) { _ in .indexed } }
+        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, _):
+            let isBulk: Bool = if case .walkMerge(_, _, _, isBulk: true) = work { true } else { false }
+            store.merge(rows, from: floor, isBulk: isBulk) { [unowned self] result in
                 for row in rows { contents.noteChange(of: row.todo.key) }
                 note(request, result) { .merged($0) }
             }

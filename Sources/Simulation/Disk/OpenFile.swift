@@ -55,6 +55,7 @@ final class OpenFile {
         guard !isDead, !disk.chance(disk.faults.failedWrites) else { return Self.writeError }
         if disk.faults.isFull, offset + bytes.count > file.content.count { return SQLITE_FULL }
         file.write(bytes, at: offset)
+        disk.writtenBytes += bytes.count
         return noteChange(Self.writeError)
     }
 

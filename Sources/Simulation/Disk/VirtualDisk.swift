@@ -43,6 +43,8 @@ package final class VirtualDisk {
     /// After this many more changes the process dies, in the middle of its work.
     private var changesLeft: Int?
     private var isUndisturbed = false
+    /// The bytes that all processes have written to the files.
+    var writtenBytes: Int = 0
     private var generator: SeededGenerator
     /// The current faults.
     package var faults = DiskFaults()

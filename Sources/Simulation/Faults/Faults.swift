@@ -55,6 +55,10 @@ package struct Faults: Hashable, Sendable {
     package var pausedShare = 1.0
     /// Probability for each first sync that its donor dies in the middle of it.
     package var donorDeaths = 0.0
+    /// Probability for each run that a page has only a few rows, so that small databases come by bulk loads.
+    package var smallPages: Double = 0
+    /// Probability for each commit of a bulk load that the process dies around it.
+    package var loadCrashes: Double = 0
 
     /// A wall clock jumps by up to a day in either direction, and is set right after a while.
     package var clockJumps = 0.0
@@ -185,7 +189,7 @@ package struct Faults: Hashable, Sendable {
         "pauses": pauses, "distant": distant, "clocks": clocks, "donors": donors, "bridges": bridges,
         "disks": disks, "names": names, "farewells": farewells, "moves": moves, "guests": guests,
         "hangs": hangs, "versions": versions, "procedures": procedures, "outside": outside, "records": records,
-        "sessions": sessions, "chaos": chaos,
+        "sessions": sessions, "loads": loads, "chaos": chaos,
     ]
 
     /// Faults whose rate can be set by name.
@@ -209,12 +213,13 @@ package struct Faults: Hashable, Sendable {
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
         "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions,
+        "small-pages": \.smallPages, "load-crashes": \.loadCrashes,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
-        "gone-seeds", "old-versions", "records",
+        "gone-seeds", "old-versions", "records", "small-pages", "load-crashes",
         "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
     ]
 
@@ -394,7 +399,25 @@ package struct Faults: Hashable, Sendable {
         $0.loss = 0.05
     }
 
+    /// Empty nodes get their data by bulk loads, during which they and their donors die.
+    private static let loads: Faults = Faults {
+        $0.smallPages = 1
+        $0.loadCrashes = 0.2
+        $0.donorDeaths = 0.3
+        $0.lostDisks = 6
+        $0.downTime = .milliseconds(100)...(.seconds(3))
+        $0.records = 0.5
+        $0.quickGC = 0.5
+        $0.oldVersions = 0.2
+        $0.upgrades = 2
+        $0.fullDisks = 1
+        $0.badDisks = 1
+        $0.powerLosses = 0.5
+    }
+
     private static let chaos = Faults {
+        $0.smallPages = 0.5
+        $0.loadCrashes = 0.1
         $0.records = 0.5
         $0.sessions = 180
         $0.oldVersions = 0.15

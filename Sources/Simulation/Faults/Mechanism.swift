@@ -62,6 +62,12 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case firstPeer
     /// An empty node discards changes until a donor has accepted its walk.
     case emptyStart
+    /// A first sync builds the indexes for lists after the rows have come, with `StoreKind.sqlite`.
+    case bulkLoad
+    /// A bulk load that was interrupted goes on after its last key.
+    case resume
+    /// No node leads a walk with a peer that is getting all of its data.
+    case loneLoad
     /// A node probes less and waits longer while it meets the members of a large cluster.
     case joinRush
     /// A node does not start while another one has its name or its id.

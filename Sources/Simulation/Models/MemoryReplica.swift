@@ -30,6 +30,9 @@ package struct MemoryReplica: Replica, Sendable {
     package private(set) var fence = Fence()
     /// The keys of the deleted rows.
     private(set) var tombstoneKeys: Set<RowKey> = []
+    /// See `TopSums.resumeKey`.
+    private(set) var resumeKey: RowKey?
+    private var isBulkLoadOver: Bool = false
     /// Mechanisms that are switched off.
     private let without: Set<Mechanism>
 
@@ -58,7 +61,7 @@ package struct MemoryReplica: Replica, Sendable {
     /// `forgetsBound`. Gives the number of this start.
     package mutating func restart(_ wall: WallReading, forgetsBound: Bool = false) -> UInt64 {
         clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
-        fence = Fence(fence.state)
+        (fence, isBulkLoadOver) = (Fence(fence.state), false)
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
         return lastStart
     }
@@ -130,6 +133,7 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer {
         switch question {
         case .merge(let incoming, let floor): return .merge(merge(incoming, from: floor, at: wall))
+        case .bulkLoad(let incoming, let floor): return .merge(bulkLoad(incoming, from: floor, at: wall))
         case .collect(let request): return .collect(collect(request, at: wall))
         case .adopt(let cluster):
             adopt(cluster)
@@ -159,7 +163,9 @@ package struct MemoryReplica: Replica, Sendable {
     }
 
     /// The sums below the root, and the identity whose key they were made with.
-    package var topSums: TopSums { TopSums(summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence) }
+    package var topSums: TopSums {
+        TopSums(summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence, resumeKey: resumeKey)
+    }
 
     /// The 256 sums of the buckets below each of these tops.
     package func bucketSums(tops: [UInt8]) -> [[UInt64]] { tops.map { tree.bucketSums(top: $0) } }
@@ -238,6 +244,14 @@ package struct MemoryReplica: Replica, Sendable {
         }
         return outcome
     }
+
+    /// See `WalkQuestion.bulkLoad`.
+    mutating func bulkLoad(_ incoming: [EncodedRow], from floor: Floor, at wall: WallReading) -> MergeOutcome {
+        if !isBulkLoadOver, let last = incoming.last { resumeKey = last.key }
+        return merge(incoming, from: floor, at: wall)
+    }
+
+    mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
 
     private mutating func nextStamp(after old: Row?, at wall: WallReading) -> Stamp {
         Stamp(time: clock.next(wall, after: old?.latestStamp.time ?? .zero), origin: nodeID)

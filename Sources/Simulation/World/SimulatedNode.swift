@@ -207,6 +207,8 @@ final class SimulatedProcess {
     /// Whether the proof of a saved tree is under way. Until its end, the root may hide a damaged row.
     var isProving: Bool { upkeep?.schedule.isProving == true }
     /// `nil`: the store needs no upkeep.
+    /// The store could not end its bulk load when the core asked for that.
+    var hasFailedIndexing: Bool = false
     var upkeep: (schedule: UpkeepSchedule, scrub: Scrub)?
     /// When it last saw each member join, by the member's name.
     var joinTimes: [String: EngineInstant] = [:]

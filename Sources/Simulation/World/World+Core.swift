@@ -117,6 +117,9 @@ extension World {
         case .waitEnded(let id, let end): sessions.waits.removeValue(forKey: id)?(self, end)
         // The last checks need replicas that have stopped writing.
         case .sweep(let time): if !isMended { commit(.sweep(upTo: time), on: index) }
+        case .endBulkLoad:
+            commit(.endBulkLoad, on: index)
+            interruptBulkLoad(of: index)
         case .openAPI: open(index)
         case .emit(let event): note(event, of: index)
         }
@@ -142,11 +145,20 @@ extension World {
     private func open(_ index: Int) {
         guard let process = nodes[index].process else { return }
         process.openSince = now
+        if nodes[index].replica.isBulkLoading, !process.hasFailedIndexing {
+            violate(.store, "\(nodes[index].name) opens without its indexes")
+        }
         if process.core.replication.isSynced {
             checkStart(of: nodes[index])
             checkEmptiness(of: nodes[index])
         }
         lowerPromises(to: nodes[index])
+    }
+
+    /// Perhaps kills a node before, during or soon after the commit that it has just asked for.
+    func interruptBulkLoad(of index: Int) {
+        guard !isMended, chance(options.faults.loadCrashes) else { return }
+        perform(in: generator.duration(in: .zero...(.milliseconds(2))), whileRunning: index) { $0.crash(index) }
     }
 
     /// Whether the node serves clients now.

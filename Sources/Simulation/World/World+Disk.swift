@@ -115,7 +115,7 @@ extension World {
             spread?.committed(encoded.key.text, at: now)
             noteRenewal(encoded)
         case (.sweep, .swept(let records)): for record in records { checkSweep(of: record, on: node) }
-        case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _), .merged(let outcome)):
+        case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.todo.key, at: now) }
         case (_, .failed(let error)): noteFailure(error, of: node.index)
         default: break
@@ -155,15 +155,18 @@ extension World {
             expectSoon([encoded], from: index)
         case (.merge(let token, _, _), .merged(let merge)): feed(.merged(token, merge), to: index)
         case (.merge(let token, _, _), _): feed(.mergeFailed(token), to: index)
-        case (.walkMerge(let id, _, _), .merged(let merge)):
+        case (.walkMerge(let id, _, _, _), .merged(let merge)):
             feed(.exchange(id, .answered(.merge(merge))), to: index)
         case (.adopt(_, for: let id?), .adopted): feed(.exchange(id, .answered(.adopted)), to: index)
         case (.collect(_, for: let id?), .collected(let answer)):
             feed(.exchange(id, .answered(.collect(answer))), to: index)
-        case (.walkMerge(let id, _, _), _), (.adopt(_, for: let id?), _), (.collect(_, for: let id?), _):
+        case (.walkMerge(let id, _, _, _), _), (.adopt(_, for: let id?), _), (.collect(_, for: let id?), _):
             feed(.exchange(id, .storeFailed), to: index)
         case (.collect(let request, for: nil), .collected(let answer)): feed(.collected(request, answer), to: index)
         case (.collect(let request, for: nil), _): feed(.collected(request, nil), to: index)
+        case (.endBulkLoad, let outcome):
+            if case .failed = outcome { nodes[index].process?.hasFailedIndexing = true }
+            feed(.bulkLoadEnded, to: index)
         case (.write, _), (.save, _), (.sweep, _), (.adopt(_, for: nil), _): break
         }
     }
@@ -246,6 +249,10 @@ extension World {
         for node in present where !node.disk.isDamaged {
             if let fault = node.files?.integrityFault() { violate(.store, "\(node.name): \(fault)") }
             checkTable(of: node)
+            if node.files?.isBulkLoading == true, node.process?.core.isReady == true, !options.without.contains(.scrub)
+            {
+                violate(.store, "\(node.name) has not built its indexes")
+            }
         }
     }
 

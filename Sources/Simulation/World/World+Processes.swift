@@ -26,7 +26,9 @@ extension World {
         }
         trace.note(1, UInt64(index), now.nanoseconds)
         say("\(node.name) starts")
-        order(.begin(seeds: seeds, knownMembers: knownMembers), on: index)
+        order(
+            .begin(seeds: seeds, knownMembers: knownMembers, isBulkLoading: nodes[index].replica.isBulkLoading),
+            on: index)
         keepUp(node)
     }
 
@@ -112,6 +114,7 @@ extension World {
         replication.maxMessageBytes = model.maxMessageBytes
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
+        if hasSmallPages { replication.walkLimit.pageBytes = 256 }
         if hasQuickGC { replication.gcInterval = .seconds(1) }
         if hasShortRetention { replication.memberRetention = .seconds(2) }
         if options.without.contains(.roster) { replication.memberRetention = .zero }

@@ -121,6 +121,8 @@ package final class World {
     private(set) var hasQuickGC = false
     /// See `Faults.shortRetention`.
     private(set) var hasShortRetention = false
+    /// See `Faults.smallPages`.
+    private(set) var hasSmallPages: Bool = false
 
     /// Makes the nodes, but starts none. `watch` gets a line for each notable event.
     package init(_ options: WorldOptions, seed: UInt64, watch: ((String) -> Void)? = nil) {
@@ -146,6 +148,9 @@ package final class World {
         hasShortMemory = chance(options.faults.shortMemory)
         hasQuickGC = chance(options.faults.quickGC)
         hasShortRetention = chance(options.faults.shortRetention)
+        // A generator of its own leaves the other choices of a seed as they are.
+        var pages: SeededGenerator = SeededGenerator(seed: seed ^ 0x7061_6765_7321)
+        hasSmallPages = Double.random(in: 0..<1, using: &pages) < options.faults.smallPages
     }
 
     /// Chooses the clocks that may be wrong. Fewer than half of them, so that the others can show which; in some runs

@@ -80,9 +80,10 @@ final class CollectionTables {
             guard each.isStale || tables[each.name] == nil || layout?.text != each.text else { continue }
             theirs += try retire(each.name, connection)
         }
+        let hasIndexes: Bool = try !BulkLoad.isUnderWay(connection)
         for layout in declared {
             if tables[layout.name] == nil { try make(layout, connection) }
-            if tables[layout.name] != nil { try makeIndexes(of: layout, connection) }
+            if hasIndexes, tables[layout.name] != nil { try makeIndexes(of: layout, connection) }
         }
         // Indexes and triggers of other programs stay if their table and columns do.
         for sql in theirs { try? connection.execute(sql) }

@@ -131,7 +131,10 @@ package struct FileCheck: Sendable {
         let new = try Connection(path: ":memory:", mode: .readWrite)
         _ = try Schema.migrate(new, path: ":memory:") { NodeID(1) }
         let objects = "SELECT type || ' ' || name FROM sqlite_schema ORDER BY name"
-        let found = Set(try connection.texts(objects))
+        var found = Set(try connection.texts(objects))
+        if try BulkLoad.isUnderWay(connection) {
+            found.formUnion(Schema.listIndexConditions.keys.map { "index \($0)" })
+        }
         return try new.texts(objects).filter { !found.contains($0) }
     }
 }

@@ -1,4 +1,5 @@
 internal import Replication
+internal import Runtime
 internal import Transport
 
 /// An open database with its tree, and with all that one writer and some readers need. It has no threads: `Store`
@@ -63,6 +64,10 @@ struct OpenedStore {
             rescuedCount: try connection.rescuedCount())
         if rows.hasRecords { shared.noteRecords() }
         shared.nextExpiry = try rows.table.records.nextExpiry()
+        shared.resumeKey = try BulkLoad.lastKey(connection)
+        shared.hasUncheckedIndexes.set(opening.hasUncheckedIndexes)
+        // A node that stands alone has no first sync to resume.
+        shared.isBulkLoadOver.set(configuration.place == nil && shared.resumeKey != nil)
         var readers: [ReaderSlot] = []
         for _ in 0..<readerCount { readers.append(ReaderSlot(try Reader(files))) }
         self.readers = readers
@@ -83,6 +88,7 @@ struct OpenedStore {
         self.rows = IndexedRows(shared: shared)
         streamStart = opening.streamStart
         try core.declareCollections()
+        try? core.endBulkLoadIfDue()
     }
 
     /// Throws for a file that is neither this program's nor can be taken over. Leaves the file and its log as they are.

@@ -12,6 +12,8 @@ struct Opening {
     /// Its bound is durable.
     private(set) var clock: HybridClock
     private(set) var streamStart: UInt64 = 0
+    /// See `SharedIndex.hasUncheckedIndexes`.
+    private(set) var hasUncheckedIndexes: Bool = false
     /// SQLite's data version when the rows were read.
     private(set) var dataVersion: Int64 = 0
 
@@ -60,7 +62,10 @@ struct Opening {
             var opening = Self(
                 nodeID: nodeID, cluster: cluster, clock: HybridClock(bound: bound),
                 keeper: TreeKeeper(minUnsavedCount: configuration.minUnsavedRows))
-            if try opening.restore(connection, checksIndexes: checksIndexes) { return opening }
+            if try opening.restore(connection) {
+                opening.hasUncheckedIndexes = checksIndexes
+                return opening
+            }
             try opening.load(
                 Loader(
                     path: path, nodeID: nodeID, hasher: cluster.hasher, wall: wall, skipsSpoiltRows: false,
@@ -77,11 +82,10 @@ struct Opening {
     }
 
     /// Returns `false` if the file has no usable saved tree, or has damage that only a reading of all rows can repair.
-    private mutating func restore(_ connection: borrowing Connection, checksIndexes: Bool) throws(StoreError) -> Bool {
+    private mutating func restore(_ connection: borrowing Connection) throws(StoreError) -> Bool {
         let restored: SavedTree.Restored
         do throws(StoreError) {
             guard let found = try SavedTree.restore(of: cluster, connection) else { return false }
-            if checksIndexes, try !IndexSums.areAllSound(connection) { return false }
             restored = found
         } catch .corrupt {
             return false

@@ -25,13 +25,25 @@ struct IndexSums {
         if row.isTrue(3) { createdAtOfCompleted &+= created }
     }
 
-    /// Whether all indexes hold what their tables hold. Reads the tables, but makes no rows of them.
-    static func areAllSound(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        for space in RowSpace.allCases {
-            var sums = IndexSums(space)
-            let rows = try RowScanner(space, .indexedColumns, on: connection)
-            while try rows.next() { sums.note(rows.statement) }
-            guard try sums.faults(connection).isEmpty else { return false }
+    /// Whether all indexes hold what their tables hold. Reads the tables, but makes no rows of them. It reads a snapshot
+    /// on a connection of its own, so it may run on any thread while the store writes.
+    static func areAllSound(in files: WatchedFiles, isCancelled: @escaping @Sendable () -> Bool) throws(StoreError)
+        -> Bool
+    {
+        let (reader, cancellation): (Reader, Cancellation) = (try Reader(files), Cancellation(isCancelled))
+        register(on: reader.connection.handle)
+        cancellation.watch(reader.connection)
+        defer { cancellation.letGo(reader.connection) }
+        do throws(StoreError) {
+            try reader.connection.beginSnapshot()
+            for space in RowSpace.allCases {
+                var sums = IndexSums(space)
+                let rows = try RowScanner(space, .indexedColumns, on: reader.connection)
+                while try rows.next() { sums.note(rows.statement) }
+                guard try sums.faults(reader.connection).isEmpty else { return false }
+            }
+        } catch .corrupt {
+            return false
         }
         return true
     }

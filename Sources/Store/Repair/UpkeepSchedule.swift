@@ -1,4 +1,5 @@
 internal import Replication
+internal import Runtime
 package import Transport
 
 /// Decides when the store is proved, scrubbed, repaired and shrunk, and when a node that stands alone collects.
@@ -8,7 +9,7 @@ package import Transport
 package struct UpkeepSchedule: Sendable {
     /// Each job is a function of `Store`.
     package enum Job: Equatable, Sendable {
-        case prove, scrub
+        case prove, scrub, checkIndexes
         case repair(isAfterScrub: Bool)
         case collect(age: Duration)
         case shrink(isRepeated: Bool)
@@ -22,6 +23,7 @@ package struct UpkeepSchedule: Sendable {
         let floor: Floor
         let tombstoneCount: Int
         let rescuedCount: Int
+        var hasUncheckedIndexes: Bool = false
     }
 
     /// `nil`: the job is not planned. The proof is the first pass of the scrub, so the scrub begins after it.
@@ -29,6 +31,7 @@ package struct UpkeepSchedule: Sendable {
         var prove: EngineInstant? = .zero
         var scrub: EngineInstant?
         var repair = EngineInstant.zero
+        var checkIndexes: EngineInstant = .zero
         var collect = EngineInstant.zero
         var shrink: EngineInstant? = .zero
     }
@@ -62,6 +65,7 @@ package struct UpkeepSchedule: Sendable {
         }
         func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
         if isDue(due.repair) { return isDue(due.scrub) ? .scrub : .repair(isAfterScrub: isAfterScrub) }
+        if store.hasUncheckedIndexes, isDue(due.checkIndexes) { return .checkIndexes }
         if let age = gcInterval, store.tombstoneCount > 0, isDue(due.collect) { return .collect(age: age) }
         if isDue(due.shrink) { return .shrink(isRepeated: isShrinkRepeated) }
         return isDue(due.prove) ? .prove : nil
@@ -75,6 +79,7 @@ package struct UpkeepSchedule: Sendable {
         case (.prove, .unfinished): due.prove = now + min(duration * 2, .milliseconds(100))
         // Repairs that repeat hold up writes for at most a tenth of the time.
         case (.prove, .failed): due.prove = Self.tick(now, after: duration * 9)
+        case (.checkIndexes, _): due.checkIndexes = Self.tick(now, after: duration * 9)
         case (.repair, _): (due.repair, isAfterScrub) = (Self.tick(now, after: duration * 9), false)
         // A step that fails is made again. The repair reports a cause that lasts.
         case (.scrub, .failed): due.scrub = Self.tick(now)
@@ -99,6 +104,8 @@ package struct UpkeepSchedule: Sendable {
 extension SharedIndex {
     var upkeepStatus: UpkeepSchedule.Status {
         let (state, tombstoneCount) = gc
-        return UpkeepSchedule.Status(floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount)
+        return UpkeepSchedule.Status(
+            floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount,
+            hasUncheckedIndexes: hasUncheckedIndexes.isSet)
     }
 }

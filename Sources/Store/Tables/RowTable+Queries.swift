@@ -41,6 +41,14 @@ extension RowTable {
         "SELECT 1 FROM \(space.rawValue) WHERE extern_id = ?1 AND +id = ?2"
     }
 
+    /// The keys from ?1 to ?2, of living rows and of tombstones.
+    static func keysInRange(of kind: RowKey.Kind) -> String {
+        [false, true].map {
+            "SELECT extern_id FROM \(RowSpace(kind, isDeleted: $0).rawValue) WHERE extern_id BETWEEN ?1 AND ?2"
+        }
+        .joined(separator: " UNION ALL ")
+    }
+
     /// Key and id of the rows that share a key. It uses no index.
     static func namesakes(in space: RowSpace) -> String {
         """

@@ -30,6 +30,8 @@ final class RowTable {
     private let deleteTombstone: Statement
     private let oldTombstones: RowScanner
     private let putRescued: Statement
+    private let todoKeys: Statement
+    private let recordKeys: Statement
     /// A buffer for encodings that are only hashed.
     private var scratch: [UInt8] = []
 
@@ -63,6 +65,8 @@ final class RowTable {
             completed_time, completed_origin, checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)
             """, on: connection)
         deleteTombstone = try Statement("DELETE FROM tombstones WHERE id = ?1", on: connection)
+        todoKeys = try Statement(Self.keysInRange(of: .todo), on: connection)
+        recordKeys = try Statement(Self.keysInRange(of: .record), on: connection)
         oldTombstones = try RowScanner(.tombstones, .upToTime, on: connection)
         putRescued = try Statement(
             "REPLACE INTO rescued SELECT id, extern_id, todo, completed, created_at FROM todos WHERE id = ?1",
@@ -97,6 +101,20 @@ final class RowTable {
         try tombstoneByKey.bind(key.string, at: 1)
         guard try tombstoneByKey.step() else { return nil }
         return try checked(tombstoneByKey.tombstoneRow(), key, path: tombstoneByKey.databasePath)
+    }
+
+    /// The keys of living and deleted rows in this range; `nil`: there are more than `limit`.
+    func keys(of kind: RowKey.Kind, in range: ClosedRange<ByteString>, limit: Int) throws(StoreError) -> Set<
+        ByteString
+    >? {
+        func read(_ select: borrowing Statement) throws(StoreError) -> Set<ByteString>? {
+            defer { select.reset() }
+            try select.bind([range.lowerBound.string, range.upperBound.string])
+            var keys: Set<ByteString> = []
+            while keys.count <= limit, try select.step() { keys.insert(ByteString(select.text(0))) }
+            return keys.count <= limit ? keys : nil
+        }
+        return kind == .todo ? try read(todoKeys) : try read(recordKeys)
     }
 
     /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.

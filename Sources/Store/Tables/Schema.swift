@@ -183,8 +183,10 @@ enum Schema {
     /// Version 4. Another program may have made an index with one of the new names. The two other ones that it drops are
     /// the seed's.
     private static let listIndexes =
-        "DROP INDEX IF EXISTS idx_todos_created_at; DROP INDEX IF EXISTS idx_todos_completed;"
-        + listIndexConditions.sorted { $0.key < $1.key }.map {
+        "DROP INDEX IF EXISTS idx_todos_created_at; DROP INDEX IF EXISTS idx_todos_completed;" + createListIndexes
+
+    static let createListIndexes: String =
+        listIndexConditions.sorted { $0.key < $1.key }.map {
             "DROP INDEX IF EXISTS \($0.key); CREATE INDEX \($0.key) ON todos(created_at) WHERE \($0.value);"
         }.joined()
 

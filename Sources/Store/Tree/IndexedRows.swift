@@ -11,7 +11,7 @@ struct IndexedRows: Sendable {
     /// For the questions that change nothing.
     func answer(_ question: WalkQuestion, _ reader: Reader) throws(StoreError) -> WalkAnswer {
         switch question {
-        case .merge, .adopt, .collect: preconditionFailure("a change was asked of a reader")
+        case .merge, .bulkLoad, .adopt, .collect: preconditionFailure("a change was asked of a reader")
         case .topSums: return .topSums(shared.topSums)
         case .bucketSums(let tops): return .bucketSums(bucketSums(tops: tops))
         case .digests(let numbers, let limit):

@@ -19,6 +19,11 @@ final class SharedIndex: @unchecked Sendable {
     private var commits = 0
     private var mistyped: [String: Int] = [:]
     private var earliestExpiry: Int64?
+    private var lastBulkKey: RowKey?
+    /// The end of the bulk load was asked for. No other one begins.
+    let isBulkLoadOver: AtomicFlag = AtomicFlag()
+    /// The last process has crashed, and the indexes were not compared with their tables since.
+    let hasUncheckedIndexes: AtomicFlag = AtomicFlag()
     /// See `Store.committedRowCount`.
     let committedRows = AtomicCount()
 
@@ -45,6 +50,11 @@ final class SharedIndex: @unchecked Sendable {
         get { lock.withLock { earliestExpiry } }
         set { lock.withLock { earliestExpiry = newValue } }
     }
+    /// See `TopSums.resumeKey`.
+    var resumeKey: RowKey? {
+        get { lock.withLock { lastBulkKey } }
+        set { lock.withLock { lastBulkKey = newValue } }
+    }
     var mistypedCounts: [String: Int] {
         get { lock.withLock { mistyped } }
         set { lock.withLock { mistyped = newValue } }
@@ -56,7 +66,9 @@ final class SharedIndex: @unchecked Sendable {
 
     var topSums: TopSums {
         lock.withLock {
-            TopSums(summary: index.tree.summary, sums: index.tree.topSums, cluster: ownCluster, fence: fence)
+            TopSums(
+                summary: index.tree.summary, sums: index.tree.topSums, cluster: ownCluster, fence: fence,
+                resumeKey: lastBulkKey)
         }
     }
 

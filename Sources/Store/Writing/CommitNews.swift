@@ -41,6 +41,7 @@ struct CommitNews {
         if item.changes.hasRecords { shared.noteRecords() }
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
         shared.nextExpiry = item.nextExpiry
+        if let key = item.changes.lastBulkKey { shared.resumeKey = key }
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         if item.changes.outside != OutsideChanges() { publish(item.changes.outside) }
         if !item.changes.tree.isEmpty {

@@ -6,6 +6,8 @@ internal import Replication
 final class MergeRequest {
     let rows: [EncodedRow]
     let bytes: Int
+    /// See `WalkQuestion.bulkLoad`.
+    let isBulk: Bool
     private let floor: Floor
     private let reply: Reply<MergeOutcome>
     private var outcome = MergeOutcome(isNews: [])
@@ -13,8 +15,8 @@ final class MergeRequest {
     private var part = MergeOutcome(isNews: [])
     private(set) var isFinished = false
 
-    init(rows: [EncodedRow], from floor: Floor = Floor(), reply: @escaping Reply<MergeOutcome>) {
-        self.floor = floor
+    init(rows: [EncodedRow], from floor: Floor = Floor(), isBulk: Bool = false, reply: @escaping Reply<MergeOutcome>) {
+        (self.floor, self.isBulk) = (floor, isBulk)
         self.rows = rows
         self.reply = reply
         bytes = rows.reduce(0) { $0 + $1.bytes.count }
@@ -30,8 +32,11 @@ final class MergeRequest {
         part = MergeOutcome(isNews: [])
         part.isNews.reserveCapacity(range.count)
         let (wall, trust) = (writer.wallReading, writer.fence.trust(in: floor))
+        if isBulk, let last = range.last { writer.changes.lastBulkKey = rows[last].key }
+        let stored: Set<ByteString>? = isBulk ? try writer.storedKeys(among: rows[range]) : nil
         for index in range {
-            switch try writer.merge(rows[index], trust, at: wall) {
+            let isNew: Bool = stored.map { $0.isEmpty || !$0.contains(rows[index].key.text) } ?? false
+            switch try writer.merge(rows[index], trust, isNew: isNew, at: wall) {
             case .news(let stored):
                 part.isNews.append(true)
                 part.noteNews(rows[index].header.latestStamp, over: stored, at: wall)

@@ -96,11 +96,11 @@ extension RowWriter {
     // MARK: Merges
 
     func merge(
-        _ record: UserRecord, _ encoded: EncodedRow, _ trust: Fence.Trust, at wall: WallReading
+        _ record: UserRecord, _ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool, at wall: WallReading
     ) throws(StoreError) -> Merged {
         // Another node has written a record, so the cluster admits them.
         if hasWaitingEdits { try takeEdits() }
-        let (header, old) = (record.header, try table.records.record(key: record.key))
+        let (header, old) = (record.header, isNew ? nil : try table.records.record(key: record.key))
         let stored = old?.record.header
         guard !fence.refuses(header, over: stored, trust) else { return .refused }
         let merged = old?.record.merged(with: record) ?? record

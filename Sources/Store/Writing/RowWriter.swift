@@ -22,6 +22,8 @@ final class RowWriter {
         var hasRescuedChanged = false
         var hasMistypedChanged = false
         var hasRecords = false
+        /// The last key that a bulk load has brought.
+        var lastBulkKey: RowKey?
         /// The sizes of the records that local writes have read or made.
         var touchedBytes = 0
         var outside = OutsideChanges()
@@ -187,12 +189,14 @@ final class RowWriter {
         case known, passedOver, refused
     }
 
-    /// Merges one row. A spoilt row stays as it is: an operator has to repair it.
-    func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, at wall: WallReading) throws(StoreError) -> Merged {
-        if let record = encoded.record { return try merge(record, encoded, trust, at: wall) }
+    /// Merges one row. A spoilt row stays as it is: an operator has to repair it. `isNew`: the file is known to lack its key.
+    func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool = false, at wall: WallReading)
+        throws(StoreError) -> Merged
+    {
+        if let record = encoded.record { return try merge(record, encoded, trust, isNew: isNew, at: wall) }
         let (row, header) = (encoded.row, encoded.header)
         guard row.isValid else { return .passedOver }
-        let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: row.key) }
+        let found = try ignoringInvalidRow { () throws(StoreError) in isNew ? nil : try table.row(key: row.key) }
         guard let stored = found else { return .passedOver }
         guard !fence.refuses(header, over: stored?.row.header, trust) else { return .refused }
         guard let old = stored else {
@@ -206,6 +210,15 @@ final class RowWriter {
         // Mostly the merged row is the one that came, and keeps its bytes.
         try write(merged == row ? encoded : EncodedRow(merged), over: old, from: header.latestStamp.origin)
         return .news(over: old.row.latestStamp)
+    }
+
+    /// The stored keys within the range of these rows, so that the other rows need no look-up. `nil` unless the rows are of
+    /// one kind and in ascending order, and the file has at most as many keys in their range.
+    func storedKeys(among rows: ArraySlice<EncodedRow>) throws(StoreError) -> Set<ByteString>? {
+        guard !hasWaitingEdits, let first = rows.first?.key, let last = rows.last?.key, first.kind == last.kind,
+            rows.indices.dropFirst().allSatisfy({ rows[$0 - 1].key < rows[$0].key })
+        else { return nil }
+        return try table.keys(of: first.kind, in: first.text...last.text, limit: rows.count)
     }
 
     /// A merge of `row` changes the stored one.

@@ -14,6 +14,8 @@ final class WriteQueue: @unchecked Sendable {
     static let maxLocalRequests = 1_024
     static let maxMergeRows = 2_000
     static let maxMergeBytes = 4 << 20
+    /// No client waits for the writer during a bulk load, so its transactions may have more rows.
+    private static let bulkRowsFactor: Int = 4
 
     /// One piece of the work of a transaction.
     enum Work {
@@ -94,6 +96,8 @@ final class WriteQueue: @unchecked Sendable {
 
     /// Number of waiting requests. A merge counts as one.
     var waitingCount: Int { condition.withLock { locals.count + merges.count } }
+
+    var hasChores: Bool { condition.withLock { !chores.isEmpty } }
 
     /// The arrival of the oldest write of a client that is not finished.
     var oldestArrival: Int64? {
@@ -189,7 +193,8 @@ final class WriteQueue: @unchecked Sendable {
             }
             let start = merge.doneCount
             var end = start
-            while end < merge.rows.count, rowCount < maxMergeRows, byteCount < Self.maxMergeBytes {
+            let limit: Int = merge.isBulk ? maxMergeRows * Self.bulkRowsFactor : maxMergeRows
+            while end < merge.rows.count, rowCount < limit, byteCount < Self.maxMergeBytes {
                 byteCount += merge.rows[end].bytes.count
                 rowCount += 1
                 end += 1

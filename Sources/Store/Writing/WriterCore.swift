@@ -6,7 +6,7 @@ internal import Runtime
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
     /// What a transaction without requests does.
-    private enum Upkeep { case readAll, saveTree, forgetTree, reconcile }
+    private enum Upkeep { case readAll, saveTree, forgetTree, reconcile, endBulkLoad }
 
     /// The rows that each `repair` reads for the audit: about 2 ms.
     private static let auditRowCount = 1_024
@@ -70,6 +70,19 @@ final class WriterCore {
         defer { isStarting = false }
         news.publish(try transactionWithTemporaryFiles([], .reconcile))
         database.checkpoint()
+    }
+
+    /// Builds the indexes that a bulk load has left out, once its end was asked for. Runs between transactions.
+    func endBulkLoadIfDue() throws(StoreError) {
+        guard news.shared.isBulkLoadOver.isSet, news.shared.resumeKey != nil else { return }
+        do throws(StoreError) { news.publish(try transactionWithTemporaryFiles([], .endBulkLoad)) } catch {
+            // The log may have taken the last room on the disk.
+            database.checkpoint()
+            throw error
+        }
+        // A transaction that has met damage has only repaired that.
+        news.shared.resumeKey = try BulkLoad.lastKey(database.connection)
+        saveTreeIfDue()
     }
 
     /// Works until the queue is closed and empty, then leaves a database without a log.
@@ -152,6 +165,7 @@ final class WriterCore {
     /// Runs between transactions.
     func repair(buckets: [UInt16]) throws(StoreError) {
         try takeOutsideChanges()
+        try endBulkLoadIfDue()
         saveTreeIfDue()
         database.trimLog()
         if hasAudit { try keeper.beginAuditIfDue(news.shared, database) }
@@ -197,7 +211,7 @@ final class WriterCore {
 
     /// The saved tree goes first, in a transaction of its own. So the next start reads all rows even if they cannot be
     /// repaired now, and refuses the file. The tables of collections are filled anew too.
-    private func readAfterDamage() throws(StoreError) {
+    func readAfterDamage() throws(StoreError) {
         if let item = try? transaction([], .forgetTree) { news.publish(item) }
         news.publish(try transaction([], .readAll))
     }
@@ -222,6 +236,7 @@ final class WriterCore {
     private var rowCount: Int { news.shared.read { index, _ in index.tree.count } }
 
     private func saveTreeIfDue(isLast: Bool = false) {
+        guard isLast || news.shared.resumeKey == nil else { return }
         if keeper.takeDue(rowCount: rowCount, isLast: isLast) { saveTree() }
     }
 
@@ -327,7 +342,8 @@ final class WriterCore {
             if isUnreadable, !readsAll { readsAll = try !takeLoggedWrites(&keeper) }
             if readsAll, !hasTemporaryFiles { return try transactionWithTemporaryFiles(work, .readAll) }
             var reloaded = readsAll ? try readAll() : nil
-            if isUnreadable || readsAll || upkeep == .reconcile || hasDueEdits {
+            if upkeep == .endBulkLoad { try BulkLoad.end(database.connection) }
+            if isUnreadable || readsAll || upkeep == .reconcile || upkeep == .endBulkLoad || hasDueEdits {
                 do throws(StoreError) {
                     try rows.reconcileCollections(database.connection, isStart: isStarting)
                 } catch .rowChanged where !readsAll {
@@ -343,6 +359,10 @@ final class WriterCore {
             }
             isUnreadable = false
             for piece in work { try piece.run(self) }
+            if news.shared.isBulkLoadOver.isSet { rows.changes.lastBulkKey = nil }
+            if let key = rows.changes.lastBulkKey, try BulkLoad.note(key, database.connection) {
+                try keeper.renewHeader(cluster, database.connection)
+            }
             if rows.changes.hasRecords, !rows.hasRecords { try RecordTable.noteFirstRecord(database.connection) }
             if let rehashed = adoption?.loaded {
                 let changes = reloaded?.changes ?? OutsideChanges()

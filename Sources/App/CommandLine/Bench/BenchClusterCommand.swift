@@ -45,8 +45,10 @@ struct BenchClusterCommand: AsyncParsableCommand {
         if options.parts.contains(.crowd), options.nodeCount == 0 {
             throw ValidationError("--only crowd needs --nodes")
         }
-        if options.parts.contains(.large), options.largeTodos == 0 {
-            throw ValidationError("--only large needs --large-todos")
+        if let part = [ClusterBenchmark.Part.large, .loads].first(where: options.parts.contains),
+            options.largeTodos == 0
+        {
+            throw ValidationError("--only \(part.rawValue) needs --large-todos")
         }
         return options
     }

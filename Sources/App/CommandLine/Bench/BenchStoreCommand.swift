@@ -9,16 +9,16 @@ struct BenchStoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "store", abstract: "The store of real nodes, beside plain C loops over SQLite and the disk.",
         discussion: """
-            Runs two parts of 'bench cluster'. With --only, creates and reads choose its part single: one node under \
+            Runs three parts of 'bench cluster'. With --only, creates and reads choose its part single: one node under \
             load. merges, scans, opening and memory choose its part large: a full sync, a repair and restarts with \
-            --rows todos.
+            --rows todos. loads compares a first sync and an import of as many rows with SQLite alone.
 
             --seconds is 2 by default, and 0.3 with --quick. Less than \(leastSeconds) counts as \(leastSeconds).
             """, helpNames: CommandLineNames.help)
 
     private static let parts: BenchClusterOptions.PartNames = [
         ("memory", .large), ("creates", .single), ("merges", .large), ("reads", .single), ("scans", .large),
-        ("opening", .large),
+        ("opening", .large), ("loads", .loads),
     ]
     /// A shorter time holds too few requests for a rate.
     private static let leastSeconds = 0.1

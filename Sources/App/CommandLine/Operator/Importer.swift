@@ -4,52 +4,106 @@ internal import NIOCore
 internal import NodeREST
 internal import Operations
 
-/// Sends the todos of a file to a node, some hundred in each request.
+/// Sends the todos of a file to a node, some thousand in each request. It reads the next ones while the node writes. Requests
+/// do not overlap, since the first todo with a key wins.
 struct Importer {
+    /// Todos as JSON.
+    private struct Batch: Sendable {
+        /// Each todo has a comma before it.
+        var text: ByteBuffer = ByteBuffer()
+        var starts: [Int] = []
+
+        func body(_ range: Range<Int>) -> ByteBuffer {
+            var body: ByteBuffer = ByteBuffer(staticString: #"{"todos":["#)
+            if !range.isEmpty {
+                let end: Int = range.upperBound < starts.count ? starts[range.upperBound] : text.writerIndex
+                body.writeBytes(text.readableBytesView[(starts[range.lowerBound] + 1)..<end])
+            }
+            body.writeStaticString("]}")
+            return body
+        }
+    }
+
+    /// What the requests so far have shown.
+    private struct Tally: Sendable {
+        var createdCount: Int = 0
+        var skippedCount: Int = 0
+        /// A request is sent when it has this many bytes. At first that is half of what any node accepts by default.
+        var batchBytes: Int = HTTPLimits().maximumBodyBytes / 2
+        var wasTooLarge: Bool = false
+    }
+
+    /// A node takes at most one JSON value for 32 bytes of its limit.
+    private static let maxBatchCount: Int = 6_000
+
     private let client: NodeClient
     private let progress = TerminalProgress()
-    /// A request is sent when it has this many bytes: half of what a node accepts by default.
-    private var batchBytes = HTTPLimits().maximumBodyBytes / 2
-    private(set) var createdCount = 0
-    private(set) var skippedCount = 0
+    private var tally: Tally = Tally()
+    private var request: Task<(Tally, (any Error)?), Never>?
 
     init(_ client: NodeClient) { self.client = client }
 
+    var createdCount: Int { tally.createdCount }
+    var skippedCount: Int { tally.skippedCount }
     var summary: String { "Created \(createdCount.counted("todo")), skipped \(skippedCount) that existed" }
 
     /// Stops at the first fault, after it has sent the todos before.
     mutating func run(_ file: inout TodoFile) async throws {
         defer { progress.clear() }
-        var (batch, written) = ([JSONValue](), ByteBuffer())
+        var batch: Batch = Batch()
         while true {
             let next = Result { try file.next() }
             guard case .success(let todo?) = next else {
-                try await send(batch[...])
+                try await send(batch)
+                try await finishRequest()
                 _ = try next.get()
                 return
             }
-            batch.append(todo)
-            written.writeJSON(todo)
-            guard written.readableBytes >= batchBytes else { continue }
-            try await send(batch[...])
-            batch = []
-            written.clear()
+            batch.starts.append(batch.text.writerIndex)
+            batch.text.writeStaticString(",")
+            batch.text.writeJSON(todo)
+            guard batch.text.readableBytes >= tally.batchBytes || batch.starts.count == Self.maxBatchCount else {
+                continue
+            }
+            try await send(batch)
+            batch = Batch()
         }
     }
 
-    private mutating func send(_ todos: ArraySlice<JSONValue>) async throws {
+    private mutating func send(_ batch: Batch) async throws {
+        try await finishRequest()
+        request = Task { [client, tally] in
+            var tally: Tally = tally
+            do { try await Self.send(batch.starts.indices, of: batch, client, &tally) } catch { return (tally, error) }
+            return (tally, nil)
+        }
+    }
+
+    private mutating func finishRequest() async throws {
+        guard let (new, failure) = await request.take()?.value else { return }
+        tally = new
+        if let failure { throw failure }
+        progress.replace(with: summary)
+    }
+
+    private static func send(_ range: Range<Int>, of batch: Batch, _ client: NodeClient, _ tally: inout Tally)
+        async throws
+    {
         do {
-            let answer = try await client.call(.importTodos, ["todos": .array(Array(todos))])
-            guard let created = answer.integer("created").map(Int.init(clamping:)), (0...todos.count).contains(created)
+            let answer = try await client.call(.importTodos, text: batch.body(range))
+            guard let created = answer.integer("created").map(Int.init(clamping:)), (0...range.count).contains(created)
             else { throw CommandFailure("the node's answer does not tell how many todos it has created") }
-            createdCount += created
-            skippedCount += todos.count - created
-            progress.replace(with: summary)
-        } catch let refusal as NodeClient.Refusal where refusal.status == 413 && todos.count > 1 {
-            // The node's limit for a body is below the default.
-            batchBytes = max(512, batchBytes / 2)
-            try await send(todos.prefix(todos.count / 2))
-            try await send(todos.dropFirst(todos.count / 2))
+            tally.createdCount += created
+            tally.skippedCount += range.count - created
+            // The last todo of a batch comes on top.
+            if let limit = answer.integer("max_bytes"), !tally.wasTooLarge {
+                tally.batchBytes = max(512, min(Int(clamping: limit), Operation.maximumImportBytes) - (16 << 10))
+            }
+        } catch let refusal as NodeClient.Refusal where refusal.status == 413 && range.count > 1 {
+            // The limit of an older node, or that of a proxy, is lower.
+            (tally.batchBytes, tally.wasTooLarge) = (max(512, tally.batchBytes / 2), true)
+            try await send(range.prefix(range.count / 2), of: batch, client, &tally)
+            try await send(range.dropFirst(range.count / 2), of: batch, client, &tally)
         }
     }
 }

@@ -1,5 +1,4 @@
 internal import APIValues
-internal import AsyncHTTPClient
 internal import Glibc
 internal import HTTPTypes
 internal import NIOCore
@@ -25,23 +24,14 @@ struct NodeClient {
     private let url: String
     private let token: AccessToken?
 
-    /// Gives `body` a client, and closes the connections afterwards.
+    /// Gives `body` a client.
     @discardableResult
     static func with<Value>(_ options: NodeOptions, _ body: (Self) async throws -> Value) async throws -> Value {
         let token = try options.tokenFile.flatMap { try AccessTokenFile.read($0, key: "--token-file").tokens.first }
-        var configuration = HTTPClient.Configuration(
-            tlsConfiguration: try tls(options), redirectConfiguration: .disallow,
-            timeout: .init(
-                connect: .seconds(10), read: .seconds(options.timeoutSeconds), write: .seconds(options.timeoutSeconds)))
-        configuration.connectionPool.retryConnectionEstablishment = false
-        configuration.httpVersion = .http1Only
-        let client = HTTPClient(configuration: configuration)
-        let result: Result<Value, any Error>
-        do {
-            result = .success(try await body(Self(client: client, url: options.url, token: token)))
-        } catch { result = .failure(error) }
-        try await client.shutdown()
-        return try result.get()
+        let tls: TLSConfiguration = try tls(options)
+        let client: HTTPClient = HTTPClient(
+            tls: options.url.hasPrefix("https") ? try context(tls) : nil, timeout: .seconds(options.timeoutSeconds))
+        return try await body(Self(client: client, url: options.url, token: token))
     }
 
     /// Sends `body`, and returns the object that the node answers with; an empty one for the status 204.
@@ -53,19 +43,20 @@ struct NodeClient {
 
     /// The same with the text of the body.
     func call(_ operation: Operation, text body: ByteBuffer?) async throws -> JSONObject {
-        let response = try await send(operation, body)
-        guard response.status != .noContent else { return JSONObject() }
-        guard case .object(let object) = await Self.value(in: response) else { throw unreadable }
-        return object
+        try await send(operation, body) { response in
+            guard response.head.status != .noContent else { return JSONObject() }
+            guard case .object(let object) = await Self.value(in: &response) else { throw unreadable }
+            return object
+        }
     }
 
     /// One page of a list, and the query of the next page if there is one.
     func page(_ operation: Operation, query: String) async throws -> (items: [JSONObject], next: String?) {
         var operation = operation
         operation.path += "?" + query
-        let response = try await send(operation, nil)
-        guard case .array(let items) = await Self.value(in: response) else { throw unreadable }
-        let next = response.headers.first(name: "Link")?.drop { $0 != "?" }.dropFirst().prefix { $0 != ">" }
+        let (value, headers) = try await send(operation, nil) { (await Self.value(in: &$0), $0.head.headers) }
+        guard case .array(let items) = value else { throw unreadable }
+        let next = headers.first(name: "Link")?.drop { $0 != "?" }.dropFirst().prefix { $0 != ">" }
         return (items.compactMap { if case .object(let item) = $0 { item } else { nil } }, next.map(String.init))
     }
 
@@ -77,51 +68,63 @@ struct NodeClient {
     func download(_ operation: Operation, _ take: (ByteBuffer, _ totalBytes: Int?) throws -> Void) async throws
         -> String?
     {
-        let response = try await send(operation, nil)
-        let totalBytes = response.headers.first(name: "Content-Length").flatMap { Int($0) }
-        do {
-            for try await piece in response.body { try take(piece, totalBytes) }
-        } catch let error where !(error is CommandFailure || error is SystemFailure) {
-            throw CommandFailure("the answer of \(url) broke off: \(Self.reason(error))")
+        try await send(operation, nil) { response in
+            let totalBytes = response.head.headers.first(name: "Content-Length").flatMap { Int($0) }
+            do {
+                while let piece = try await response.nextPiece() { try take(piece, totalBytes) }
+            } catch let error where !(error is CommandFailure || error is SystemFailure) {
+                throw CommandFailure("the answer of \(url) broke off: \(Self.reason(error))")
+            }
+            return response.head.headers.first(name: HTTPField.Name.mayLackWrites.rawName)
         }
-        return response.headers.first(name: HTTPField.Name.mayLackWrites.rawName)
     }
 
-    private func send(_ operation: Operation, _ body: ByteBuffer?) async throws -> HTTPClientResponse {
-        var request = HTTPClientRequest(url: url + operation.path)
-        request.method = HTTPMethod(rawValue: operation.method.rawValue)
+    /// `read` gets only an answer with the status and the type of the operation.
+    private func send<Value>(
+        _ operation: Operation, _ body: ByteBuffer?, _ read: (inout HTTPClient.Response) async throws -> Value
+    ) async throws -> Value {
+        var headers: HTTPHeaders = body == nil ? [:] : ["Content-Type": "application/json"]
         if let token {
-            request.headers.add(name: "Authorization", value: "Bearer " + String(decoding: token.bytes, as: UTF8.self))
+            headers.add(name: "Authorization", value: "Bearer " + String(decoding: token.bytes, as: UTF8.self))
         }
-        if let body {
-            request.body = .bytes(body)
-            request.headers.add(name: "Content-Type", value: "application/json")
-        }
-        let response: HTTPClientResponse
+        let method: HTTPMethod = HTTPMethod(rawValue: operation.method.rawValue)
         do {
-            response = try await client.execute(request, deadline: .distantFuture)
-        } catch { throw CommandFailure("no answer from \(url): \(Self.reason(error))") }
-        let status = response.status.code
+            return try await client.send(method, url + operation.path, headers: headers, body: body) { response in
+                try await check(&response, of: operation)
+                return try await read(&response)
+            }
+        } catch let failure as HTTPClient.NoAnswer {
+            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))")
+        }
+    }
+
+    private func check(_ response: inout HTTPClient.Response, of operation: Operation) async throws {
+        let status = response.head.status.code
         guard status == operation.answer.status.code else {
-            let detail = await Self.problem(in: response) ?? response.status.reasonPhrase
+            let detail = await Self.problem(in: &response) ?? response.head.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" : ""
             throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
         }
         let type = operation.answer.mediaType ?? "application/json"
-        guard status == 204 || response.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
+        guard status == 204 || response.head.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {
             throw CommandFailure("\(url) is no node: its answer is not \(type)")
         }
-        return response
     }
 
-    private static func value(in response: HTTPClientResponse) async -> JSONValue? {
-        try? JSONValue(
-            parsing: await response.body.collect(upTo: maxAnswerBytes).readableBytesView, maximumValueCount: .max)
+    private static func value(in response: inout HTTPClient.Response) async -> JSONValue? {
+        var body: ByteBuffer = ByteBuffer()
+        do {
+            while let piece = try await response.nextPiece() {
+                body.writeImmutableBuffer(piece)
+                guard body.readableBytes <= maxAnswerBytes else { return nil }
+            }
+            return try JSONValue(parsing: body.readableBytesView, maximumValueCount: .max)
+        } catch { return nil }
     }
 
     /// The detail of a problem, and its first fault.
-    private static func problem(in response: HTTPClientResponse) async -> String? {
-        guard case .object(let problem) = await value(in: response), let detail = problem.string("detail") else {
+    private static func problem(in response: inout HTTPClient.Response) async -> String? {
+        guard case .object(let problem) = await value(in: &response), let detail = problem.string("detail") else {
             return nil
         }
         let fault = problem.objects("errors").first
@@ -138,6 +141,7 @@ struct NodeClient {
             return value
         }
         var tls = TLSConfiguration.makeClientConfiguration()
+        tls.shutdownTimeout = .seconds(1)
         if let path = options.authorities {
             tls.trustRoots = .certificates(try read(path, "--cacert", NIOSSLCertificate.fromPEMBytes))
         }
@@ -150,13 +154,19 @@ struct NodeClient {
         return tls
     }
 
+    private static func context(_ tls: TLSConfiguration) throws -> NIOSSLContext {
+        do { return try NIOSSLContext(configuration: tls) } catch { throw CommandFailure(reason(error)) }
+    }
+
     private static func reason(_ error: any Error) -> String {
         switch error {
         case let error as IOError: String(cString: strerror(error.errnoCode)).lowercased()
         case let error as NIOConnectionError: error.connectionErrors.last.map { reason($0.error) } ?? "no such host"
         case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
             "TLS failed; does the node speak https, and do --cacert and --cert fit?"
-        case let error as HTTPClientError: error.shortDescription.lowercased()
+        case let error as HTTPClient.Failure: error.rawValue
+        case HTTPParserError.invalidEOFState: HTTPClient.Failure.closed.rawValue
+        case ChannelError.connectTimeout: "connect timeout"
         default: "\(error)"
         }
     }

@@ -96,13 +96,19 @@ struct TodoFile {
     /// `nil` for a value that is missing, empty, or the null of a database's dump.
     private static func optional(_ name: String, in record: Record) -> JSONValue? {
         guard case .string(let text) = record[name] else { return record[name] == .null ? nil : record[name] }
-        let isPadded = text.first?.isWhitespace == true || text.last?.isWhitespace == true
+        let isPadded: Bool = [text.utf8.first, text.utf8.last].contains { $0.map { $0 <= 0x20 || $0 >= 0x80 } == true }
         let word = isPadded ? text.trimmingCharacters(in: .whitespacesAndNewlines) : text
         return ["", "NULL", "null", #"\N"#].contains(word) ? nil : .string(word)
     }
 
     private mutating func milliseconds(_ value: JSONValue, in record: Record) throws(RecordFault) -> Int64 {
         let name = "created_at"
+        // The form of an export needs no more than this.
+        if case .string(let text) = value, let milliseconds = Timestamp.parse(text),
+            Timestamp.format(milliseconds) == text
+        {
+            return milliseconds
+        }
         var time: FieldTime?
         if case .string(let text) = value {
             do { time = try FieldTime(text, order: dateOrder) } catch {

@@ -1,6 +1,6 @@
 // Shows /health/rates as small plots.
 
-import { byID, make, makeShape } from "../../Operations/Page/page.js";
+import { byID, make, makeShape } from "../frame/page.js";
 import { durationText, numberText, patch } from "./live-view.js";
 
 /** The time axis has at least this many steps, so the first samples of a node do not fill the plot. */

@@ -1,6 +1,6 @@
 // Small parts and formats that the sections of the live page share.
 
-import { byID, make } from "../../Operations/Page/page.js";
+import { byID, make } from "../frame/page.js";
 
 /**
  * Makes the children of `parent` equal to `children`, and keeps the nodes that are equal already. So a redraw keeps the

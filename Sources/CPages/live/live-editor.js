@@ -1,6 +1,6 @@
 // Edits the text of a todo. A save replaces only a text that the reader has seen.
 
-import { byID, make } from "../../Operations/Page/page.js";
+import { byID, make } from "../frame/page.js";
 import { todoPath } from "./live-node.js";
 import { notice, originText, patch, showLength, speak } from "./live-view.js";
 

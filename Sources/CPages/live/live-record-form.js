@@ -1,6 +1,6 @@
 // The dialog that creates, changes and deletes a record. Its fields come from the declaration.
 
-import { button, byID, make } from "../../Operations/Page/page.js";
+import { button, byID, make } from "../frame/page.js";
 import { parseExactly, valueText } from "./live-record-pages.js";
 import { durationText, patch } from "./live-view.js";
 

@@ -1,6 +1,6 @@
 // Adds, ticks and deletes todos. The list learns the results from the node, as it learns all other changes.
 
-import { button, byID } from "../../Operations/Page/page.js";
+import { button, byID } from "../frame/page.js";
 import { randomID, todoPath } from "./live-node.js";
 import { notice, originText, quoted, speak } from "./live-view.js";
 

@@ -1,6 +1,6 @@
 // Sends requests from the page.
 
-import { button, make } from "../Page/page.js";
+import { button, make } from "../frame/page.js";
 import { flatten, listOf } from "./docs-model.js";
 import { RequestFault, curlCommand, keyOf, makeRequest } from "./docs-request.js";
 import { exampleText } from "./docs-view.js";

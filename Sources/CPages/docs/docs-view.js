@@ -1,6 +1,6 @@
 // Makes the parts of the page that only show something. Text becomes text nodes, never markup.
 
-import { make } from "../Page/page.js";
+import { make } from "../frame/page.js";
 import { alternatives, exampleOf, flatten, limitsOf, listOf, nameOf } from "./docs-model.js";
 import { propertiesOf, typeText } from "./docs-model.js";
 import { layOut } from "./docs-request.js";

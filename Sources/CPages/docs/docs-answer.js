@@ -1,6 +1,6 @@
 // Shows the answer to a request, while it arrives and when it is complete.
 
-import { make } from "../Page/page.js";
+import { make } from "../frame/page.js";
 import { bytesText, timeText } from "./docs-request.js";
 import { codeNodes } from "./docs-view.js";
 

@@ -1,6 +1,6 @@
 // Builds the live page, and shows the state of the contact with the node.
 
-import { byID, embeddedDocument, onShortcut } from "../../Operations/Page/page.js";
+import { byID, embeddedDocument, onShortcut } from "../frame/page.js";
 import { memberLink, showCluster } from "./live-cluster.js";
 import { TodoEditor } from "./live-editor.js";
 import { TodoList } from "./live-list.js";

@@ -1,6 +1,6 @@
 // A tab for each collection, with a table of its records. Only the rows in sight are elements.
 
-import { button, byID, make } from "../../Operations/Page/page.js";
+import { button, byID, make } from "../frame/page.js";
 import { bearer } from "./live-node.js";
 import { RecordForm } from "./live-record-form.js";
 import { RecordPages, valueText } from "./live-record-pages.js";

@@ -1,6 +1,6 @@
 // Builds the page: the content of the document in its order, and the navigation.
 
-import { byID, embeddedDocument, make, onShortcut } from "../Page/page.js";
+import { byID, embeddedDocument, make, onShortcut } from "../frame/page.js";
 import { bearerSchemes, groupsOf, operationsOf, resolve } from "./docs-model.js";
 import { DocumentView, methodBadge, pathNodes, prose } from "./docs-view.js";
 import { Session, TryPanel } from "./docs-try.js";

@@ -1,6 +1,6 @@
 // Draws the todos. Only the rows near the viewport are elements, so the length of the list costs nothing.
 
-import { button, byID, make, makeShape } from "../../Operations/Page/page.js";
+import { button, byID, make, makeShape } from "../frame/page.js";
 import { counted, momentText, originText, patch, speak } from "./live-view.js";
 
 const rowPixels = parseInt(getComputedStyle(document.documentElement).getPropertyValue("--row"), 10);

@@ -1,6 +1,6 @@
 // Shows /health/info: this node, the members, and the work that waits.
 
-import { byID, make, makeShape } from "../../Operations/Page/page.js";
+import { byID, make, makeShape } from "../frame/page.js";
 import { counted, durationText, momentText, numberText, patch, pill, shortened } from "./live-view.js";
 
 const statusTones = { alive: "good", suspect: "warn", failed: "bad", down: "bad" };

@@ -1,0 +1,53 @@
+#include "CPages.h"
+
+// The compiler needs no time for #embed. SwiftPM's embedInCode makes array literals, which take half a minute to optimise.
+#pragma clang diagnostic ignored "-Wc23-extensions"
+
+static const unsigned char frame_body[] = {
+#embed "frame/page.html" suffix(,)
+    0};
+static const unsigned char frame_style[] = {
+#embed "frame/page.css" suffix(,)
+    0};
+static const unsigned char frame_script[] = {
+#embed "frame/page.js" suffix(,)
+    0};
+const acs_page acs_frame_page = {frame_body, frame_style, frame_script};
+
+static const unsigned char docs_body[] = {
+#embed "docs/docs.html" suffix(,)
+    0};
+static const unsigned char docs_style[] = {
+#embed "docs/docs.css" suffix(,)
+    0};
+static const unsigned char docs_script[] = {
+#embed "docs/docs-model.js" suffix(,)
+#embed "docs/docs-request.js" suffix(,)
+#embed "docs/docs-view.js" suffix(,)
+#embed "docs/docs-answer.js" suffix(,)
+#embed "docs/docs-try.js" suffix(,)
+#embed "docs/docs-page.js" suffix(,)
+    0};
+const acs_page acs_docs_page = {docs_body, docs_style, docs_script};
+
+static const unsigned char live_body[] = {
+#embed "live/live.html" suffix(,)
+    0};
+static const unsigned char live_style[] = {
+#embed "live/live.css" suffix(,)
+    0};
+static const unsigned char live_script[] = {
+#embed "live/live-view.js" suffix(,)
+#embed "live/live-record-pages.js" suffix(,)
+#embed "live/live-node.js" suffix(,)
+#embed "live/live-cluster.js" suffix(,)
+#embed "live/live-rates.js" suffix(,)
+#embed "live/live-range.js" suffix(,)
+#embed "live/live-writes.js" suffix(,)
+#embed "live/live-editor.js" suffix(,)
+#embed "live/live-list.js" suffix(,)
+#embed "live/live-record-form.js" suffix(,)
+#embed "live/live-records.js" suffix(,)
+#embed "live/live-page.js" suffix(,)
+    0};
+const acs_page acs_live_page = {live_body, live_style, live_script};

@@ -1,0 +1,31 @@
+package import Transport
+
+/// The phase of a first sync in which the store keeps no indexes for lists. See DESIGN.md, "The bulk load".
+extension ReplicationEngine {
+    /// The question that the store gets in a walk with `peer`. Only the first sync may make a bulk load.
+    package mutating func admitBulkLoad(_ question: WalkQuestion, of peer: NodeID) -> WalkQuestion {
+        guard case .bulkLoad(let rows, let floor) = question else { return question }
+        guard readiness.sync?.isAsking(peer) == true, uses(.bulkLoad) else { return .merge(rows, from: floor) }
+        readiness.bulkLoad = .loading
+        return question
+    }
+
+    /// The store has answered `.endBulkLoad`. The node opens after a failure too, since its lists are then only slow.
+    package mutating func bulkLoadEnded(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        guard readiness.bulkLoad == .ending, !isLeaving else { return [] }
+        readiness.bulkLoad = nil
+        return becomeReady(summary, at: now)
+    }
+
+    /// Whether a peer is getting all of its data now. A walk that this node led would send it the same rows again, in the
+    /// random order of the buckets.
+    func isLoading(_ node: NodeID, at now: EngineInstant) -> Bool {
+        let report: PeerReport = table.state(node).report
+        return report.isBlank && report.silence(at: now) <= configuration.heartbeatInterval * 2 && uses(.loneLoad)
+    }
+
+    func mayResume(with peer: ReplicationPeer) -> Bool {
+        readiness.sync?.isAsking(peer.nodeID) == true && uses(.resume)
+            && [versions, peer.versions].allSatisfy { $0.contains(WalkMessage.resumeVersion) }
+    }
+}

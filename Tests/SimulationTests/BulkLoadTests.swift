@@ -1,0 +1,98 @@
+import Cluster
+import Replication
+@testable import Simulation
+import Testing
+import Transport
+
+@Suite("The bulk load of a first sync")
+struct BulkLoadTests {
+    private func world(_ store: StoreKind, seed: UInt64 = 1) -> World {
+        var options = WorldOptions()
+        (options.nodeCount, options.store, options.faults.smallPages) = (3, store, 1)
+        let world = World(options, seed: seed)
+        world.fillTwo(400)
+        return world
+    }
+
+    @Test(
+        "a node that is killed again and again gets all rows, also changes behind its key",
+        arguments: StoreKind.allCases)
+    func killed(store: StoreKind) {
+        let world = world(store)
+        for (round, count) in [50, 150, 300].enumerated() {
+            world.start(2)
+            world.awaitLoad(of: count)
+            world.end(2, round == 1 ? .powerCut : .killed)
+            let keys = world.nodes[0].replica.sortedRows.map(\.key.text.string)
+            world.write(.update(text: "changed", completed: true), key: keys[round], on: 0)
+            world.write(.delete, key: keys[10 + round], on: 1)
+            world.run(seconds: 1)
+        }
+        world.start(2)
+        #expect(world.reach(within: .seconds(5), every: .milliseconds(1)) { $0.isServing(2) })
+        #expect(world.areEqual && world.isSynced(2) && !world.nodes[2].replica.isBulkLoading)
+        #expect(world.nodes[2].process?.core.replication.stats.walkRowsReceived ?? .max < 120)
+        #expect(world.violations == [])
+    }
+
+    @Test("a node whose donors are gone builds its indexes before it opens", arguments: StoreKind.allCases)
+    func alone(store: StoreKind) {
+        let world = world(store)
+        world.start(2)
+        world.awaitLoad(of: 100)
+        for index in 0..<3 { world.kill(index) }
+        world.start(2)
+        #expect(world.nodes[2].replica.isBulkLoading)
+        #expect(world.reach(within: .seconds(40)) { $0.isServing(2) })
+        #expect(!world.nodes[2].replica.isBulkLoading && !world.isSynced(2) && world.violations == [])
+    }
+
+    @Test("a load goes on by buckets with donors of version 2")
+    func oldDonors() {
+        let world = world(.memory)
+        for index in 0..<2 { world.restart(index, speaking: 1...2) }
+        world.run(seconds: 3)
+        world.start(2)
+        world.awaitLoad(of: 100)
+        world.crash(2, downTime: .zero)
+        #expect(world.reach(within: .seconds(5)) { $0.isSynced(2) && $0.areEqual })
+        #expect(world.nodes[2].process?.core.replication.stats.failedWalks == 0 && world.violations == [])
+    }
+
+    @Test("a node whose disk is too full for the indexes opens, and builds them when there is room")
+    func fullDisk() {
+        let world = world(.sqlite)
+        world.start(2)
+        world.awaitLoad(of: 300)
+        for index in 0..<2 { world.kill(index) }
+        world.run(seconds: 1)
+        world.nodes[2].replica.faults.isFull = true
+        #expect(world.reach(within: .seconds(40)) { $0.isServing(2) } && world.nodes[2].replica.isBulkLoading)
+        world.nodes[2].replica.faults.isFull = false
+        #expect(world.reach(within: .seconds(3)) { !$0.nodes[2].replica.isBulkLoading } && world.violations == [])
+    }
+}
+
+extension World {
+    /// Creates todos on node 0. Their keys are not in the order of their creation.
+    func fill(_ count: Int) {
+        for number in 0..<count {
+            write(.create(text: "x"), key: "key-\(number * 7_919 % 10_007)", on: 0)
+            run(until: now + .milliseconds(1))
+        }
+        run(seconds: 1)
+    }
+
+    /// Nodes 0 and 1 become a cluster with todos. Node 2 is no seed.
+    func fillTwo(_ count: Int) {
+        removedSeeds = [2]
+        found(0..<2, hasTodo: false)
+        fill(count)
+    }
+
+    /// Runs until node 2 has this many rows of its bulk load.
+    func awaitLoad(of count: Int) {
+        #expect(reach(within: .seconds(5), every: .microseconds(100)) { $0.nodes[2].replica.summary.count >= count })
+        #expect(nodes[2].replica.isBulkLoading && !isServing(2))
+    }
+}
