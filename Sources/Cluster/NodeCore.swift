@@ -151,7 +151,9 @@ package struct NodeCore: Sendable {
             replication.begin(moment.summary, isBulkLoading: isBulkLoading, at: moment.time)
             let others = moment.gc.roster.replicas.filter { $0.nodeID != membership.local.nodeID }
             founding.begin(hasData: hasData, knowsOthers: !others.isEmpty)
-            let effects = membership.join(seeds: seeds, knownMembers: known, hasData: hasData, at: moment.time)
+            // A part of the data is no reason to open alone.
+            let effects = membership.join(
+                seeds: seeds, knownMembers: known, hasData: hasData && !isBulkLoading, at: moment.time)
             keys.begin(at: moment.time)
             tellMembers()
             carryOut(effects, moment, &out)

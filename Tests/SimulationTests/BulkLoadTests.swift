@@ -47,6 +47,19 @@ struct BulkLoadTests {
         #expect(!world.nodes[2].replica.isBulkLoading && !world.isSynced(2) && world.violations == [])
     }
 
+    @Test("after a power cut of all nodes, the loading one waits for a donor")
+    func waits() {
+        let world = world(.memory)
+        world.start(2)
+        world.awaitLoad(of: 300)
+        for index in 0..<3 { world.kill(index) }
+        world.start(2)
+        world.run(seconds: 4)
+        #expect(!world.isServing(2) && world.nodes[2].replica.isBulkLoading)
+        for index in 0..<2 { world.start(index) }
+        #expect(world.reach(within: .seconds(10)) { $0.isSynced(2) && $0.areEqual } && world.violations == [])
+    }
+
     @Test("a load goes on by buckets with donors of version 2")
     func oldDonors() {
         let world = world(.memory)
@@ -66,9 +79,9 @@ struct BulkLoadTests {
         world.awaitLoad(of: 300)
         for index in 0..<2 { world.kill(index) }
         world.run(seconds: 1)
-        world.nodes[2].replica.faults.isFull = true
+        world.nodes[2].fillDisk(true)
         #expect(world.reach(within: .seconds(40)) { $0.isServing(2) } && world.nodes[2].replica.isBulkLoading)
-        world.nodes[2].replica.faults.isFull = false
+        world.nodes[2].fillDisk(false)
         #expect(world.reach(within: .seconds(3)) { !$0.nodes[2].replica.isBulkLoading } && world.violations == [])
     }
 }

@@ -87,7 +87,7 @@ extension SettingsTable {
         },
         Setting(
             "node.http.limits.body_bytes", .bytes(1024...16 << 20), default: "65536",
-            "The body of a request: 1024 to 16777216 bytes. A todo takes 7 KiB at most. Below /api at least 8 MiB are taken."
+            "A request's body: 1024 to 16777216 bytes. A todo takes 7 KiB at most. /api takes at least 8 MiB, imports 1 MiB."
         ) { $0.settings.http.limits.maximumBodyBytes = $1 },
         Setting(
             "node.http.limits.body_timeout", .seconds, default: "30", "Seconds until the body of a request is complete."

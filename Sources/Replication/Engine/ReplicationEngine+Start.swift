@@ -34,7 +34,7 @@ extension ReplicationEngine {
     }
 
     /// Whether this node must stay empty, since no donor has answered it yet. One row would make the first sync compare
-    /// buckets, which takes twice as long as filling an empty node.
+    /// buckets, which takes many times as long as filling an empty node.
     func awaitsDonor(_ summary: TreeSummary) -> Bool {
         readiness.isBlank && summary.count == 0 && !streams.isAnswered && uses(.emptyStart)
     }
@@ -74,13 +74,16 @@ extension ReplicationEngine {
     }
 
     /// Until when a start without a synced donor waits for further nodes. Members that are only heard of get a short
-    /// time, since an attacker can invent them. A node without data waits longer, since it may lack everything.
+    /// time, since an attacker can invent them. A node without data waits longer, since it may lack everything, and so
+    /// does one in a bulk load.
     private func endOfWait(_ summary: TreeSummary, at now: EngineInstant) -> EngineInstant {
         // This wait has no end. Each heartbeat of this node moves it on.
         if mismatch(summary) != nil { return now + configuration.heartbeatInterval * 2 }
         let end = surroundings.isAsking ? table.since.map { $0 + configuration.hearsayWait } ?? .zero : .zero
         // In a large cluster the last heartbeat of a peer may be old.
-        guard isEmpty(summary), surroundings.isAsking || missesNodes || (!isLarge && peersMissNodes) else { return end }
+        guard isEmpty(summary) || readiness.bulkLoad != nil,
+            surroundings.isAsking || missesNodes || (!isLarge && peersMissNodes)
+        else { return end }
         return max(end, readiness.beganAt + configuration.emptyWait)
     }
 

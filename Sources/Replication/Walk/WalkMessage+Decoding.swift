@@ -116,7 +116,7 @@ extension WalkMessage {
             cluster: cluster, summary: TreeSummary(root: root, count: count), topSums: sums)
         if lowest >= 2 { open.terms = try WalkTerms(from: &reader) }
         if lowest >= resumeVersion {
-            guard let kind = RowKey.Kind(rawValue: try reader.integer()), reader.remaining <= Row.maxKeyBytes,
+            guard let kind = RowKey.Kind(rawValue: try reader.integer()),
                 let text = ByteString(utf8: try reader.slice(reader.remaining))
             else { throw Failure.malformed }
             open.resumeKey = RowKey(kind, text)

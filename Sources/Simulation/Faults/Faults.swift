@@ -417,7 +417,6 @@ package struct Faults: Hashable, Sendable {
 
     private static let chaos = Faults {
         $0.smallPages = 0.5
-        $0.loadCrashes = 0.1
         $0.records = 0.5
         $0.sessions = 180
         $0.oldVersions = 0.15

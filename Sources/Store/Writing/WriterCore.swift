@@ -78,6 +78,7 @@ final class WriterCore {
         do throws(StoreError) { news.publish(try transactionWithTemporaryFiles([], .endBulkLoad)) } catch {
             // The log may have taken the last room on the disk.
             database.checkpoint()
+            if case .corrupt = error, damageReadings.isDue() { try readAfterDamage() }
             throw error
         }
         // A transaction that has met damage has only repaired that.
@@ -164,8 +165,12 @@ final class WriterCore {
     /// reader's two looks; none can here. If a bucket still differs, all rows are read anew, which repairs the damage.
     /// Runs between transactions.
     func repair(buckets: [UInt16]) throws(StoreError) {
-        try takeOutsideChanges()
+        try repairRows(buckets: buckets)
         try endBulkLoadIfDue()
+    }
+
+    private func repairRows(buckets: [UInt16]) throws(StoreError) {
+        try takeOutsideChanges()
         saveTreeIfDue()
         database.trimLog()
         if hasAudit { try keeper.beginAuditIfDue(news.shared, database) }
@@ -236,7 +241,7 @@ final class WriterCore {
     private var rowCount: Int { news.shared.read { index, _ in index.tree.count } }
 
     private func saveTreeIfDue(isLast: Bool = false) {
-        guard isLast || news.shared.resumeKey == nil else { return }
+        guard isLast || news.shared.resumeKey == nil || news.shared.isBulkLoadOver.isSet else { return }
         if keeper.takeDue(rowCount: rowCount, isLast: isLast) { saveTree() }
     }
 

@@ -89,19 +89,22 @@ struct Importer {
     private static func send(_ range: Range<Int>, of batch: Batch, _ client: NodeClient, _ tally: inout Tally)
         async throws
     {
+        let (body, start): (ByteBuffer, ContinuousClock.Instant) = (batch.body(range), .now)
         do {
-            let answer = try await client.call(.importTodos, text: batch.body(range))
+            let answer = try await client.call(.importTodos, text: body)
             guard let created = answer.integer("created").map(Int.init(clamping:)), (0...range.count).contains(created)
             else { throw CommandFailure("the node's answer does not tell how many todos it has created") }
             tally.createdCount += created
             tally.skippedCount += range.count - created
+            // Requests grow only while they are quick, so that none times out on a slow line.
+            guard let limit = answer.integer("max_bytes"), !tally.wasTooLarge, start.duration(to: .now) < .seconds(1)
+            else { return }
             // The last todo of a batch comes on top.
-            if let limit = answer.integer("max_bytes"), !tally.wasTooLarge {
-                tally.batchBytes = max(512, min(Int(clamping: limit), Operation.maximumImportBytes) - (16 << 10))
-            }
+            let room: Int = Int(clamping: max(0, min(limit, Int64(Operation.maximumImportBytes)))) - (16 << 10)
+            tally.batchBytes = max(tally.batchBytes, min(room, body.readableBytes * 2))
         } catch let refusal as NodeClient.Refusal where refusal.status == 413 && range.count > 1 {
             // The limit of an older node, or that of a proxy, is lower.
-            (tally.batchBytes, tally.wasTooLarge) = (max(512, tally.batchBytes / 2), true)
+            (tally.batchBytes, tally.wasTooLarge) = (min(tally.batchBytes, body.readableBytes / 2), true)
             try await send(range.prefix(range.count / 2), of: batch, client, &tally)
             try await send(range.dropFirst(range.count / 2), of: batch, client, &tally)
         }

@@ -162,6 +162,7 @@ struct NodeClient {
         switch error {
         case let error as IOError: String(cString: strerror(error.errnoCode)).lowercased()
         case let error as NIOConnectionError: error.connectionErrors.last.map { reason($0.error) } ?? "no such host"
+        case NIOSSLError.uncleanShutdown: HTTPClient.Failure.closed.rawValue
         case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
             "TLS failed; does the node speak https, and do --cacert and --cert fit?"
         case let error as HTTPClient.Failure: error.rawValue
