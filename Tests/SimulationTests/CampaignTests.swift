@@ -16,7 +16,7 @@ struct CampaignTests {
     func chaos(transport: TransportKind) throws {
         for seed: UInt64 in 1...4 {
             var plan = try Self.plan("chaos", transport)
-            plan.options.nodeCount = 3 + Int(seed % 3)
+            (plan.options.nodeCount, plan.chaosTime) = (3 + Int(seed % 3), .seconds(60))
             let result = Run.result(of: plan, seed: seed)
             #expect(result.violations.isEmpty, "seed \(seed): \(result.violations)")
             #expect(result.acknowledgedCount > 100 && result.stats.faults > 0)
