@@ -26,6 +26,10 @@ struct Graveyard {
     /// `creates`: those of this key that a replica of the round had stored.
     mutating func bury(_ tombstone: Row, with creates: [Create], under floor: Floor) {
         if !hasEnded(tombstone.key, tombstone.presence.stamp) { graves[tombstone.key] = (tombstone, floor) }
+        // Two parts of a cluster may collect one delete, each with other edits.
+        if let grave = graves[tombstone.key], grave.tombstone.presence == tombstone.presence {
+            graves[tombstone.key]?.tombstone = grave.tombstone.merged(with: tombstone)
+        }
         for create in creates where create.stamp < tombstone.presence.stamp && buried[create] == nil {
             buried[create] = floor
         }
