@@ -44,10 +44,11 @@ fuzz: install-for-tests
 docs: install-for-tests
 	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 swift test --filter 'AppTests.*(Document|ShippedConfiguration)'
 
-# With Swift's libraries inside, the executable needs no Swift on its machine, and takes less memory and time.
-# Only what ships has data for debuggers, which makes a build longer.
-DEBUG_INFO = none
+# Data for debuggers makes a build longer, so only what ships has it.
+DEBUG_INFO ?= none
 dist deb: DEBUG_INFO = dwarf
+
+# With Swift's libraries inside, the executable needs no Swift on its machine, and takes less memory and time.
 build: install
 	CC="$(CURDIR)/scripts/cc" swift build -c release --product auto-cluster-sync --static-swift-stdlib \
 		--toolset toolset.json -debug-info-format $(DEBUG_INFO)

@@ -19,7 +19,7 @@ struct CampaignTests {
             (plan.options.nodeCount, plan.chaosTime) = (3 + Int(seed % 3), .seconds(60))
             let result = Run.result(of: plan, seed: seed)
             #expect(result.violations.isEmpty, "seed \(seed): \(result.violations)")
-            #expect(result.acknowledgedCount > 100 && result.stats.faults > 0)
+            #expect(result.acknowledgedCount > 200 && result.stats.faults > 0)
             #expect(result.healedAfter != nil)
         }
     }

@@ -119,18 +119,4 @@ struct PeerTable: Sendable {
         for node in due { timers[node] = nil }
         return due
     }
-
-    /// The peers in random order, but the synced ones first, and those without a heartbeat last. Among the synced
-    /// ones, those come last whose heartbeat is overdue, since they may be cut off.
-    func ranked(
-        _ peers: [ReplicationPeer], overdueAfter limit: Duration?, using generator: inout SeededGenerator,
-        at now: EngineInstant
-    ) -> [ReplicationPeer] {
-        func rank(_ peer: ReplicationPeer) -> Int {
-            let report = state(peer.nodeID).report
-            guard report.isSynced else { return report.isHeard ? 2 : 3 }
-            return limit.map { report.silence(at: now) > $0 } == true ? 1 : 0
-        }
-        return peers.shuffled(using: &generator).sorted { rank($0) < rank($1) }
-    }
 }

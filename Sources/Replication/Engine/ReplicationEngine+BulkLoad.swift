@@ -20,8 +20,7 @@ extension ReplicationEngine {
     /// Whether a peer is getting all of its data now. A walk that this node led would send it the same rows again, in the
     /// random order of the buckets.
     func isLoading(_ node: NodeID, at now: EngineInstant) -> Bool {
-        let report: PeerReport = table.state(node).report
-        return report.isBlank && report.silence(at: now) <= configuration.heartbeatInterval * 2 && uses(.loneLoad)
+        table.state(node).report.isBlank && !isOverdue(node, at: now) && uses(.loneLoad)
     }
 
     func mayResume(with peer: ReplicationPeer) -> Bool {

@@ -87,12 +87,6 @@ extension ReplicationEngine {
         return max(end, readiness.beganAt + configuration.emptyWait)
     }
 
-    /// See `PeerTable.ranked`. In a large cluster the last heartbeat of a peer may be old.
-    mutating func ranked(_ peers: [ReplicationPeer], at now: EngineInstant) -> [ReplicationPeer] {
-        table.ranked(
-            peers, overdueAfter: isLarge ? nil : configuration.heartbeatInterval * 2, using: &generator, at: now)
-    }
-
     mutating func becomeReady(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
         guard readiness.bulkLoad == nil else {
             (readiness.sync, readiness.bulkLoad) = (nil, .ending)

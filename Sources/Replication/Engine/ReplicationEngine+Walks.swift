@@ -113,6 +113,18 @@ extension ReplicationEngine {
         return walk
     }
 
+    /// The peers in random order, but the synced ones first, and those without a heartbeat last. Among the synced ones, those
+    /// come last whose heartbeat is overdue, since they may be cut off.
+    mutating func ranked(_ peers: [ReplicationPeer], at now: EngineInstant) -> [ReplicationPeer] {
+        let shuffled: [ReplicationPeer] = peers.shuffled(using: &generator)
+        func rank(_ peer: ReplicationPeer) -> Int {
+            let report: PeerReport = table.state(peer.nodeID).report
+            guard report.isSynced else { return report.isHeard ? 2 : 3 }
+            return !isLarge && isOverdue(peer.nodeID, at: now) ? 1 : 0
+        }
+        return shuffled.sorted { rank($0) < rank($1) }
+    }
+
     /// A request with the rule of its reason.
     func request(
         _ reason: WalkReason, with candidates: [ReplicationPeer], from notBefore: EngineInstant = .zero,

@@ -247,6 +247,11 @@ package struct ReplicationEngine: Sendable {
         isSilent(node, for: Self.usualDifference / 2, at: now)
     }
 
+    /// Whether two heartbeats of this peer are missing. In a large cluster that is usual.
+    func isOverdue(_ node: NodeID, at now: EngineInstant) -> Bool {
+        table.state(node).report.silence(at: now) > configuration.heartbeatInterval * 2
+    }
+
     private func isSilent(_ node: NodeID, for time: Duration, at now: EngineInstant) -> Bool {
         !isLarge && table.state(node).report.silence(at: now) > time
     }

@@ -104,9 +104,9 @@ final class RowTable {
     }
 
     /// The keys of living and deleted rows in this range; `nil`: there are more than `limit`.
-    func keys(of kind: RowKey.Kind, in range: ClosedRange<ByteString>, limit: Int) throws(StoreError) -> Set<
-        ByteString
-    >? {
+    func keys(of kind: RowKey.Kind, in range: ClosedRange<ByteString>, limit: Int)
+        throws(StoreError) -> Set<ByteString>?
+    {
         func read(_ select: borrowing Statement) throws(StoreError) -> Set<ByteString>? {
             defer { select.reset() }
             try select.bind([range.lowerBound.string, range.upperBound.string])

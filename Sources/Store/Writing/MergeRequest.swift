@@ -33,9 +33,9 @@ final class MergeRequest {
         part.isNews.reserveCapacity(range.count)
         let (wall, trust) = (writer.wallReading, writer.fence.trust(in: floor))
         if isBulk, let last = range.last { writer.changes.lastBulkKey = rows[last].key }
-        let stored: Set<ByteString>? = isBulk ? try writer.storedKeys(among: rows[range]) : nil
+        let storedKeys: Set<ByteString>? = isBulk ? try writer.storedKeys(among: rows[range]) : nil
         for index in range {
-            let isNew: Bool = stored.map { $0.isEmpty || !$0.contains(rows[index].key.text) } ?? false
+            let isNew: Bool = storedKeys.map { $0.isEmpty || !$0.contains(rows[index].key.text) } ?? false
             switch try writer.merge(rows[index], trust, isNew: isNew, at: wall) {
             case .news(let stored):
                 part.isNews.append(true)
