@@ -36,6 +36,13 @@ struct WaitingWriteTests {
         return hold
     }
 
+    /// `eventually`, for a thread that may block.
+    private func block(_ claim: Comment, until condition: () -> Bool) throws {
+        let deadline = ContinuousClock.now + .seconds(20)
+        while !condition(), ContinuousClock.now < deadline { usleep(1_000) }
+        try #require(condition(), claim)
+    }
+
     private func remoteRow(_ key: String) -> EncodedRow {
         let stamp = Stamp(time: HybridTime(milliseconds: clock.milliseconds), origin: NodeID(7))
         return EncodedRow(.created(key: ByteString(key), text: ByteString("remote"), atMilliseconds: 0, stamp: stamp))
@@ -73,21 +80,25 @@ struct WaitingWriteTests {
         let store = try Store.open(.test(path, clock: clock))
         _ = try await store.created("edited")
         clock.milliseconds += 60_000
-        let other = try OtherProgram(path)
         let arrival = clock.milliseconds
-        try other.run("BEGIN IMMEDIATE; UPDATE todos SET todo = 'outside'")
-        async let created = store.created("created")
-        try await eventually("the write has arrived") { store.writer.queue.oldestArrival == arrival }
-        // The wait for a lock is no hang of the disk.
-        for _ in 0...StallWatch.looksThatCount {
-            let progress = store.writer.queue.vitals.progress.value
-            try await eventually("the writer tries again") { store.writer.queue.vitals.progress.value > progress }
-            store.watchDisk()
+        // The writer waits 5 s for a lock, and other tests may keep all tasks waiting for longer.
+        let (created, fault) = try await Blocking.run {
+            let other = try OtherProgram(path)
+            try other.run("BEGIN IMMEDIATE; UPDATE todos SET todo = 'outside'")
+            let created = Task { try await store.created("created") }
+            try block("the write has arrived") { store.writer.queue.oldestArrival == arrival }
+            for _ in 0...StallWatch.looksThatCount {
+                let progress = store.writer.queue.vitals.progress.value
+                try block("the writer tries again") { store.writer.queue.vitals.progress.value > progress }
+                store.watchDisk()
+            }
+            let fault = store.diskFault
+            clock.milliseconds += 300
+            try other.run("COMMIT")
+            return (created, fault)
         }
-        #expect(store.diskFault == nil)
-        clock.milliseconds += 300
-        try other.run("COMMIT")
-        _ = try await created
+        #expect(fault == nil, "the wait for a lock is no hang of the disk")
+        _ = try await created.value
         #expect(try await stampTimes(store) == [arrival, arrival])
         await store.close()
     }
