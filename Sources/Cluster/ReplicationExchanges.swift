@@ -241,7 +241,9 @@ struct ReplicationExchanges: Sendable {
         case .receive: break
         case .ask(let question):
             let admitted: WalkQuestion = engine.admitBulkLoad(question, of: other)
-            step.next = .ask(engine.vet(admitted, of: other, at: moment.time))
+            let vetted: WalkQuestion = engine.vet(admitted, of: other, at: moment.time)
+            engine.noteAsked(vetted, at: moment.time)
+            step.next = .ask(vetted)
         case .finished(let outcome):
             close(id, sending: turn.messages, at: moment.time, &out)
             guard case .following(let since) = role else {

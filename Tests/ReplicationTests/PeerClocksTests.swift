@@ -118,4 +118,15 @@ struct PeerClocksTests {
         let confirmed = judge([0, 0], own: 9_000_000).hold.reading(Self.wall + 9_000_000, at: .zero)
         #expect(confirmed.shownMilliseconds == confirmed.milliseconds)
     }
+
+    @Test("a wrong clock that has passed from one node to another does not count twice for a sweep")
+    func changedHosts() {
+        var clocks = PeerClocks()
+        let ahead = UInt64(Self.wall + 86_400_000)
+        clocks.note(NodeID(2), ahead, at: .zero)
+        clocks.note(NodeID(2), UInt64(Self.wall), at: .zero)
+        clocks.note(NodeID(3), ahead, at: .zero)
+        let time = clocks.earliestAgreed(wallMilliseconds: Self.wall, at: .zero) { _ in true }
+        #expect(time == Self.wall - WallReading.allowedSkewMilliseconds)
+    }
 }

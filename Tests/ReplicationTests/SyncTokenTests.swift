@@ -78,6 +78,38 @@ struct SyncTokenTests {
         #expect(receiver.engine.advanceWaits(at: .zero) == (passedOverCount > 0 ? [] : [.send(answer, to: address(1))]))
     }
 
+    @Test("a write that the fence refuses, or that is given up, is not held", arguments: [true, false], [true, false])
+    func fenced(isRefused: Bool, isGivenUp: Bool) {
+        var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))
+        for case .broadcast(let message, _) in origin.committed([row("a")], at: .zero) {
+            let arrival = Arrival(message: message, sender: address(1), delivery: .unicast)
+            for case .merge(let merge, let rows) in receiver.receive([arrival], at: .zero) {
+                var outcome = MergeOutcome(isNews: [!isRefused])
+                if isRefused { outcome.refused = rows.map(\.header) }
+                _ = receiver.merged(merge, outcome, at: .zero)
+                if isGivenUp { receiver.engine.noteAsked(.collect(.forget(rows)), at: .zero) }
+            }
+        }
+        _ = receiver.engine.begin(.token(token(nodes: 1...1)), id: 1, at: .zero)
+        #expect(
+            ends(receiver.engine.advanceWaits(at: milliseconds(2_000))) == [
+                Wait.End(isRefused || isGivenUp ? .timedOut : .met)
+            ])
+    }
+
+    @Test("a confirmation does not count for a write that its node may have given up", arguments: [true, false])
+    func givenUp(isGivenUp: Bool) {
+        var node = engine(node: 1, peers: [2])
+        node.knows([2])
+        _ = node.committed([row("a")], at: .zero)
+        _ = node.engine.begin(.replicas([.all], upTo: 1), id: 1, at: .zero)
+        if isGivenUp { node.engine.noteAsked(.collect(.forget([EncodedRow(row("a"))])), at: .zero) }
+        node.engine.receive(
+            answer: .init(sender: StreamID(origin: NodeID(2), start: 1), heads: [node.ownHead]), at: .zero)
+        let end = isGivenUp ? Wait.End(.timedOut) : Wait.End(.met, replicaCount: 2)
+        #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
+    }
+
     @Test("a silent replica confirms nothing, even before the first write")
     func nothingWritten() {
         var node = engine(node: 1, peers: [2])

@@ -41,7 +41,8 @@ extension ReplicationEngine {
                 }
             case .replicas(let concerns, let head):
                 // The head is 0 if the first request of a start changes nothing.
-                let count = 1 + replicas.count { waits.confirmed[$0] ?? 0 >= max(head, 1) || !uses(.confirmations) }
+                let confirmed = replicas.count { waits.confirmed[$0] ?? 0 >= max(head, 1) || !uses(.confirmations) }
+                let count = 1 + (entry.isGivenUp ? 0 : confirmed)
                 let isMet = concerns.allSatisfy { count >= $0.needed(of: replicas.count + 1) }
                 end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
                 if end == nil { unconfirmed = max(unconfirmed, head) }
@@ -96,6 +97,16 @@ extension ReplicationEngine {
             stored.head > 0
         else { return }
         heldHeads.hold(stored.head, of: stored.stream)
+    }
+
+    /// The store gets this question in a walk. If it gives todos up for it, the heads that this node holds prove nothing.
+    package mutating func noteAsked(_ question: WalkQuestion, at now: EngineInstant) {
+        guard isReady, case .collect(.forget(let rows)) = question, rows.contains(where: { !$0.header.isDeleted })
+        else { return }
+        for index in waits.entries.indices { waits.entries[index].isGivenUp = true }
+        heldHeads = HeldHeads()
+        streams.noteAllLost()
+        for peer in peers { noteGap(peer.nodeID, at: now) }
     }
 
     // MARK: Heads

@@ -6,6 +6,8 @@ struct Waits: Sendable {
         let id: UInt64
         let wait: Wait
         let began: EngineInstant
+        /// Meanwhile this node has given rows up as a guest. Peers then confirm its stream without those rows.
+        var isGivenUp: Bool = false
     }
 
     /// A writer wants to know when its stream is in this node's store.

@@ -70,9 +70,11 @@ struct PeerClocks: Sendable {
         return all.hold.isConfirmed ? all : verdict
     }
 
-    /// The earliest wall time that a majority of the present clocks allows; `nil`: there is no such majority.
+    /// The earliest wall time that a majority of the present clocks allows; `nil`: there is no such majority. Here
+    /// the slowest reading of a clock counts, since the others may be from before it was set right.
     func earliestAgreed(wallMilliseconds: Int64, at now: EngineInstant, isHere: (NodeID) -> Bool) -> Int64? {
-        let here = clocks.filter { now - $0.value.at < Self.memory && isHere($0.key) }.map { $0.value.value }
+        let present = clocks.filter { now - $0.value.at < Self.memory && isHere($0.key) }
+        let here = present.compactMap { $0.value.readings.min() }
         return Self.judge(Self.epoch(wallMilliseconds, at: now), here).hold.earliest.map { $0 + now.wholeMilliseconds }
     }
 

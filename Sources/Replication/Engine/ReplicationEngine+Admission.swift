@@ -84,8 +84,10 @@ extension ReplicationEngine {
     package func errand(with peer: ReplicationPeer) -> WalkErrand? {
         guard versions.hasGC, peer.versions.hasGC else { return nil }
         let purpose = walks[peer.nodeID]?.purpose ?? .repair
+        // These walks prove something of one replica, and its address may have changed hands.
+        let isNamed: Bool = purpose != .repair || [.sweep, .token].contains(walks[peer.nodeID]?.reason)
         return WalkErrand(
-            purpose: purpose, seniority: copies.seniority, donor: purpose == .repair ? nil : peer.nodeID,
+            purpose: purpose, seniority: copies.seniority, donor: isNamed ? peer.nodeID : nil,
             version: versions.upperBound, mayResume: mayResume(with: peer))
     }
 

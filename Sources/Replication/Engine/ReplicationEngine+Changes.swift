@@ -79,8 +79,11 @@ extension ReplicationEngine {
         guard !messages.isEmpty else { return [] }
         if outcome.passedOverCount > 0 { waits.passedOverAt = now }
         stats.fencedRows += outcome.refused.count
+        // The fence also refuses todos that nobody has deleted, if their writer was evicted. A walk tells which they are.
+        let hasRefused: Bool = outcome.refused.contains { !$0.isDeleted }
         for message in messages where message.rows.upperBound <= outcome.isNews.count {
             let newsCount = outcome.isNews[message.rows].count { $0 }
+            if hasRefused, newsCount < message.rows.count { noteLost(message, at: now) }
             stats.mergedRows += newsCount
             if newsCount > 0, let relay = message.relay {
                 stats.relayedMessages += 1
@@ -97,11 +100,13 @@ extension ReplicationEngine {
     /// The store could not merge and has changed nothing. A walk has to bring the rows again.
     package mutating func mergeFailed(_ token: MergeToken, at now: EngineInstant) -> [Effect] {
         stats.failedMerges += 1
-        for message in merges.end(token) {
-            streams.update(message.stream.origin) { $0.noteLost() }
-            noteGap(message.stream.origin, at: now)
-        }
+        for message in merges.end(token) { noteLost(message, at: now) }
         return []
+    }
+
+    private mutating func noteLost(_ message: MergeLedger.Message, at now: EngineInstant) {
+        streams.update(message.stream.origin) { $0.noteLost() }
+        noteGap(message.stream.origin, at: now)
     }
 
     /// Whether a message is a change that is here already; its header tells. In a large cluster most are. Counts it.

@@ -43,9 +43,11 @@ extension ReplicationEngine {
         stats.walkRoundTrips += outcome.roundTrips
         // Another database may answer at the peer's address. Its own head comes first.
         let start: StreamID? = walk.heads.first?.stream
-        if start?.origin ?? node == node { streams.update(node) { $0.walkEnded(walk) } }
+        // Todos that the fence has refused are not here, so their holes stay until the peer has given them up.
+        let isAdmitted: Bool = outcome.refusedCount == 0
+        if start?.origin ?? node == node, isAdmitted { streams.update(node) { $0.walkEnded(walk) } }
         if !outcome.isWhole { waits.passedOverAt = now }
-        if outcome.isWhole {
+        if outcome.isWhole, isAdmitted {
             noteCovered(walk.heads, at: now)
             if readiness.sync?.isAsking(node) == true { streams.noteAnswered() }
         }

@@ -69,6 +69,12 @@ struct Streams: Sendable {
         followed[id.origin] = FollowedStream(start: id.start, window: window, isExpectant: isSyncing && known == nil)
     }
 
+    /// Changes of any stream may have gone from the store.
+    mutating func noteAllLost() {
+        hasAnswer = false
+        for origin in order { update(origin) { $0.noteLost() } }
+    }
+
     // MARK: The first sync
 
     /// Whether a donor has accepted, and its answer has not failed.

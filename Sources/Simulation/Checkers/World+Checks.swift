@@ -166,7 +166,10 @@ extension World {
     /// other databases together.
     func checkHandOver(of node: SimulatedNode) {
         let others = present.filter { $0.index != node.index }
-        guard !node.isCopy else { return }
+        // A peer's word may be all that is left of a database that was lost a moment ago.
+        let peers = node.process?.core.replication.peerStatus(wallMilliseconds: 0, at: now) ?? []
+        let heirs = peers.filter { $0.summary == node.replica.summary }
+        guard !node.isCopy, heirs.allSatisfy({ heir in others.contains { $0.nodeID == heir.nodeID } }) else { return }
         for row in node.replica.sortedRows {
             // The row that the others will agree on once they have exchanged theirs.
             let theirs = others.compactMap { $0.replica.rows[row.key.text]?.todo }
@@ -270,7 +273,7 @@ extension World {
             let donor = nodes.first { donor in
                 donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
                     && (reachesPeers && !hasLostPeer || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
-                    && !(node.isOld && donor.replica.hasRecords)
+                    && !(node.isOld && donor.replica.hasRecords) && !(donor.isOld && node.replica.hasRecords)
                     && donor.process?.openSince.map { $0 <= since } == true
                     && network.hasConnected(node.index, donor.index, since: since)
                     && (isSeed(donor.index) || node.process?.core.membership.member(named: donor.name) != nil)

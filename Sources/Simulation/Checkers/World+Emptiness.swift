@@ -17,7 +17,7 @@ extension World {
     }
 
     /// Checks a node that began empty and is synced now. It breaks a promise if it has none of the rows of a seed that
-    /// has had todos since before its start, unless it has met that seed or a synced node.
+    /// has had todos since before its start, unless it has met that seed or a synced node, or one that has evicted the seed.
     func checkEmptiness(of node: SimulatedNode) {
         guard let process = node.process, !node.isCopy,
             !openNodes(besides: node.index).contains(where: { process.joinTimes[$0.name] != nil })
@@ -25,6 +25,9 @@ extension World {
         let (rows, roster) = (node.replica.rows, node.replica.gc.state.roster)
         let holder = process.fullSeeds.map { nodes[$0] }.first { seed in
             isFull(seed) && !roster.knows(seed.nodeID) && process.joinTimes[seed.name] == nil
+                && !present.contains {
+                    process.joinTimes[$0.name] != nil && $0.replica.gc.state.roster.isOut(seed.nodeID)
+                }
                 && seed.discardedAt ?? .zero < process.startedAt
                 && !seed.replica.rows.contains { rows[$0.key]?.todo.presence == $0.value.todo.presence }
         }

@@ -33,6 +33,8 @@ extension World {
         // A short pause may use up most of the time for a refutation. The rest is enough, unless the member was cut off
         // from some node: that node may have suspected it earlier, or the refutation has to take a detour.
         if !subject.hasBeenWell(since: since), !isConnectedToAll(index, since: since) { return }
+        // No node relays for one that is held back.
+        if isHeldBack(nodes[accuserIndex]), !network.hasConnected(accuserIndex, index, since: since) { return }
         // A verdict that waited in a paused process is out of date.
         if !isOwn, !nodes[observer].hasBeenWell(since: since) || !nodes[accuserIndex].hasRun(since: since) { return }
         stats.falseFailures += 1

@@ -52,11 +52,12 @@ extension World {
     }
 
     /// A change of keys breaks the exchange that confirms a member. And a member whose copy has just run counts as replaced
-    /// until it answers a probe.
+    /// until it answers a probe. After a pause, the leader may know a member at its earlier address.
     private var mayTakeMemberForDown: Bool {
         present.contains { node in
-            (node.process?.core.membership.unconfirmedCount ?? 0) > 0
-                || present[0].process?.core.membership.member(named: node.name)?.isReplaced == true
+            let member = present[0].process?.core.membership.member(named: node.name)
+            return (node.process?.core.membership.unconfirmedCount ?? 0) > 0
+                || member.map { $0.isReplaced || $0.address != node.address } == true
         }
     }
 

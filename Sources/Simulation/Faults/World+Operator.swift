@@ -13,6 +13,12 @@ extension World {
         let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
         for node in present {
             guard let core = node.process?.core, core.isReady, core.replication.needsProof else { continue }
+            // Version 1 cannot evict.
+            if !node.versions.hasGC,
+                gone.contains(where: { core.replication.awaited.contains(.replica(nodes[$0].name)) })
+            {
+                return upgradeAll()
+            }
             for replica in node.replica.gc.state.roster.replicas where !ids.contains(replica.nodeID) {
                 evict(replica.nodeID, on: node.index)
             }

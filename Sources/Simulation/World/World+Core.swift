@@ -192,6 +192,9 @@ extension World {
         case .memberJoined(let member):
             nodes[index].process?.joinTimes[member.name] = now
             noteReturn(of: member, seenBy: index)
+        // The time with a name that was gone and comes back begins anew.
+        case .memberHeard(let member) where nodes[index].process?.joinTimes[member.name] != nil:
+            nodes[index].process?.joinTimes[member.name] = now
         case .copyFound: nodes[index].heldBackAt = now
         default: break
         }
