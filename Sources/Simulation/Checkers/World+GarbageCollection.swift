@@ -112,8 +112,9 @@ extension World {
         if node.rescued.insert(row.key.text).inserted { stats.rescued += 1 }
         say("\(node.name) gives up \(row.key.text), which \(isEnded ? "was" : "was not") deleted")
         // A round without the node may have collected the delete, and the floor of another round covers the row.
+        // The tombstone of a sweep is as old as its record, so the floor of an earlier round may cover it.
         let wasAwaited =
-            !node.isCopy
+            !node.isCopy && !sessions.sweeps.contains(row.presenceStamp)
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
                     || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key.text)))

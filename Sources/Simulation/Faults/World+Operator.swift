@@ -10,6 +10,7 @@ extension World {
 
     /// Evicts the replicas that are gone for good, and takes them out of the seeds, where a node waits for them.
     func followStatus() {
+        endLastingDispute()
         let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
         for node in present {
             guard let core = node.process?.core, core.isReady, core.replication.needsProof else { continue }
@@ -37,13 +38,29 @@ extension World {
                 let other = world.present.first(where: { $0.nodeID == donor && $0.process != nil }),
                 !node.replica.gc.state.floor.includes(other.replica.gc.state.floor)
             else { return }
-            world.stats.disputes += 1
-            guard other.isReverted, !node.isReverted, world.hasSeed(besides: [other.index]) else {
-                return world.evict(id, on: other.index)
-            }
-            world.say("the operator starts \(other.name) empty")
-            world.discardDatabase(of: other.index, for: nil)
-            world.start(other.index)
+            world.decideDispute(of: node, with: other)
         }
+    }
+
+    /// A node refuses todos that a snapshot has brought back, although the floors are equal. Only its status shows that.
+    private func endLastingDispute() {
+        let running: [SimulatedNode] = present.filter { $0.process != nil }
+        func disputes(_ node: SimulatedNode) -> Bool { node.process?.core.replication.obstacles[.disputedFloor] != nil }
+        guard hasOperator, let node = running.first(where: disputes),
+            let other = running.first(where: {
+                !disputes($0) && $0.replica.gc.state.floor == node.replica.gc.state.floor
+            })
+        else { return }
+        decideDispute(of: node, with: other)
+    }
+
+    private func decideDispute(of node: SimulatedNode, with other: SimulatedNode) {
+        stats.disputes += 1
+        guard other.isReverted, !node.isReverted, hasSeed(besides: [other.index]) else {
+            return evict(node.nodeID, on: other.index)
+        }
+        say("the operator starts \(other.name) empty")
+        discardDatabase(of: other.index, for: nil)
+        start(other.index)
     }
 }
