@@ -1,6 +1,8 @@
-"""Repeats one request with h2load, which speaks both HTTP/1.1 and the HTTP/2 of gRPC."""
+"""Repeats requests with h2load, which speaks both HTTP/1.1 and the HTTP/2 of gRPC."""
 import re
 from collections import Counter
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -35,7 +37,18 @@ class LoadClient:
 
     def run(self, request: Request, connection_count: int, seconds: float) -> Load:
         """Each connection has one request under way. Fails unless every answer has the request's status."""
-        log, body = self.directory / "h2load.log", self.directory / "h2load.body"
+        return self._run([request], connection_count, seconds, "h2load")
+
+    def run_apart(self, cycles: Sequence[Sequence[Request]], seconds: float) -> Load:
+        """Each cycle gets a connection of its own. h2load has one body, so only the paths of a cycle count."""
+        with ThreadPoolExecutor(len(cycles)) as pool:
+            runs = [pool.submit(self._run, cycle, 1, seconds, f"h2load-{index}") for index, cycle in enumerate(cycles)]
+        loads = [run.result() for run in runs]
+        answer_count = sum(load.answer_count for load in loads)
+        return Load(answer_count, sum(load.body_bytes for load in loads), answer_count / seconds)
+
+    def _run(self, cycle: Sequence[Request], connection_count: int, seconds: float, name: str) -> Load:
+        request, log, body = cycle[0], self.directory / f"{name}.log", self.directory / f"{name}.body"
         log.unlink(missing_ok=True)
         command = [self.program, f"--clients={connection_count}", "--max-concurrent-streams=1",
                    f"--duration={round(seconds * 1000)}ms", f"--log-file={log}"]
@@ -46,7 +59,7 @@ class LoadClient:
             command += [f"--header={name}: {value}" for name, value in REQUEST_HEADERS.items()]
         else:
             command += ["--h1", "--header=content-type: application/json"]
-        summary = output_of([*command, f"http://{HOST}:{request.port}{request.path}"], seconds + 30)
+        summary = output_of([*command, *(f"http://{HOST}:{each.port}{each.path}" for each in cycle)], seconds + 30)
         statuses = Counter(int(line.split()[1]) for line in log.read_text().splitlines())
         body_bytes = re.search(r"\((\d+)\) data", summary)
         if set(statuses) != {request.status} or " 0 failed, 0 errored, 0 timeout" not in summary or not body_bytes:

@@ -14,6 +14,8 @@ from .records import PAGE_SIZE, Catalogue
 from .results import Row
 
 PAGE_CONNECTIONS = 16
+# Our node keeps its last answer to a list. So each connection alternates between two categories of its own.
+PAGE_CATEGORIES = 2 * PAGE_CONNECTIONS
 WARM_UP_SECONDS = 0.5
 # The servers are at rest when all of them together use less than this share of one core.
 REST_CORES = 0.2
@@ -125,15 +127,20 @@ class Measurements:
     def _pages(self) -> Row:
         row = Row(f"filtered page of {PAGE_SIZE}, {PAGE_CONNECTIONS} connections", "pages/s")
         for round_index, cluster in self._turns(row, self._clusters):
-            category = self._catalogue.category(round_index)
-            records, page_bytes = cluster.page(category)
-            if records != self._catalogue.page(round_index):
-                raise Failure(f"{cluster.name} answered with a wrong page for the category {category}")
-            request = cluster.page_request(category)
+            requests: list[Request] = []
+            sizes: list[int] = []
+            for index in range(PAGE_CATEGORIES):
+                category = self._catalogue.category(index)
+                records, page_bytes = cluster.page(category)
+                if records != self._catalogue.page(index):
+                    raise Failure(f"{cluster.name} answered with a wrong page for the category {category}")
+                requests.append(cluster.page_request(category))
+                sizes.append(page_bytes)
+            cycles = [requests[first::PAGE_CONNECTIONS] for first in range(PAGE_CONNECTIONS)]
             if round_index == 0:
-                self._client.run(request, PAGE_CONNECTIONS, WARM_UP_SECONDS)
-            load = self._client.run(request, PAGE_CONNECTIONS, self._settings.turn_seconds)
-            if load.body_bytes < load.answer_count * page_bytes:
+                self._client.run_apart(cycles, WARM_UP_SECONDS)
+            load = self._client.run_apart(cycles, self._settings.turn_seconds)
+            if load.body_bytes < load.answer_count * min(sizes):
                 raise Failure(f"{cluster.name} answered with short pages under load")
             row.add(cluster.name, load.per_second)
         return row
