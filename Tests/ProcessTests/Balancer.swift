@@ -9,7 +9,7 @@ final class Balancer {
     let client: HTTPClient
     let process: NodeProcess
 
-    init(of cluster: TestCluster) throws {
+    init(of cluster: TestCluster, maxBodyBytes: Int = 1 << 20) throws {
         let program = try #require(
             [Promtool.file(".build/tools/nginx"), "/usr/sbin/nginx"].first {
                 FileManager.default.isExecutableFile(atPath: $0)
@@ -24,6 +24,7 @@ final class Balancer {
             events {}
             http {
                 access_log off;
+                client_max_body_size \(maxBodyBytes);
                 client_body_temp_path nginx-temp;
                 proxy_temp_path nginx-temp;
                 fastcgi_temp_path nginx-temp;

@@ -143,6 +143,45 @@ struct CollectionTests {
         try cluster.directory.command("export --from saved.db --collection others", status: 1)
     }
 
+    @Test("an import fits its requests to the limit of a proxy, and names a record that is too large alone")
+    func importThroughProxy() async throws {
+        let cluster = try cluster(1, "udp")
+        try cluster.configure(0, replacing: "http: {", with: "http: { admin_tokens_file: token,")
+        let token = cluster.directory.appendingPathComponent("token")
+        try (String(repeating: "0123456789abcdef", count: 4) + "\n").write(to: token, atomically: true, encoding: .utf8)
+        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: token.path)
+        try await cluster.startAll()
+        let proxy = try Balancer(of: cluster, maxBodyBytes: 20_000)
+        try await proxy.process.ready(at: proxy.client)
+        func run(_ header: String, _ lengths: [Int], _ option: String, status: Int32 = 0) throws -> String {
+            let rows = lengths.enumerated().map { "a-key-of-some-length-\($0),\(String(repeating: "x", count: $1))\n" }
+            try (header + "\n" + rows.joined()).write(
+                to: cluster.directory.appendingPathComponent("p.csv"), atomically: true, encoding: .utf8)
+            return try cluster.directory.command(
+                "import p.csv \(option) --token-file token \(proxy.client.urlOption)", status: status)
+        }
+        let refusal = try run("id,name", [1, 30_000, 1], "--collection products", status: 1)
+        #expect(refusal.contains("line 3: this record alone") && refusal.contains("Created 1 record,"))
+        let lengths = Array(repeating: 400, count: 4_000)
+        #expect(try run("id,name", lengths, "--collection products").contains("Created 3999 records, skipped 1 "))
+        #expect(try run("id,name", [1], "--collection products --replace").contains("updated 0, deleted 3999,"))
+        #expect(try run("extern_id,todo", lengths, "").contains("Created 4000 todos, skipped 0 "))
+    }
+
+    @Test("the offline commands say that a file is from an unfinished first sync")
+    func unfinishedFile() async throws {
+        let cluster = try cluster(1, "udp")
+        try await cluster.startAll()
+        try cluster.stop(0)
+        try cluster.database(0).run("CREATE TABLE acs_bulk_load (id INTEGER PRIMARY KEY, kind INTEGER, last_key TEXT)")
+        let file = cluster.members[0].database
+        #expect(try cluster.directory.command("check \(file)").contains("the first one is not finished"))
+        for option in ["", "--collection products"] {
+            let output = try cluster.directory.command("export --from \(file) \(option)", status: 3)
+            #expect(output.contains("had not finished its first sync"))
+        }
+    }
+
     @Test("a node that comes back after its eviction sets deleted records aside")
     func rescue() async throws {
         let cluster = try cluster(2, "udp")

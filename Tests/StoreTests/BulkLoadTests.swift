@@ -35,6 +35,7 @@ struct StoreBulkLoadTests {
         var store = try open()
         try await load(["a", "b"], into: store)
         #expect(try listIndexes() == [] && FileCheck(directory.file()).faults == [])
+        #expect(try FileCheck(directory.file()).isBulkLoading)
         await store.close()
         store = try open()
         #expect(try await store.topSums().resumeKey == RowKey(.todo, "b") && listIndexes() == [])
@@ -44,6 +45,7 @@ struct StoreBulkLoadTests {
         await store.close()
         store = try open()
         #expect(try !store.isBulkLoading && store.summary.count == 3 && FileCheck(directory.file()).faults == [])
+        #expect(try !FileCheck(directory.file()).isBulkLoading)
         await store.close()
     }
 

@@ -39,6 +39,8 @@ package struct FileCheck: Sendable {
     package private(set) var rows: Rows?
     /// `nil`: the file is no backup.
     package private(set) var label: BackupLabel?
+    /// The node has not finished its first sync, so the file lacks rows and the indexes for lists.
+    package let isBulkLoading: Bool
 
     /// Reads the whole file: some seconds for a million rows. Throws if the file is missing, is not a node's, or has no
     /// readable schema.
@@ -47,6 +49,7 @@ package struct FileCheck: Sendable {
         self.path = path
         let connection = try Self.open(path)
         schema = (Int(try connection.integer("PRAGMA user_version")), [])
+        isBulkLoading = try BulkLoad.isUnderWay(connection)
         if schema.version >= Schema.version { schema.missing = try Self.missingObjects(connection) }
         do throws(StoreError) {
             integrityFaults = try connection.texts("PRAGMA integrity_check(5)").filter { $0 != "ok" }

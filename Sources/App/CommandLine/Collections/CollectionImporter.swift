@@ -8,18 +8,31 @@ internal import Operations
 internal import Replication
 
 /// Sends the records of a file to a node, up to a thousand in each request. Each record is judged here first, so that
-/// requests can overlap, and none has a record from behind a fault.
+/// requests can overlap, and none has a record from behind a fault of the file.
 struct CollectionImporter {
-    private typealias Request = (answer: Task<JSONObject, any Error>, count: Int)
+    /// The records of one request, and where the file has them; or the ids to delete, which have no place in it.
+    private struct Batch: Sendable {
+        var isDelete: Bool = false
+        var rows: ImportBatch = ImportBatch()
+        var sources: [Record] = []
+    }
 
-    private static let batchBytes = 384 << 10
+    /// What has become of a batch.
+    private struct Outcome: Sendable {
+        var answers: [(answer: JSONObject, count: Int)] = []
+        /// The least size that was refused.
+        var refusedBytes: Int = .max
+        var failure: (any Error)?
+    }
+
     private static let maxRequestCount = 3
 
     private let client: NodeClient
     private let collection: String
     private let schema: Schema
     private let updates: Bool
-    private var requests: [Request] = []
+    private var batchBytes: Int = 384 << 10
+    private var requests: [Task<Outcome, Never>] = []
     private let progress = TerminalProgress()
     private var counts = (created: 0, updated: 0, skipped: 0, deleted: 0)
 
@@ -57,17 +70,18 @@ struct CollectionImporter {
     mutating func deleteAll(but ids: Set<ByteString>) async throws {
         defer { progress.clear() }
         try await client.eachPage(of: collection, query: "fields=id") { records in
-            let gone = records.compactMap { $0.string("id") }.filter { !ids.contains(ByteString($0)) }
-            guard !gone.isEmpty else { return }
-            note(
-                try await client.call(.importRecords(into: collection), ["delete": .array(gone.map { .string($0) })]),
-                sent: 0)
+            var batch: Batch = Batch(isDelete: true)
+            for id in records.compactMap({ $0.string("id") }) where !ids.contains(ByteString(id)) {
+                batch.rows.append(.string(id))
+            }
+            begin(batch)
+            if !requests.isEmpty { try await awaitOldest() }
         }
     }
 
     private mutating func send(_ file: inout CollectionFile) async throws {
-        var (batch, count, text) = (ByteBuffer(), 0, ByteBuffer())
-        defer { begin(batch, count: count) }
+        var (batch, text): (Batch, ByteBuffer) = (Batch(), ByteBuffer())
+        defer { begin(batch) }
         while let (record, source) = try file.next() {
             var faults = RequestFaults()
             schema.check(record, at: "", &faults)
@@ -77,30 +91,49 @@ struct CollectionImporter {
             }
             text.clear()
             text.writeJSON(record)
-            if batch.readableBytes + text.readableBytes > Self.batchBytes || count == RecordImport.maximumCount {
-                begin(batch, count: count)
-                (batch, count) = (ByteBuffer(), 0)
+            if batch.rows.byteCount + text.readableBytes > batchBytes
+                || batch.sources.count == RecordImport.maximumCount
+            {
+                begin(batch)
+                batch = Batch()
                 if requests.count == Self.maxRequestCount { try await awaitOldest() }
             }
-            batch.writeStaticString(count == 0 ? #"{"records":["# : ",")
-            batch.writeImmutableBuffer(text)
-            count += 1
+            batch.rows.append(encoded: text)
+            batch.sources.append(Record(fields: [], line: source.line, number: source.number))
         }
     }
 
-    private mutating func begin(_ batch: ByteBuffer, count: Int) {
-        guard count > 0 else { return }
-        var text = batch
-        text.writeString(#"],"update":\#(updates)}"#)
-        let answer = Task { [client, collection, text] in
-            try await client.call(.importRecords(into: collection), text: text)
+    private mutating func begin(_ batch: Batch) {
+        guard !batch.rows.indices.isEmpty else { return }
+        let request: Task<Outcome, Never> = Task { [client, collection, updates] in
+            var outcome: Outcome = Outcome()
+            var ranges: [Range<Int>] = [batch.rows.indices]
+            while outcome.failure == nil, let range = ranges.popLast() {
+                let name: String = batch.isDelete ? "delete" : "records"
+                let body: ByteBuffer = batch.rows.body(range, as: name, rest: #","update":\#(updates)"#)
+                do {
+                    let answer: JSONObject = try await client.call(.importRecords(into: collection), text: body)
+                    outcome.answers.append((answer, batch.isDelete ? 0 : range.count))
+                } catch let refusal as NodeClient.Refusal where refusal.status == 413 {
+                    // The limit of a proxy is lower than that of the node.
+                    outcome.refusedBytes = min(outcome.refusedBytes, body.readableBytes)
+                    ranges += [range.dropFirst(range.count / 2), range.prefix(range.count / 2)]
+                    guard range.count == 1 else { continue }
+                    let cause: String =
+                        "this record alone needs a request of \(body.readableBytes) bytes, and \(refusal)"
+                    outcome.failure = batch.isDelete ? refusal : RecordFault(batch.sources[range.lowerBound], cause)
+                } catch { outcome.failure = error }
+            }
+            return outcome
         }
-        requests.append((answer, count))
+        requests.append(request)
     }
 
     private mutating func awaitOldest() async throws {
-        let request = requests.removeFirst()
-        note(try await request.answer.value, sent: request.count)
+        let outcome: Outcome = await requests.removeFirst().value
+        batchBytes = min(batchBytes, outcome.refusedBytes / 2)
+        for (answer, count) in outcome.answers { note(answer, sent: count) }
+        if let failure = outcome.failure { throw failure }
     }
 
     private mutating func note(_ answer: JSONObject, sent: Int) {

@@ -7,7 +7,13 @@ internal import Operations
 extension NodeClient {
     /// A collection as the node declares it.
     func declaration(of collection: String) async throws -> CollectionDeclaration {
-        let all = try await page(.listCollections, query: "").items
+        let all: [JSONObject]
+        do {
+            all = try await page(.listCollections, query: "").items
+        } catch let refusal as Refusal where refusal.status == 404 {
+            throw CommandFailure(
+                "\(refusal)\nCollections need a node of version 0.3.0 or later. Is the URL that of one?")
+        }
         guard let found = all.first(where: { $0.string("name") == collection }) else {
             let names = all.compactMap { $0.string("name") }.joined(separator: ", ")
             throw CommandFailure(

@@ -29,6 +29,9 @@ struct CheckCommand: ParsableCommand {
             lines.append("node       \(nodeID), " + (cluster.isEmpty ? "in no cluster" : "in the cluster \(cluster)"))
         }
         if let label = check.label { lines.append("backup     as of \(Timestamp.format(label.madeAtMilliseconds))") }
+        if check.isBulkLoading {
+            lines.append("sync       the first one is not finished: rows and indexes are missing")
+        }
         lines.append("integrity  " + (check.integrityFaults.isEmpty ? "ok" : "damaged"))
         lines.append(
             "schema     version \(check.schema.version)" + (check.schema.missing.isEmpty ? "" : ", incomplete"))
@@ -56,6 +59,7 @@ struct CheckCommand: ParsableCommand {
             "record_count": count(rows?.recordCount),
             "tombstone_count": count(rows?.tombstoneCount), "damaged_count": count(rows?.damagedCount),
             "foreign_count": count(rows?.foreignCount), "fingerprint": text(rows?.fingerprint),
+            "first_sync_unfinished": .boolean(check.isBulkLoading),
             "latest_stamp": text(rows.map { Timestamp.format($0.latest.milliseconds) }),
         ]
     }

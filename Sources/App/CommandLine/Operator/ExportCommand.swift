@@ -83,6 +83,6 @@ struct ExportCommand: AsyncParsableCommand {
             }
             try check.todos { try take(AdminEndpoints.lines($0)) }
         }
-        return check.label?.doubt
+        return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
     }
 }

@@ -7,23 +7,6 @@ internal import Operations
 /// Sends the todos of a file to a node, some thousand in each request. It reads the next ones while the node writes. Requests
 /// do not overlap, since the first todo with a key wins.
 struct Importer {
-    /// Todos as JSON.
-    private struct Batch: Sendable {
-        /// Each todo has a comma before it.
-        var text: ByteBuffer = ByteBuffer()
-        var starts: [Int] = []
-
-        func body(_ range: Range<Int>) -> ByteBuffer {
-            var body: ByteBuffer = ByteBuffer(staticString: #"{"todos":["#)
-            if !range.isEmpty {
-                let end: Int = range.upperBound < starts.count ? starts[range.upperBound] : text.writerIndex
-                body.writeBytes(text.readableBytesView[(starts[range.lowerBound] + 1)..<end])
-            }
-            body.writeStaticString("]}")
-            return body
-        }
-    }
-
     /// What the requests so far have shown.
     private struct Tally: Sendable {
         var createdCount: Int = 0
@@ -50,7 +33,7 @@ struct Importer {
     /// Stops at the first fault, after it has sent the todos before.
     mutating func run(_ file: inout TodoFile) async throws {
         defer { progress.clear() }
-        var batch: Batch = Batch()
+        var batch: ImportBatch = ImportBatch()
         while true {
             let next = Result { try file.next() }
             guard case .success(let todo?) = next else {
@@ -59,22 +42,20 @@ struct Importer {
                 _ = try next.get()
                 return
             }
-            batch.starts.append(batch.text.writerIndex)
-            batch.text.writeStaticString(",")
-            batch.text.writeJSON(todo)
-            guard batch.text.readableBytes >= tally.batchBytes || batch.starts.count == Self.maxBatchCount else {
+            batch.append(todo)
+            guard batch.byteCount >= tally.batchBytes || batch.indices.count == Self.maxBatchCount else {
                 continue
             }
             try await send(batch)
-            batch = Batch()
+            batch = ImportBatch()
         }
     }
 
-    private mutating func send(_ batch: Batch) async throws {
+    private mutating func send(_ batch: ImportBatch) async throws {
         try await finishRequest()
         request = Task { [client, tally] in
             var tally: Tally = tally
-            do { try await Self.send(batch.starts.indices, of: batch, client, &tally) } catch { return (tally, error) }
+            do { try await Self.send(batch.indices, of: batch, client, &tally) } catch { return (tally, error) }
             return (tally, nil)
         }
     }
@@ -86,10 +67,10 @@ struct Importer {
         progress.replace(with: summary)
     }
 
-    private static func send(_ range: Range<Int>, of batch: Batch, _ client: NodeClient, _ tally: inout Tally)
+    private static func send(_ range: Range<Int>, of batch: ImportBatch, _ client: NodeClient, _ tally: inout Tally)
         async throws
     {
-        let (body, start): (ByteBuffer, ContinuousClock.Instant) = (batch.body(range), .now)
+        let (body, start): (ByteBuffer, ContinuousClock.Instant) = (batch.body(range, as: "todos"), .now)
         do {
             let answer = try await client.call(.importTodos, text: body)
             guard let created = answer.integer("created").map(Int.init(clamping:)), (0...range.count).contains(created)
