@@ -9,6 +9,8 @@ struct Graveyard {
         let stamp: Stamp
     }
 
+    /// Some node was put back to a snapshot.
+    var hasSnapshot: Bool = false
     /// By key the collected tombstone with the latest delete, and the floor of its round.
     private(set) var graves: [ByteString: (tombstone: Row, floor: Floor)] = [:]
     /// Creates that a replica of a round had stored, and that the round's tombstones ended: the floor of that round.

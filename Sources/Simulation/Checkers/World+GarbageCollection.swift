@@ -113,8 +113,10 @@ extension World {
         say("\(node.name) gives up \(row.key.text), which \(isEnded ? "was" : "was not") deleted")
         // A round without the node may have collected the delete, and the floor of another round covers the row.
         // The tombstone of a sweep is as old as its record, so the floor of an earlier round may cover it.
+        let isSwept: Bool =
+            row.isDeleted && sessions.sweeps.contains(.init(key: row.key.text, stamp: row.presenceStamp))
         let wasAwaited =
-            !node.isCopy && !sessions.sweeps.contains(row.presenceStamp)
+            !node.isCopy && !isSwept
             && graveyard.rounds.allSatisfy { round in
                 round.databases.contains(node.nodeID)
                     || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key.text)))

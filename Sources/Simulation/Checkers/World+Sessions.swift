@@ -12,8 +12,8 @@ struct SessionLedger {
     var rewound: Set<NodeID> = []
     /// The true time of each write with a time to live.
     var renewals: [Stamp: Int64] = [:]
-    /// The stamps of the tombstones that sweeps have made.
-    var sweeps: Set<Stamp> = []
+    /// The tombstones that sweeps have made.
+    var sweeps: Set<Graveyard.Create> = []
     private var requestCount: UInt64 = 0
 
     init(generator: SeededGenerator) { self.generator = generator }
@@ -69,7 +69,7 @@ extension World {
             tombstones += records.map { EncodedRow($0.swept(by: node.nodeID)).todo }
         }
         for tombstone in tombstones {
-            sessions.sweeps.insert(tombstone.presence.stamp)
+            sessions.sweeps.insert(Graveyard.Create(key: tombstone.key, stamp: tombstone.presence.stamp))
             ledger.committed(tombstone, .init(askedAt: now, answeredAt: now, isTimely: false), isAcknowledged: false)
         }
     }

@@ -44,13 +44,14 @@ extension World {
 
     /// A node refuses todos that a snapshot has brought back, although the floors are equal. Only its status shows that.
     private func endLastingDispute() {
+        guard hasOperator, graveyard.hasSnapshot else { return }
         let running: [SimulatedNode] = present.filter { $0.process != nil }
         func disputes(_ node: SimulatedNode) -> Bool { node.process?.core.replication.obstacles[.disputedFloor] != nil }
-        guard hasOperator, let node = running.first(where: disputes),
-            let other = running.first(where: {
-                !disputes($0) && $0.replica.gc.state.floor == node.replica.gc.state.floor
-            })
-        else { return }
+        guard let node = running.first(where: disputes) else { return }
+        let others: [SimulatedNode] = running.filter {
+            !disputes($0) && $0.replica.gc.state.floor == node.replica.gc.state.floor
+        }
+        guard let other = others.first(where: \.isReverted) ?? others.first else { return }
         decideDispute(of: node, with: other)
     }
 
