@@ -64,8 +64,9 @@ package struct PlanningStudy {
     private func run(for time: Duration) -> Finding {
         let formed = form()
         let quarter = time / 4
-        // The founding makes every node gossip. A small cluster begins with it after 6 s.
+        // The founding makes every node gossip and walk. A small cluster begins with it after 6 s, a large one later.
         world.run(until: max(world.now, .zero + .seconds(8)))
+        while !isFounded, world.now < .zero + .seconds(120) { world.run(until: world.now + .milliseconds(250)) }
         // The first half of the quarter is not measured: it still has traffic from the start.
         world.run(until: world.now + quarter / 2)
         let idle = bytesPerSecond(in: quarter / 2) {}
@@ -90,6 +91,8 @@ package struct PlanningStudy {
                 ? nil : detections.compactMap(\.allFailed).max()?.inSeconds,
             falsePositives: world.stats.healthyFailures, packets: world.stats.packets)
     }
+
+    private var isFounded: Bool { world.areSynced && world.nodes.allSatisfy(\.replica.cluster.isFounded) }
 
     /// Nodes start one after the other, 200 a second, as in a deployment.
     private func form() -> Duration? {
