@@ -48,10 +48,8 @@ docs: install-for-tests
 DEBUG_INFO ?= none
 dist deb: DEBUG_INFO = dwarf
 
-# With Swift's libraries inside, the executable needs no Swift on its machine, and takes less memory and time.
 build: install
-	CC="$(CURDIR)/scripts/cc" swift build -c release --product auto-cluster-sync --static-swift-stdlib \
-		--toolset toolset.json -debug-info-format $(DEBUG_INFO)
+	DEBUG_INFO=$(DEBUG_INFO) scripts/build --product auto-cluster-sync
 
 dist: build install-for-packages
 	scripts/make-dist

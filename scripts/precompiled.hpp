@@ -12,3 +12,6 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+
+#include <CNIOBoringSSL_ssl.h>
+#include PRIVATE_HEADER
