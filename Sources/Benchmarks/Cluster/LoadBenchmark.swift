@@ -31,7 +31,8 @@ struct LoadBenchmark: Sendable {
                     From the start of an empty node until it is ready, over \(options.transports[0]). The donor's rows do not \
                     lie in the order of their keys, and a client creates \(FirstSyncScene.writesPerSecond) todos a second on \
                     it. The records have the fields of a todo, and two indexes. SQLite alone: it copies the rows of the \
-                    finished file into a new one, in one transaction without a journal, and then builds the indexes. \
+                    finished file into a new one, in one transaction without a journal, and then builds the indexes, \
+                    in memory or on threads, whichever is faster. \
                     Interrupted: the node is killed when half of its file is there, and started again; the time is that \
                     of both parts.
                     """),

@@ -4,25 +4,35 @@ internal import Glibc
 /// Makes a database anew from the rows of another one, by SQLite alone: one transaction without a journal, the rows first,
 /// and the indexes afterwards.
 enum DatabaseCopy {
-    /// The seconds until a copy of `source` is on the disk. No program makes that file from its rows in less time. Blocks.
+    private static let sortInMemory: [String] = ["main.cache_size = -1000000", "temp_store = MEMORY"]
+    /// SQLite sorts on several threads only in files.
+    private static let sortOnThreads: [String] = ["main.cache_size = -8000", "temp_store = FILE", "threads = 2"]
+
+    /// The seconds until a copy of `source` is on the disk, with the faster of the two ways to sort. Blocks.
     static func seconds(of source: String) throws(BenchmarkError) -> Double {
         let target: String = source + "-copy"
-        defer { unlink(target) }
-        let stopwatch: Stopwatch = Stopwatch()
-        try make(target, from: source, orders: [:])
-        return stopwatch.seconds
+        var least: Double = .infinity
+        for settings in [sortInMemory, sortOnThreads] {
+            defer { unlink(target) }
+            let stopwatch: Stopwatch = Stopwatch()
+            try make(target, from: source, orders: [:], settings: settings)
+            least = min(least, stopwatch.seconds)
+        }
+        return least
     }
 
     /// `orders`: for some tables, the column in whose order the rows get new ids. The saved tree names the old ids, and is
     /// then left out. Blocks.
-    static func make(_ target: String, from source: String, orders: [String: String]) throws(BenchmarkError) {
+    static func make(_ target: String, from source: String, orders: [String: String], settings: [String] = sortInMemory)
+        throws(BenchmarkError)
+    {
         var connection: OpaquePointer?
         defer { sqlite3_close(connection) }
         sqlite3_open(target, &connection)
         func rows(_ sql: String) throws(BenchmarkError) -> [[String]] { try Self.rows(sql, on: connection) }
         _ = try rows("PRAGMA journal_mode = OFF")
         _ = try rows("ATTACH '\(source.replacing("'", with: "''"))' AS source")
-        for setting in ["main.cache_size = -1000000", "temp_store = MEMORY"] { _ = try rows("PRAGMA \(setting)") }
+        for setting in settings { _ = try rows("PRAGMA \(setting)") }
         _ = try rows("BEGIN")
         let objects: String = "FROM source.sqlite_schema WHERE name NOT GLOB 'sqlite_*'"
         for table in try rows("SELECT name, sql \(objects) AND type = 'table'") {
