@@ -72,7 +72,8 @@ extension Schema {
     /// Adds the faults of `text` by the rules of a string. Any other kind of schema takes every text.
     package func checkText(_ text: String, at location: @autoclosure () -> String, _ faults: inout RequestFaults) {
         guard case .string(let rule) = kind else { return }
-        if let range = rule.length {
+        // A scalar has one to four bytes, so most texts need no count.
+        if let range = rule.length, !range.contains(text.utf8.count) || (text.utf8.count + 3) / 4 < range.lowerBound {
             // Each scalar has exactly one byte that is not a continuation byte.
             var text = text
             let length = text.withUTF8 { $0.count(where: { !UTF8.isContinuation($0) }) }

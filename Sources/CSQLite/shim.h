@@ -1,3 +1,4 @@
+#include <malloc.h>
 #include <sqlite3.h>
 
 /// SQLITE_TRANSIENT is a cast macro, which Swift does not import. SQLite then copies the bytes before the call returns.
@@ -34,3 +35,6 @@ static inline sqlite3_int64 acs_least_wal_bytes(sqlite3 *connection) {
     sqlite3_int64 page_bytes = ((volatile unsigned short *)header)[7], frames = ((volatile unsigned *)header)[4];
     return frames == 0 ? 0 : 32 + frames * (24 + (page_bytes == 1 ? 65536 : page_bytes));
 }
+
+/// Returns the freed pages of a large cache to the system. Swift's Glibc module lacks this function.
+static inline void acs_trim_heap(void) { malloc_trim(0); }

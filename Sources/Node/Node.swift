@@ -116,6 +116,8 @@ public final class Node: Sendable {
             async let _ = awaitFirstRecord(in: store)
             try await member.run()
         } else {
+            // Nobody broadcasts these rows, so they would only fill the queue.
+            store.committed.finish()
             _ = parts.storeIfNil(Parts(store, nil))
             logger.log(.info, "Node is ready, standing alone", [.path: store.path, .todoCount: store.todoCount])
             try? await gracefulShutdown()

@@ -40,7 +40,7 @@ package struct NodeAPI: Sendable {
         let feed: EventFeed = EventFeed(
             nodeName: settings.nodeName, limits: EventLimits(limits), resources: records.resources)
         let operators: AdminEndpoints = AdminEndpoints(
-            parts: parts, collections: settings.collections.map(\.layout), logger: logger)
+            parts: parts, collections: settings.collections.map(\.layout), logger: logger, feed: feed)
         var api: API = API.node(
             parts, health: health, further: [feed.endpoint] + operators.all, unsent: unsent, basePath: basePath,
             isReady: { parts.isServing })

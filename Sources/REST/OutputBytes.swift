@@ -17,12 +17,17 @@ func withEscaped(_ text: String, _ body: (UnsafeBufferPointer<UInt8>) -> Void) {
 }
 
 extension UnsafeBufferPointer<UInt8> {
+    /// Whether the bytes can stand between quotes without a further check.
+    var isPlainASCII: Bool { reduce(0, |) < 0x80 && !needsEscaping }
+
     /// JSON demands escapes for quotes, backslashes and control characters, and for nothing else (RFC 8259 §7).
     fileprivate var needsEscaping: Bool {
         // The loop has no branch for each byte, so the compiler can check many bytes at once.
-        var found = false
-        for byte in self { found = found || byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") }
-        return found
+        var found: UInt8 = 0
+        for byte in self {
+            found |= (byte < 0x20 ? 1 : 0) | (byte == UInt8(ascii: "\"") ? 1 : 0) | (byte == UInt8(ascii: "\\") ? 1 : 0)
+        }
+        return found != 0
     }
 }
 

@@ -41,7 +41,13 @@ extension Store {
             return .adopted
         case .topSums: return .topSums(rows.shared.topSums)
         case .bucketSums(let tops): return .bucketSums(rows.bucketSums(tops: tops))
-        case .digests, .compare, .rows, .rest, .page:
+        case .page(let after, let maxBytes):
+            return try await readers.read(.walk) { (reader) throws(StoreError) in
+                // On a slow disk a whole page would outlast the peer's patience.
+                let start: ContinuousClock.Instant = .now
+                return .page(try reader.page(after: after, maxBytes: maxBytes) { (.now - start) / .seconds(1) })
+            }
+        case .digests, .compare, .rows, .rest:
             return try await readers.read(.walk) { [rows] (reader) throws(StoreError) in
                 try rows.answer(question, reader)
             }

@@ -74,6 +74,9 @@ package final class Store: Sendable {
     /// The rows that have entered `committed`. An acknowledged write is among them.
     package var committedRowCount: Int { rows.shared.committedRows.value }
 
+    /// The changes of rows since the start, by local writes and by merges. Read from memory.
+    package var changedRowCount: Int { rows.shared.changedRows.value }
+
     /// Number of todos, without tombstones. Read from memory.
     package var todoCount: Int { rows.shared.read { index, _ in index.todoCount } }
 

@@ -25,7 +25,8 @@ public final class Inlets: Sendable {
 
     /// Hands messages to the consumer and counts those dropped because its queue was full. Best called once for all
     /// messages of one read.
-    public func deliver(_ batch: some Collection<Arrival>, on channel: Channel) {
+    @_specialize(where Batch == [Arrival])
+    public func deliver<Batch: Collection<Arrival>>(_ batch: Batch, on channel: Channel) {
         let lost = arrivals[channel].append(batch).count
         if lost > 0 { events.dropped(.receiveQueueFull, count: lost) }
     }

@@ -28,6 +28,30 @@ struct ExportTests {
         #expect(Data(try directory.command("export \(cluster[0].client.urlOption)").utf8) == data)
     }
 
+    @Test("a node asks for large requests only while it has no peer and no other writer")
+    func requestSizes() async throws {
+        let cluster = try TestCluster(2, transport: "udp")
+        try await cluster.startAll()
+        func mebibytes() async throws -> Int? {
+            let body = #"{"todos":[{"extern_id":"\#(UUID())","todo":"x"}]}"#
+            let answer = try await cluster[0].client.send("POST", "/admin/import", body)
+            return try JSONDecoder().decode([String: Int].self, from: Data(answer.body))["max_bytes"].map { $0 >> 20 }
+        }
+        for _ in 0..<2 { #expect(try await mebibytes() == 1) }
+        try await cluster.eventually("the peer has all") { try await cluster[1].info().todo_count == 2 }
+        try cluster.stop(1)
+        try await cluster.eventually("requests may be large") { try await mebibytes() == 8 }
+        #expect(try await cluster[0].client.send("POST", "/todos", #"{"extern_id":"a","todo":"x"}"#).status == 201)
+        #expect(try await mebibytes() == 1)
+
+        // Short todos reach the limit of JSON values before that of bytes.
+        let lines = (0..<200_000).map { "\($0),x,1,2026-01-02T03:04:05.678Z\n" }.joined()
+        try Data("extern_id,todo,completed,created_at\n\(lines)".utf8).write(
+            to: cluster.directory.appendingPathComponent("in"))
+        #expect(
+            try cluster.directory.command("import in \(cluster[0].client.urlOption)").hasPrefix("Created 200000 todos"))
+    }
+
     @Test("an import stops at the first wrong line, and names it")
     func wrongLines() async throws {
         let single = try SingleNode()

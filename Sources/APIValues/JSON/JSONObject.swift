@@ -28,11 +28,16 @@ package struct JSONObject: Sendable, Equatable {
         self.members = members.map { Member(name: $0.0, value: $0.1) }
     }
 
+    /// The same for an array. Other modules do not specialise the generic form.
+    package init(_ members: [(String, JSONValue)]) { self.members = members.map { Member(name: $0.0, value: $0.1) } }
+
     /// The members in their order.
     package var pairs: [(name: String, value: JSONValue)] { members.map { ($0.name, $0.value) } }
 
     /// `nil` for a missing member.
-    package subscript(name: String) -> JSONValue? { members.first { $0.name.isSame(as: name) }?.value }
+    package subscript(name: String) -> JSONValue? {
+        members.indices.first { members[$0].name.isSame(as: name) }.map { members[$0].value }
+    }
 
     /// Like the subscript, for a caller that asks for many members in about their order. The search begins at `place`,
     /// which then points behind the member.

@@ -80,12 +80,15 @@ package struct JSONParser {
         position += 1
         skipSpace()
         if take(UInt8(ascii: "}")) { return object }
+        object.members.reserveCapacity(4)
         repeat {
             skipSpace()
             guard current == UInt8(ascii: "\"") else { throw error("expected a member name") }
             let start = position
             let name = try string()
-            guard names.insert(name) else { throw JSONSyntaxError(message: "a member name given twice", offset: start) }
+            guard names.insert(name, after: object.members) else {
+                throw JSONSyntaxError(message: "a member name given twice", offset: start)
+            }
             skipSpace()
             guard take(UInt8(ascii: ":")) else { throw error("expected ':'") }
             object.members.append(JSONObject.Member(name: name, value: try value(depth: depth + 1)))
@@ -149,9 +152,9 @@ extension JSONParser {
         position += 1
         let start = position
         // Most strings have no escapes and are copied once.
-        while let current, current != UInt8(ascii: "\""), current != UInt8(ascii: "\\"), current >= 0x20 {
-            position += 1
-        }
+        position =
+            bytes[start...].firstIndex { $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") || $0 < 0x20 }
+            ?? bytes.count
         if current == UInt8(ascii: "\"") {
             defer { position += 1 }
             return try text(bytes.extracting(start..<position).span, from: start)
@@ -257,19 +260,16 @@ private struct NameSet {
     }
 
     private static let fewCount = 8
-    private var few: [String] = []
     private var many: Set<Name> = []
 
-    /// Returns `false` if the set already has the name.
-    mutating func insert(_ name: String) -> Bool {
+    /// Returns `false` if one of the earlier members has the name.
+    mutating func insert(_ name: String, after earlier: [JSONObject.Member]) -> Bool {
+        guard earlier.count > Self.fewCount else {
+            return !earlier.indices.contains { earlier[$0].name.isSame(as: name) }
+        }
         if many.isEmpty {
-            guard !few.contains(where: { $0.isSame(as: name) }) else { return false }
-            few.append(name)
-            if few.count > Self.fewCount {
-                many.reserveCapacity(4 * Self.fewCount)
-                for name in few { many.insert(Name(text: name)) }
-            }
-            return true
+            many.reserveCapacity(4 * Self.fewCount)
+            for member in earlier { many.insert(Name(text: member.name)) }
         }
         return many.insert(Name(text: name)).inserted
     }

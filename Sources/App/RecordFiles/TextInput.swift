@@ -67,7 +67,7 @@ final class TextInput {
     /// Throws unless the window is valid text up to `index`.
     func checkEncoding(upTo index: Int) throws(RecordFault) {
         let bytes = text[position..<index]
-        guard String(validating: bytes, as: UTF8.self) == nil else { return }
+        guard bytes.reduce(0, |) >= 0x80, String(validating: bytes, as: UTF8.self) == nil else { return }
         throw RecordFault(line: line, encoding.fault)
     }
 }

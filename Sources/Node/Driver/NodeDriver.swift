@@ -381,6 +381,9 @@ package actor NodeDriver {
     private func follow(
         _ step: ExchangeStep, _ id: ExchangeID, over exchange: any Exchange
     ) async throws(ExchangeError) -> Bool {
+        // A page is larger than the window of an exchange, so the next one is read while this one is sent.
+        var readAhead: Task<Result<WalkAnswer, StoreError>, Never>?
+        if case .ask(let question) = step.next, case .page = question { readAhead = Task { await answer(question) } }
         for message in step.messages {
             try await exchange.send(message)
             await feed(.exchange(id, .sent(byteCount: message.count)))
@@ -391,15 +394,20 @@ package actor NodeDriver {
             guard let message = try await exchange.receive() else { return false }
             await feed(.exchange(id, .received(message)))
         case .ask(let question):
-            do {
-                let answer = try await store.answer(question)
-                await feed(.exchange(id, .answered(answer)))
-            } catch {
+            let result: Result<WalkAnswer, StoreError> =
+                if let readAhead { await readAhead.value } else { await answer(question) }
+            switch result {
+            case .success(let answer): await feed(.exchange(id, .answered(answer)))
+            case .failure(let error):
                 log.noteStoreFailure(error, at: clock.now)
                 await feed(.exchange(id, .storeFailed))
             }
         }
         return true
+    }
+
+    private func answer(_ question: WalkQuestion) async -> Result<WalkAnswer, StoreError> {
+        do { return .success(try await store.answer(question)) } catch { return .failure(error) }
     }
 
     // MARK: - Members of earlier runs

@@ -125,10 +125,21 @@ package final class Responder: Sendable {
             try call.request.checkBodyMayBeJSON(maximumBytes: limit)
             call.isBodyRead = true
             if call.request.headerFields.contains(.expect) { call.client.askForBody() }
-            let value = try call.request.json(
-                in: try await collect(call.body, limit: limit),
-                maximumValueCount: max(JSONParser.maximumValueCount, (endpoint.operation.maximumBodyBytes ?? 0) / 32))
-            schema.check(value, at: "body", &faults)
+            let body: ByteBuffer = try await collect(call.body, limit: limit)
+            let valueCount: Int = max(JSONParser.maximumValueCount, (endpoint.operation.maximumBodyBytes ?? 0) / 32)
+            let value: JSONValue
+            if endpoint.operation.isAdmin, body.readableBytes > limits.maximumBodyBytes {
+                // The other connections of this event loop must not wait for so much JSON.
+                (value, faults) = try await Task.detached { [request = call.request, faults] in
+                    var faults: RequestFaults = faults
+                    let value: JSONValue = try request.json(in: body, maximumValueCount: valueCount)
+                    schema.check(value, at: "body", &faults)
+                    return (value, faults)
+                }.value
+            } else {
+                value = try call.request.json(in: body, maximumValueCount: valueCount)
+                schema.check(value, at: "body", &faults)
+            }
             if case .object(let object) = value { arguments.body = object }
         }
         guard faults.list.isEmpty else { throw Problem.invalid(faults) }

@@ -1,5 +1,6 @@
 internal import APIValues
 internal import AutoClusterSyncNode
+internal import Cluster
 internal import Foundation
 internal import HTTPTypes
 internal import Hummingbird
@@ -21,6 +22,9 @@ package struct AdminEndpoints: Sendable {
     let parts: NodeParts
     var collections: [CollectionLayout] = []
     let logger: Logger
+    let feed: EventFeed
+    /// `Store.changedRowCount` after the last request of an import.
+    private let changesAtImport: LockedBox<Int?> = LockedBox(nil)
     private let backups = DownloadSlot()
     private let exports = DownloadSlot()
 
@@ -107,20 +111,29 @@ package struct AdminEndpoints: Sendable {
 
     private func create(_ objects: [JSONObject]) async throws -> Response {
         let todos = try objects.map { object in
-            guard let externID = object.string("extern_id"), let text = object.string("todo") else {
-                throw Problem.unexpected
-            }
+            var place: Int = 0
+            guard case .string(let externID) = object.value(of: "extern_id", near: &place),
+                case .string(let text) = object.value(of: "todo", near: &place)
+            else { throw Problem.unexpected }
             return ImportedTodo(
-                externID: externID, text: text, isCompleted: object.boolean("completed") ?? false,
+                externID: externID, text: text, isCompleted: object.value(of: "completed", near: &place) == true,
                 createdAtMilliseconds: object.string("created_at").flatMap(Timestamp.parse))
         }
-        let count = try await parts.writable.create(todos)
+        let store: Store = try parts.writable
+        let count = try await store.create(todos)
+        let size: Int = await nextImportBytes(afterCreating: count, in: store)
         return .json(
-            .ok,
-            [
-                "created": .integer(count), "skipped": .integer(todos.count - count),
-                "max_bytes": .integer(Operations.Operation.maximumImportBytes),
-            ])
+            .ok, ["created": .integer(count), "skipped": .integer(todos.count - count), "max_bytes": .integer(size)])
+    }
+
+    /// Large commits write far fewer pages. But other writes wait for them, and they overrun peers and readers of events.
+    private func nextImportBytes(afterCreating count: Int, in store: Store) async -> Int {
+        let changes: Int = store.changedRowCount
+        guard changesAtImport.update({ exchange(&$0, with: changes) }) == changes - count,
+            await feed.stream.figures.readers == 0,
+            await parts.node.driver?.look({ core, _ in core.replication.peers.isEmpty }) != false
+        else { return Operations.Operation.sharedImportBytes }
+        return Operations.Operation.maximumImportBytes
     }
 
     /// The lines of an export.

@@ -20,10 +20,10 @@ extension Schema {
                 + #"T[0-9]{2}:[0-9]{2}:[0-5][0-9](\.[0-9]{1,9})?(Z|[+-][0-9]{2}:[0-9]{2})$"#,
             expectation: "a time such as 2026-01-02T03:04:05.678Z or 2026-01-02T04:04:05+01:00"
         ) { text in
-            let bytes: String.UTF8View = text.utf8
-            guard Timestamp.parse(text) != nil, bytes.contains(UInt8(ascii: "T")), !bytes.contains(UInt8(ascii: " "))
-            else { return false }
-            if bytes.last == UInt8(ascii: "Z") { return true }
+            var text: String = text
+            let hasT: Bool = text.withUTF8 { $0.contains(UInt8(ascii: "T")) && !$0.contains(UInt8(ascii: " ")) }
+            guard hasT, Timestamp.parse(text) != nil else { return false }
+            if text.utf8.last == UInt8(ascii: "Z") { return true }
             return text.suffix(6).contains(where: "+-".contains)
                 && !["0001-01-01", "9999-12-31"].contains(text.prefix(10))
         }
@@ -35,7 +35,8 @@ extension Schema {
         [
             .required("created", integer(0...Int64.max).example(1)),
             .required("skipped", integer(0...Int64.max).noted("Todos whose `extern_id` existed.")),
-            .required("max_bytes", integer(0...Int64.max).noted("A request may have this many bytes.")),
+            .required(
+                "max_bytes", integer(0...Int64.max).noted("The next request should have at most this many bytes.")),
         ])
 }
 
@@ -101,7 +102,9 @@ extension Operation {
     }()
 
     /// The largest body of `importTodos`, unless the node's own limit is higher. Other writes wait for its commit.
-    package static let maximumImportBytes: Int = 1 << 20
+    package static let maximumImportBytes: Int = 8 << 20
+    /// The size that a node asks for while it has peers, other writers, or readers of events.
+    static let sharedImportBytes: Int = 1 << 20
 }
 
 extension Problem {

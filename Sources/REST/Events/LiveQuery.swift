@@ -46,9 +46,9 @@ final class LiveQuery: Sendable {
         query.cursor = page.next
         rest.value = page.next == nil ? nil : query
         var text = ByteBuffer()
-        for row in page.rows {
+        for row in 0..<page.rowCount {
             text.writeStaticString("event: created\ndata: {\"record\":")
-            resource.form.write(row, to: &text)
+            resource.form.write(row: row, of: page, to: &text)
             text.writeStaticString("}\n\n")
         }
         return text

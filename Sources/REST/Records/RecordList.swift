@@ -40,7 +40,7 @@ struct RecordList: Sendable {
                 // A plus sign in a query is a blank.
                 selection.sort(
                     by: value.split(separator: ",").map {
-                        (String($0.dropFirst("-+ ".contains($0.prefix(1)) ? 1 : 0)), $0.first == "-")
+                        (String($0.dropFirst(["-", "+", " "].contains($0.first) ? 1 : 0)), $0.first == "-")
                     })
             case "fields": selection.keep(fields: value.split(separator: ",").map(String.init))
             case _ where name.hasSuffix(":in"):

@@ -57,11 +57,11 @@ final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sen
         (query.cursor, isAtEnd) = (page.next, isPaged || page.next == nil)
         let form = RecordForm(query.columns)
         var text = ByteBuffer()
-        text.reserveCapacity(3 + page.rows.count * query.columns.count * 32)
+        text.reserveCapacity(3 + page.rowCount * query.columns.count * 32)
         if isAtStart { text.writeStaticString("[") }
-        for (index, row) in page.rows.enumerated() {
+        for index in 0..<page.rowCount {
             if index > 0 || !isAtStart { text.writeStaticString(",") }
-            form.write(row, to: &text)
+            form.write(row: index, of: page, to: &text)
         }
         if isAtEnd { text.writeStaticString("]\n") }
         // The server counts a whole answer itself.

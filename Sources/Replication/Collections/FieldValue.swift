@@ -66,9 +66,9 @@ package struct FieldValue: Hashable, Sendable {
             guard bytes.count == 8, let bits = integer else { return nil }
             let value = Double(bitPattern: UInt64(bitPattern: bits))
             return value.isFinite ? .number(value) : nil
-        case .string: return String(validating: bytes, as: UTF8.self).map(Content.string)
+        case .string: return ByteString(utf8: bytes).map { .string($0.string) }
         case .timestamp: return integer.flatMap { Row.createdRange.contains($0) ? .timestamp(milliseconds: $0) : nil }
-        case .json: return String(validating: bytes, as: UTF8.self).map(Content.json)
+        case .json: return ByteString(utf8: bytes).map { .json($0.string) }
         }
     }
 

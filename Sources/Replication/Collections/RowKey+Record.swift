@@ -15,10 +15,15 @@ extension RowKey {
     }
 
     /// The collection of a record.
-    package var collection: String { String(decoding: text.utf8.prefix { $0 != Self.slash }, as: UTF8.self) }
+    package var collection: String { part { $0.prefix { $0 != Self.slash } } }
 
     /// The id of a record within its collection.
-    package var id: String { String(decoding: text.utf8.drop { $0 != Self.slash }.dropFirst(), as: UTF8.self) }
+    package var id: String { part { $0.drop { $0 != Self.slash }.dropFirst() } }
+
+    private func part(_ cut: (UnsafeBufferPointer<UInt8>) -> Slice<UnsafeBufferPointer<UInt8>>) -> String {
+        var string: String = text.string
+        return string.withUTF8 { String(decoding: UnsafeBufferPointer(rebasing: cut($0)), as: UTF8.self) }
+    }
 
     /// Whether the text is a valid name, a slash and a valid id.
     package var isRecordKey: Bool {

@@ -26,6 +26,7 @@ extension ReplicationEngine {
         var effects = payDebts(holding)
         guard !waits.entries.isEmpty else { return effects }
         let replicas = otherReplicas.map(\.nodeID)
+        let confirmedHeads: [UInt64] = replicas.map { uses(.confirmations) ? waits.confirmed[$0] ?? 0 : .max }
         var lacking: [StreamID: UInt64] = [:]
         var unconfirmed: UInt64 = 0
         waits.entries = waits.entries.filter { entry in
@@ -41,7 +42,7 @@ extension ReplicationEngine {
                 }
             case .replicas(let concerns, let head):
                 // The head is 0 if the first request of a start changes nothing.
-                let confirmed = replicas.count { waits.confirmed[$0] ?? 0 >= max(head, 1) || !uses(.confirmations) }
+                let confirmed = confirmedHeads.count { $0 >= max(head, 1) }
                 let count = 1 + (entry.isGivenUp ? 0 : confirmed)
                 let isMet = concerns.allSatisfy { count >= $0.needed(of: replicas.count + 1) }
                 end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil

@@ -13,7 +13,11 @@ package struct ByteString: Hashable, Comparable, Sendable, CustomStringConvertib
 
     /// `nil` when the bytes are not valid UTF-8.
     package init?(utf8 bytes: ArraySlice<UInt8>) {
-        guard let string = String(validating: bytes, as: UTF8.self) else { return nil }
+        // `String(validating:as:)` is generic, and takes several times as long.
+        let string: String? = bytes.withUnsafeBufferPointer { buffer in
+            do { return String(copying: try UTF8Span(validating: buffer.span)) } catch { return nil }
+        }
+        guard let string else { return nil }
         self.string = string
     }
 

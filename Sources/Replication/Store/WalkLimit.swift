@@ -11,6 +11,8 @@ package struct WalkLimit: Hashable, Sendable {
     package var maxBytes = 2 * 1024 * 1024
     /// Bytes of one page of rows in key order.
     package var pageBytes: Int = WalkMessage.targetBytes
+    /// Bytes of the pages that a donor reads at once. The more rows it reads, the more of them are neighbours in its file.
+    package var readAheadBytes: Int = 32 * WalkMessage.targetBytes
 
     /// The limits of all walks but those of tests.
     package init() {}

@@ -217,15 +217,21 @@ package enum WalkMessage: Hashable, Sendable {
 
     /// Packs rows into messages of about `targetBytes` each; none for no rows.
     package static func rowMessages(_ rows: [EncodedRow], as kind: ([EncodedRow]) -> Self = Self.rows) -> [[UInt8]] {
+        pack(rows.parts.lazy.map(\.bytes), as: kind)
+    }
+
+    /// The same for the encodings of rows that need no parts.
+    static func pack(_ rows: some Sequence<ArraySlice<UInt8>>, as kind: ([EncodedRow]) -> Self) -> [[UInt8]] {
         let header = kind([]).encoded()
         var messages: [[UInt8]] = []
         var current = header
-        for row in rows.parts {
-            if current.count > headerBytes && current.count + row.bytes.count > targetBytes {
+        for row in rows {
+            if current.count > headerBytes && current.count + row.count > targetBytes {
                 messages.append(current)
                 current = header
+                current.reserveCapacity(targetBytes)
             }
-            current += row.bytes
+            current += row
         }
         if current.count > headerBytes { messages.append(current) }
         return messages

@@ -114,7 +114,7 @@ package struct WalkResponder: Walk {
             if let key = open.resumeKey {
                 guard !hasResumed else { throw .malformed }
                 (state, hasResumed) = (.paging(isResuming: true), true)
-                return WalkTurn(then: .ask(.page(after: key, maxBytes: limit.pageBytes)))
+                return WalkTurn(then: .ask(.page(after: key, maxBytes: limit.readAheadBytes)))
             }
             var turn = begin(open, top)
             turn.messages.insert(
@@ -126,15 +126,16 @@ package struct WalkResponder: Walk {
             turn.messages.insert(WalkMessage.sums(chunk).encoded(), at: 0)
             return turn
         case (.paging(let isResuming), .page(let page)):
-            outcome.sentCount += page.rows.count
-            let messages = WalkMessage.rowMessages(page.rows)
-            guard !page.isLast, let last = page.rows.last else {
+            outcome.sentCount += page.count
+            let messages = page.messages
+            // The walk keeps its place among the served ones until a long page is sent.
+            guard !page.isLast || messages.count > 1, let last = page.lastKey else {
                 if isResuming { state = .waiting }
                 var turn = isResuming ? WalkTurn(sending: [WalkMessage.rows([]).encoded()], then: .receive) : done()
                 turn.messages = messages + turn.messages
                 return turn
             }
-            return WalkTurn(sending: messages, then: .ask(.page(after: last.key, maxBytes: limit.pageBytes)))
+            return WalkTurn(sending: messages, then: .ask(.page(after: last, maxBytes: limit.readAheadBytes)))
         case (.comparing(let theirs), .compare(let comparison)):
             wanted += comparison.wanted
             return send(comparison.ours, theirs.dropFirst(comparison.ours.bucketCount))
@@ -186,7 +187,7 @@ package struct WalkResponder: Walk {
         if open.summary == top.summary { return done() }
         if open.summary.count == 0 {
             state = .paging(isResuming: false)
-            return WalkTurn(then: .ask(.page(after: nil, maxBytes: limit.pageBytes)))
+            return WalkTurn(then: .ask(.page(after: nil, maxBytes: limit.readAheadBytes)))
         }
         let tops = zip(open.topSums, top.sums).enumerated().filter { $1.0 != $1.1 }.map { UInt8($0.offset) }
         return nextSums(tops)

@@ -114,7 +114,7 @@ extension World {
         replication.maxMessageBytes = model.maxMessageBytes
         if options.without.contains(.gapPull) { replication.maxPulls = 0 }
         if options.without.contains(.standing) { replication.obstaclePatience = .seconds(86_400) }
-        if hasSmallPages { replication.walkLimit.pageBytes = 256 }
+        if hasSmallPages { (replication.walkLimit.pageBytes, replication.walkLimit.readAheadBytes) = (256, 256) }
         if hasQuickGC { replication.gcInterval = .seconds(1) }
         if hasShortRetention { replication.memberRetention = .seconds(2) }
         if options.without.contains(.roster) { replication.memberRetention = .zero }

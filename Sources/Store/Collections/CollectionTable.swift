@@ -5,6 +5,7 @@ internal import Replication
 final class CollectionTable {
     let layout: CollectionLayout
     private let put: Statement
+    private let putMany: MultiRowStatement
     private let delete: Statement
     private let select: Statement
 
@@ -13,6 +14,9 @@ final class CollectionTable {
         let names = layout.columns.map(\.quoted).joined(separator: ", ")
         let parameters = layout.columns.map { _ in "?" }.joined(separator: ", ")
         put = try Statement("REPLACE INTO \(layout.quoted) (\(names)) VALUES (\(parameters))", on: connection)
+        putMany = MultiRowStatement(columnCount: layout.columns.count) {
+            "REPLACE INTO \(layout.quoted) (\(names)) \($0)"
+        }
         delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
         let values = layout.columns.map(\.standardized).joined(separator: ", ")
         select = try Statement("SELECT \(values) FROM \(layout.quoted) WHERE id = ?1", on: connection)
@@ -20,13 +24,25 @@ final class CollectionTable {
 
     /// Makes the row with this id show the record. `nil` and a tombstone remove it.
     func show(_ record: UserRecord?, id: String) throws(StoreError) {
-        guard let record, let created = record.createdAtMilliseconds else { return _ = try delete.run(id) }
-        try put.bind(id, at: 1)
-        try put.bind(Timestamp.format(created), at: 2)
-        for (field, index) in zip(layout.fields, Int32(3)...) {
+        guard let record, !record.isDeleted else { return _ = try delete.run(id) }
+        try bind(record, id: id, to: put, at: 1)
+        try put.run()
+    }
+
+    /// Makes the table show these living records.
+    func show(_ records: ArraySlice<UserRecord>, _ connection: borrowing Connection) throws(StoreError) {
+        try putMany.run(records.indices, on: connection) { (index, put, first) throws(StoreError) in
+            try bind(records[index], id: records[index].key.id, to: put, at: first)
+        }
+    }
+
+    private func bind(_ record: UserRecord, id: String, to put: borrowing Statement, at first: Int32) throws(StoreError)
+    {
+        try put.bind(id, at: first)
+        try put.bind(record.createdAtMilliseconds.map(Timestamp.format), at: first + 1)
+        for (field, index) in zip(layout.fields, (first + 2)...) {
             try put.bind(record[field.storedName].content(as: field.type), at: index)
         }
-        try put.run()
     }
 
     /// The row with this id: its `created_at` if that is a time, and the value of each field.

@@ -57,6 +57,23 @@ final class CollectionTables {
         return change != 0
     }
 
+    /// The same for new living records, in the order of their keys.
+    func show(new records: [UserRecord], _ connection: borrowing Connection) throws(StoreError) -> Bool {
+        var (rest, hasMistyped): (ArraySlice<UserRecord>, Bool) = (records[...], false)
+        while let name = rest.first?.key.collection {
+            let part: ArraySlice<UserRecord> =
+                rest.last?.key.collection == name ? rest : rest.prefix { $0.key.collection == name }
+            rest.removeFirst(part.count)
+            guard let table = tables[name] else { continue }
+            try table.show(part, connection)
+            let count: Int = part.reduce(0) { $0 + table.mistypedCount(in: $1) }
+            guard count > 0 else { continue }
+            try addMistyped.run(name, Int64(count))
+            hasMistyped = true
+        }
+        return hasMistyped
+    }
+
     /// Whether other programs have written rows that were not taken over.
     func hasEdits() throws(StoreError) -> Bool { try edits.run() }
 

@@ -18,16 +18,24 @@ extension FieldValue.Content: SQLValue {
 extension Statement {
     /// The value in a column of this type. One that does not fit the type keeps its own.
     borrowing func content(_ column: Int32, as declared: FieldType) -> FieldValue.Content {
-        switch (type(column), declared) {
-        case (.null, _): return .null
-        case (.integer, .boolean) where (0...1).contains(integer(column)): return .boolean(integer(column) == 1)
-        case (.integer, _): return .integer(integer(column))
-        case (.real, _): return real(column).isFinite ? .number(real(column)) : .null
-        case (.text, .json): return .json(text(column))
-        case (.text, .timestamp):
-            let time = withRawBytes(column) { $0.withMemoryRebound(to: UInt8.self, Timestamp.parse) }
-            return time.map { .timestamp(milliseconds: $0) } ?? .string(text(column))
-        case (.text, _), (.other, _): return .string(text(column))
+        let value: OpaquePointer? = value(column)
+        let stored: Int32 = sqlite3_value_type(value)
+        switch stored {
+        case SQLITE_NULL: return .null
+        case SQLITE_INTEGER:
+            let integer: Int64 = sqlite3_value_int64(value)
+            return declared == .boolean && (0...1).contains(integer) ? .boolean(integer == 1) : .integer(integer)
+        case SQLITE_FLOAT:
+            let real: Double = sqlite3_value_double(value)
+            return real.isFinite ? .number(real) : .null
+        default:
+            let start: UnsafePointer<UInt8>? = sqlite3_value_blob(value)?.assumingMemoryBound(to: UInt8.self)
+            let bytes: UnsafeBufferPointer<UInt8> = .init(start: start, count: Int(sqlite3_value_bytes(value)))
+            if stored == SQLITE_TEXT, declared == .timestamp, let time = Timestamp.parse(bytes) {
+                return .timestamp(milliseconds: time)
+            }
+            let text: String = String(decoding: bytes, as: UTF8.self)
+            return stored == SQLITE_TEXT && declared == .json ? .json(text) : .string(text)
         }
     }
 }

@@ -30,14 +30,6 @@ package struct RecordQuery: Sendable {
     /// A key of the order. NULL is the least value.
     package typealias SortKey = (column: Column, isDescending: Bool)
 
-    /// The rows of a page, and where the next one begins.
-    package struct Page: Sendable {
-        /// The values of `columns`, for each record.
-        package internal(set) var rows: [[FieldValue.Content]] = []
-        /// The `cursor` of the next page; `nil`: no record follows.
-        package internal(set) var next: [FieldValue.Content]?
-    }
-
     let layout: CollectionLayout
     /// All of them must hold.
     package var conditions: [Condition] = []

@@ -39,6 +39,8 @@ final class RecordTable {
     private let markStale: Statement
     private let expiring: Statement
     private let firstExpiry: Statement
+    private let insertMany: MultiRowStatement = .init(
+        into: "acs_records", columns: ["extern_id", "bytes", "checksum", "presence_time"])
     let oldTombstones: RowScanner
 
     init(on connection: borrowing Connection) throws(StoreError) {
@@ -87,9 +89,21 @@ final class RecordTable {
         return RowReference(space, try table.put.insertedID())
     }
 
-    private func bindEncoding(of row: EncodedRow, to statement: borrowing Statement) throws(StoreError) {
-        try statement.bind(Blob(bytes: row.bytes), at: 3)
-        try statement.bind(RowChecksum.of(row), at: 4)
+    /// Writes living records whose keys the file lacks. Returns the id of the first one; the others follow it.
+    func insert(_ rows: ArraySlice<EncodedRow>, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
+        try insertMany.run(rows.indices, on: connection) { (index, insert, first) throws(StoreError) in
+            try insert.bind(rows[index].key.text.string, at: first)
+            try bindEncoding(of: rows[index], to: insert, at: first + 1)
+            try insert.bind(rows[index].record?.expiresAtMilliseconds, at: first + 3)
+        }
+        return connection.firstInsertedID(of: rows.count)
+    }
+
+    private func bindEncoding(of row: EncodedRow, to statement: borrowing Statement, at first: Int32 = 3)
+        throws(StoreError)
+    {
+        try statement.bind(Blob(bytes: row.bytes), at: first)
+        try statement.bind(RowChecksum.of(row), at: first + 1)
     }
 
     /// See `Store.nextExpiry`.

@@ -11,6 +11,9 @@ enum LeftLog {
         guard files.size(of: path + "-wal") > 0 else { return false }
         var reason = "it cannot be read"
         do throws(StoreError) {
+            // The rows' checksums cover what the constraints say.
+            try connection.execute("PRAGMA ignore_check_constraints = ON")
+            defer { try? connection.execute("PRAGMA ignore_check_constraints = OFF") }
             guard let fault = try connection.treeFault(path: path) else { return true }
             reason = fault
         } catch .corrupt {

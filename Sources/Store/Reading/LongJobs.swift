@@ -12,6 +12,8 @@ struct LongJobs<Job> {
     var count: Int { walks.count + lists.count }
     var runningCount: Int { (running.walk ? 1 : 0) + (running.list ? 1 : 0) }
 
+    func isRunning(isList: Bool) -> Bool { isList ? running.list : running.walk }
+
     mutating func append(_ job: Job, isList: Bool) {
         if isList { lists.append(job) } else { walks.append(job) }
     }

@@ -33,30 +33,31 @@ extension Reader {
     /// Throws `cancelled` when SQLite has worked for longer than `timeLimit`.
     func page(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> RecordQuery.Page {
         let keys = query.sortKeys
-        let columns = query.columns + keys.map(\.column)
+        let columns = query.columns + keys.map(\.column).filter { !query.columns.contains($0) }
         let select = "SELECT \(columns.map(\.quoted).joined(separator: ", "))"
         let order =
             " ORDER BY " + keys.map { $0.column.quoted + ($0.isDescending ? " DESC" : "") }.joined(separator: ", ")
         return try limited(to: timeLimit) { () throws(StoreError) in
-            var (page, last, bytes) = (RecordQuery.Page(), [FieldValue.Content](), 0)
+            var (page, last) = (RecordQuery.Page(query), [FieldValue.Content]())
             var ranges = query.ranges[...]
             while var range = ranges.popFirst() {
                 if let (greater, rest) = try split(range, of: query) {
                     range = greater
                     ranges.insert(rest, at: ranges.startIndex)
                 }
-                let limit = query.limit - page.rows.count + 1
+                let limit = query.limit - page.rowCount + 1
                 let rows = try prepare(select, query, query.conditions + range, order + " LIMIT ?", limit)
                 defer { rows.statement.reset() }
                 while try rows.statement.step() {
-                    guard page.rows.count < query.limit, bytes < query.maxBytes else {
+                    guard page.rowCount < query.limit, page.byteCount < query.maxBytes else {
                         page.next = last
                         return page
                     }
-                    page.rows.append(rows.statement.contents(of: query.columns, from: 0, counting: &bytes))
-                    if page.rows.count == query.limit || bytes >= query.maxBytes {
-                        last = rows.statement.contents(
-                            of: keys.map(\.column), from: query.columns.count, counting: &bytes)
+                    page.append(rows.statement)
+                    if page.rowCount == query.limit || page.byteCount >= query.maxBytes {
+                        last = keys.compactMap { columns.firstIndex(of: $0.column) }.map {
+                            rows.statement.content(Int32($0), as: columns[$0].type)
+                        }
                     }
                 }
             }
@@ -164,27 +165,6 @@ extension Connection {
             bytes += row.bytes.count
         }
         return rows
-    }
-}
-
-extension Statement {
-    /// The values of these columns in the present row. Adds their sizes to `bytes`.
-    fileprivate borrowing func contents(
-        of columns: [CollectionLayout.Column], from first: Int, counting bytes: inout Int
-    )
-        -> [FieldValue.Content]
-    {
-        var values: [FieldValue.Content] = []
-        values.reserveCapacity(columns.count)
-        for index in columns.indices {
-            let value = content(Int32(first + index), as: columns[index].type)
-            switch value {
-            case .string(let text), .json(let text): bytes += text.utf8.count
-            default: bytes += 8
-            }
-            values.append(value)
-        }
-        return values
     }
 }
 

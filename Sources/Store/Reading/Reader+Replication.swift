@@ -96,53 +96,14 @@ extension Reader {
         batch.bucketCount += 1
     }
 
-    /// Rows and tombstones, in key order.
-    func page(after: RowKey?, maxBytes: Int) throws(StoreError) -> RowPage {
+    /// Rows and tombstones, in key order. `timeShare`: see `PageScan`.
+    func page(after: RowKey?, maxBytes: Int, timeShare: @escaping () -> Double = { 0 }) throws(StoreError) -> RowPage {
         try snapshot { () throws(StoreError) in
-            var (page, room) = (RowPage(rows: [], isLast: true), maxBytes)
-            if after?.kind != .record { try fill(&page, &room, from: todosFrom, tombstonesFrom, after: after) }
-            guard page.isLast else { return page }
-            try fill(
-                &page, &room, from: RowScanner(.records, .fromKey, on: connection),
-                RowScanner(.recordTombstones, .fromKey, on: connection), after: after?.kind == .record ? after : nil)
-            return page
+            var scan: PageScan = PageScan(self, maxBytes: maxBytes, timeShare: timeShare)
+            if after?.kind != .record { try scan.add(.todo, after: after) }
+            if scan.page.isLast { try scan.add(.record, after: after?.kind == .record ? after : nil) }
+            return scan.page
         }
-    }
-
-    /// Adds the rows of one kind, as far as there is room.
-    private func fill(
-        _ page: inout RowPage, _ room: inout Int, from living: RowScanner, _ deleted: RowScanner, after: RowKey?
-    ) throws(StoreError) {
-        defer {
-            living.statement.reset()
-            deleted.statement.reset()
-        }
-        try living.statement.bind(after?.text.string ?? "", at: 1)
-        try deleted.statement.bind(after?.text.string ?? "", at: 1)
-        var live = try next(living, skipping: after)
-        var dead = try next(deleted, skipping: after)
-        while true {
-            let isTombstone = Self.isTombstoneNext(live?.key, dead?.key)
-            // Moved, not copied: the variable gets the next row below.
-            guard let row = isTombstone ? dead.take() : live.take() else { return }
-            room -= row.bytes.count
-            guard room >= 0 || page.rows.isEmpty else { return page.isLast = false }
-            page.rows.append(row)
-            if isTombstone { dead = try next(deleted) } else { live = try next(living) }
-        }
-    }
-
-    private static func isTombstoneNext(_ live: RowKey?, _ dead: RowKey?) -> Bool {
-        guard let live, let dead else { return live == nil }
-        return dead < live
-    }
-
-    /// The next row that other nodes may have. Skips the row with the key `skipped`.
-    private func next(_ rows: RowScanner, skipping skipped: RowKey? = nil) throws(StoreError) -> EncodedRow? {
-        while try rows.next() {
-            if let row = rows.verifiedRow(), row.key != skipped { return row }
-        }
-        return nil
     }
 
     /// Sorted by the hash of the key. All rows are read, and held as far as there is room.

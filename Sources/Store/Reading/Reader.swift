@@ -21,7 +21,6 @@ final class Reader {
     private let open: Lists
     let lookup: RowLookup
     let todosFrom: RowScanner
-    let tombstonesFrom: RowScanner
     let recordByKey: RowScanner
     /// The tables of collections that the scrub has met.
     var tables: [String: CollectionTable] = [:]
@@ -69,7 +68,6 @@ final class Reader {
         open = try Lists(isCompleted: false, on: connection)
         lookup = try RowLookup(on: connection)
         todosFrom = try RowScanner(.todos, .fromKey, on: connection)
-        tombstonesFrom = try RowScanner(.tombstones, .fromKey, on: connection)
         recordByKey = try RowScanner(.records, .key, on: connection)
         begin = try Statement("BEGIN", on: connection)
         commit = try Statement("COMMIT", on: connection)

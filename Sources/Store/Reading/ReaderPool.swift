@@ -110,7 +110,9 @@ final class ReaderPool: @unchecked Sendable {
                     condition.withLock { stall.noteAnswer(number) }
                 }, isList: false)
         }
-        wakes = waitingThreads > 0 && (lane == .short || longJobs.runningCount < maxLongJobsRunning)
+        // The thread that runs a job of this kind takes the next one too, and has its pages in the cache.
+        let mayBegin: Bool = longJobs.runningCount < maxLongJobsRunning && !longJobs.isRunning(isList: lane == .list)
+        wakes = waitingThreads > 0 && (lane == .short || mayBegin)
         return nil
     }
 

@@ -12,8 +12,8 @@ extension Connection {
         let directory = SystemFiles.split(path).directory
         let quoted = directory.unicodeScalars.map { $0 == "'" ? "''" : String($0) }.joined()
         // Without a writable directory the keys stay in memory.
-        try? execute("PRAGMA temp_store_directory = '\(quoted)'; PRAGMA temp_store = FILE")
-        defer { try? execute("PRAGMA temp_store = MEMORY; PRAGMA temp_store_directory = ''") }
+        try? execute("PRAGMA temp_store_directory = '\(quoted)'; PRAGMA temp_store = FILE; PRAGMA threads = 2")
+        defer { try? execute("PRAGMA temp_store = MEMORY; PRAGMA temp_store_directory = ''; PRAGMA threads = 0") }
         return try body()
     }
 }

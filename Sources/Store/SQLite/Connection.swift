@@ -106,6 +106,9 @@ struct Connection: ~Copyable {
     /// The rows that this connection has written, rolled back or not. The count wraps.
     var changeCount: Int32 { sqlite3_total_changes(handle) }
 
+    /// The id of the first of the last `count` inserted rows, if SQLite has chosen their ids in one table.
+    func firstInsertedID(of count: Int) -> Int64 { sqlite3_last_insert_rowid(handle) - Int64(count - 1) }
+
     /// The size of the committed part of the log. Valid within a write transaction.
     var committedLogBytes: Int64 { acs_least_wal_bytes(handle) }
 

@@ -33,6 +33,9 @@ struct Statement: ~Copyable {
             blob.isEmpty ? sqlite3_bind_null(handle, index) : acs_bind_blob(handle, index, blob, Int32(blob.count)))
     }
 
+    /// Frees the copies of the bound values.
+    func clearBindings() { sqlite3_clear_bindings(handle) }
+
     var parameterCount: Int32 { sqlite3_bind_parameter_count(handle) }
 
     // MARK: Running
@@ -80,6 +83,9 @@ struct Statement: ~Copyable {
         }
     }
 
+    /// The value itself, valid until the next step. Each call for a column would look it up again.
+    func value(_ column: Int32) -> OpaquePointer? { sqlite3_column_value(handle, column) }
+
     func integer(_ column: Int32) -> Int64 { sqlite3_column_int64(handle, column) }
     func real(_ column: Int32) -> Double { sqlite3_column_double(handle, column) }
     func unsigned(_ column: Int32) -> UInt64 { UInt64(bitPattern: sqlite3_column_int64(handle, column)) }
@@ -109,6 +115,14 @@ struct Statement: ~Copyable {
     func withRawBytes<Value>(_ column: Int32, _ body: (UnsafeRawBufferPointer) -> Value) -> Value {
         let bytes = sqlite3_column_blob(handle, column)
         return body(UnsafeRawBufferPointer(start: bytes, count: Int(sqlite3_column_bytes(handle, column))))
+    }
+
+    /// Returns `false`, and appends nothing, if the value is no text.
+    func appendText(_ column: Int32, to bytes: inout [UInt8]) -> Bool {
+        let value: OpaquePointer? = value(column)
+        guard sqlite3_value_type(value) == SQLITE_TEXT else { return false }
+        bytes += UnsafeRawBufferPointer(start: sqlite3_value_blob(value), count: Int(sqlite3_value_bytes(value)))
+        return true
     }
 
     /// The file of the statement's connection, for errors.

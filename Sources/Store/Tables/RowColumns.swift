@@ -12,6 +12,8 @@ extension RowTable {
         case ids(after: Int64, through: Int64)
         /// The row whose id is parameter 1.
         case id
+        /// The rows whose ids are so many parameters, in the order of the ids.
+        case listedIDs(count: Int)
         /// The row whose key is parameter 1.
         case key
         /// In the order of their keys, from parameter 1 on.
@@ -34,6 +36,8 @@ extension RowTable {
                 "SELECT id, extern_id\(space == .todos ? ", NULL, completed, created_at" : "") FROM \(space.rawValue) NOT INDEXED"
         case .ids(let after, let last): return rows + " WHERE t.id > \(after) AND t.id <= \(last) ORDER BY t.id"
         case .id: return rows + " WHERE t.id = ?1"
+        case .listedIDs(let count):
+            return rows + " WHERE t.id IN (\(repeatElement("?", count: count).joined(separator: ", "))) ORDER BY t.id"
         case .key: return rows + " WHERE t.extern_id = ?1"
         case .fromKey: return rows + " WHERE t.extern_id >= ?1 ORDER BY t.extern_id"
         case .indexEntry: return indexEntry(in: space)

@@ -66,6 +66,15 @@ final class RowScanner {
         let encoded = EncodedRow(stored.row)
         return stored.claim.finding(RowChecksum.of(encoded)) == .asWritten ? encoded : nil
     }
+
+    /// The bytes of `verifiedRow`. A todo costs no buffer if the caller has let go of the last result.
+    func verifiedEncoding() -> ArraySlice<UInt8>? {
+        guard space.kind == .todo else { return verifiedRow()?.bytes }
+        guard let stored = try? statement.storedRow(in: space) else { return nil }
+        scratch.removeAll(keepingCapacity: true)
+        RowCodec.append(stored.row, to: &scratch)
+        return stored.claim.finding(RowChecksum.of(scratch)) == .asWritten ? scratch[...] : nil
+    }
 }
 
 /// Finds rows by their references.

@@ -49,6 +49,22 @@ extension RowTable {
         .joined(separator: " UNION ALL ")
     }
 
+    /// The key, the id, and whether it is a tombstone, of the rows from the key ?1 on. SQLite merges the two indexes.
+    static func keysInOrder(of kind: RowKey.Kind) -> String {
+        [0, 1].map {
+            "SELECT extern_id, id, \($0) FROM \(RowSpace(kind, isDeleted: $0 == 1).rawValue) WHERE extern_id >= ?1"
+        }
+        .joined(separator: " UNION ALL ") + " ORDER BY 1"
+    }
+
+    /// Has a row if a todo or a tombstone has one of the keys in `values`.
+    static func anyKey(_ values: String) -> String {
+        """
+        SELECT 1 FROM (\(values)) k LEFT JOIN todos t ON t.extern_id = k.column1
+          LEFT JOIN tombstones x ON x.extern_id = k.column1 WHERE coalesce(t.id, x.id) NOTNULL
+        """
+    }
+
     /// Key and id of the rows that share a key. It uses no index.
     static func namesakes(in space: RowSpace) -> String {
         """
@@ -64,6 +80,13 @@ extension RowTable {
     }
 
     // MARK: Stamps and deletes
+
+    static func replaceStamps(_ values: String) -> String {
+        """
+        REPLACE INTO stamps (id, presence_time, presence_origin, text_time, text_origin, completed_time, completed_origin,
+        checksum) \(values)
+        """
+    }
 
     /// Has a row unless the file has neither todos, records nor deletes.
     static let anyRow =

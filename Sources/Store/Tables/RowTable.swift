@@ -32,6 +32,10 @@ final class RowTable {
     private let putRescued: Statement
     private let todoKeys: Statement
     private let recordKeys: Statement
+    private let insertTodos: MultiRowStatement = .init(
+        into: "todos", columns: ["extern_id", "todo", "completed", "created_at"])
+    private let putManyStamps: MultiRowStatement = .init(columnCount: 8, sql: RowTable.replaceStamps)
+    private let anyKey: MultiRowStatement = .init(columnCount: 1, sql: RowTable.anyKey)
     /// A buffer for encodings that are only hashed.
     private var scratch: [UInt8] = []
 
@@ -51,11 +55,7 @@ final class RowTable {
         updateCompleted = try Statement("UPDATE todos SET completed = ?2 WHERE id = ?1", on: connection)
         updateCreatedAt = try Statement("UPDATE todos SET created_at = ?2 WHERE id = ?1", on: connection)
         deleteTodo = try Statement("DELETE FROM todos WHERE id = ?1", on: connection)
-        putStamps = try Statement(
-            """
-            REPLACE INTO stamps (id, presence_time, presence_origin, text_time, text_origin, completed_time, completed_origin,
-            checksum) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)
-            """, on: connection)
+        putStamps = try Statement(Self.replaceStamps("VALUES (?, ?, ?, ?, ?, ?, ?, ?)"), on: connection)
         putChecksum = try Statement("UPDATE stamps SET checksum = ?2, edits = 0 WHERE id = ?1", on: connection)
         putTombstoneChecksum = try Statement("UPDATE tombstones SET checksum = ?2 WHERE id = ?1", on: connection)
         deleteStamps = try Statement("DELETE FROM stamps WHERE id = ?1", on: connection)
@@ -117,6 +117,13 @@ final class RowTable {
         return kind == .todo ? try read(todoKeys) : try read(recordKeys)
     }
 
+    /// Whether a todo or a tombstone has one of these keys.
+    func hasAny(of keys: [ByteString], _ connection: borrowing Connection) throws(StoreError) -> Bool {
+        try anyKey.run(keys.indices, on: connection) { (index, select, first) throws(StoreError) in
+            try select.bind(keys[index].string, at: first)
+        }
+    }
+
     /// See `FencedRows`. The earliest stored come first, and damaged ones are left out.
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(StoreError) {
         for rows in [oldTombstones, records.oldTombstones] {
@@ -169,6 +176,23 @@ final class RowTable {
         return RowReference(.todos, id)
     }
 
+    /// Writes living todos whose keys the file lacks. Returns the id of the first one; the others follow it.
+    func insert(_ rows: ArraySlice<EncodedRow>, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
+        try insertTodos.run(rows.indices, on: connection) { (index, insert, first) throws(StoreError) in
+            let row: Row = rows[index].row
+            guard case .created(let milliseconds) = row.presence.value else {
+                preconditionFailure("a deleted row for todos: \(row.presence)")
+            }
+            try insert.bind(row.key.string, at: first)
+            try bindValues(insert, row, milliseconds, at: first + 1)
+        }
+        let firstID: Int64 = connection.firstInsertedID(of: rows.count)
+        try putManyStamps.run(rows.indices, on: connection) { (index, put, first) throws(StoreError) in
+            try bindStamps(put, of: rows[index], id: firstID + Int64(index - rows.startIndex), at: first)
+        }
+        return firstID
+    }
+
     /// Writes only the columns that differ.
     private func update(
         _ old: StoredRow, to row: Row, createdAtMilliseconds milliseconds: Int64
@@ -188,13 +212,19 @@ final class RowTable {
 
     /// Writes the stamps and the checksum of a row of `todos`, in place of earlier ones if there are any.
     func insertStamps(of encoded: EncodedRow, id: Int64) throws(StoreError) {
-        let row = encoded.row
-        try putStamps.bind(id, at: 1)
-        try putStamps.bind(row.presence.stamp, at: 2)
-        try putStamps.bind(row.text?.stamp == row.presence.stamp ? nil : row.text?.stamp, at: 4)
-        try putStamps.bind(row.completed?.stamp == row.presence.stamp ? nil : row.completed?.stamp, at: 6)
-        try putStamps.bind(RowChecksum.of(encoded), at: 8)
+        try bindStamps(putStamps, of: encoded, id: id, at: 1)
         try putStamps.run()
+    }
+
+    private func bindStamps(_ put: borrowing Statement, of encoded: EncodedRow, id: Int64, at first: Int32)
+        throws(StoreError)
+    {
+        let row = encoded.row
+        try put.bind(id, at: first)
+        try put.bind(row.presence.stamp, at: first + 1)
+        try put.bind(row.text?.stamp == row.presence.stamp ? nil : row.text?.stamp, at: first + 3)
+        try put.bind(row.completed?.stamp == row.presence.stamp ? nil : row.completed?.stamp, at: first + 5)
+        try put.bind(RowChecksum.of(encoded), at: first + 7)
     }
 
     /// Writes all columns and stamps of a row, which stays in its space.
@@ -258,16 +288,16 @@ final class RowTable {
         return RowReference(.tombstones, try putTombstone.insertedID())
     }
 
-    /// Binds todo, completed and created_at at 2, 3 and 4.
+    /// Binds todo, completed and created_at, from the parameter `first` on.
     private func bindValues(
-        _ statement: borrowing Statement, _ row: Row, _ milliseconds: Int64
+        _ statement: borrowing Statement, _ row: Row, _ milliseconds: Int64, at first: Int32 = 2
     ) throws(StoreError) {
         guard let text = row.text, let completed = row.completed else {
             preconditionFailure("a created row without text or completed: \(row.presence)")
         }
-        try statement.bind(text.value.string, at: 2)
-        try statement.bind(completed.value, at: 3)
-        try statement.bind(Timestamp.format(milliseconds), at: 4)
+        try statement.bind(text.value.string, at: first)
+        try statement.bind(completed.value, at: first + 1)
+        try statement.bind(Timestamp.format(milliseconds), at: first + 2)
     }
 }
 

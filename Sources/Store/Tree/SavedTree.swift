@@ -24,6 +24,7 @@ enum SavedTree {
         var unread = TreeIndex.Totals()
     }
 
+    static let appendPart: String = "INSERT INTO tree VALUES (coalesce((SELECT max(part) + 1 FROM tree), 0), ?1, ?2)"
     private static let firstChange = Int64(HashTree.fanOut + 1)
 
     /// The greatest id in a space that a saved tree with this `lastID` covers.
@@ -39,10 +40,11 @@ enum SavedTree {
     static func save(_ shared: SharedIndex, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
         try clear(connection)
         let lastID = try greatestID(connection)
-        try append(try header(shared.cluster, connection) + bytes(of: lastID), connection)
+        let insert: Statement = try Statement(appendPart, on: connection)
+        try append(try header(shared.cluster, connection) + bytes(of: lastID), insert)
         for top in 0..<HashTree.fanOut {
             // Only the caller's thread changes the index, so other threads may have the lock in between.
-            try append(shared.read { index, _ in leaves(of: UInt16(top), in: index) }, connection)
+            try append(shared.read { index, _ in leaves(of: UInt16(top), in: index) }, insert)
         }
         return lastID
     }
@@ -64,8 +66,8 @@ enum SavedTree {
         try insert.run()
     }
 
-    /// Notes the changes of the rows that the saved tree covers.
-    static func log(_ changes: [RowChange], lastID: Int64, _ connection: borrowing Connection) throws(StoreError) {
+    /// Notes the changes of the rows that the saved tree covers. `insert`: a statement of `appendPart`.
+    static func log(_ changes: [RowChange], lastID: Int64, _ insert: borrowing Statement) throws(StoreError) {
         var part: [UInt8] = []
         func note(_ entry: TreeIndex.Entry?, isInserted: Bool) {
             guard let entry, entry.reference.id <= Self.lastID(in: entry.reference.space, lastID) else { return }
@@ -78,7 +80,7 @@ enum SavedTree {
             note(change.old, isInserted: false)
             note(change.new, isInserted: true)
         }
-        if !part.isEmpty { try append(part, connection) }
+        if !part.isEmpty { try append(part, insert) }
     }
 
     /// The next start reads all rows.
@@ -113,9 +115,8 @@ enum SavedTree {
         return part
     }
 
-    private static func append(_ part: [UInt8], _ connection: borrowing Connection) throws(StoreError) {
-        let insert = try Statement(
-            "INSERT INTO tree VALUES (coalesce((SELECT max(part) + 1 FROM tree), 0), ?1, ?2)", on: connection)
+    private static func append(_ part: [UInt8], _ insert: borrowing Statement) throws(StoreError) {
+        defer { insert.clearBindings() }
         try insert.bind(blob: part, at: 1)
         try insert.bind(RowChecksum.of(part), at: 2)
         try insert.run()

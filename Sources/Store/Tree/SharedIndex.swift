@@ -26,6 +26,8 @@ final class SharedIndex: @unchecked Sendable {
     let hasUncheckedIndexes: AtomicFlag = AtomicFlag()
     /// See `Store.committedRowCount`.
     let committedRows = AtomicCount()
+    /// See `Store.changedRowCount`.
+    let changedRows: AtomicCount = AtomicCount()
 
     /// `changes`: the numbers from the first reading of the rows.
     init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges, fence: Fence, rescuedCount: Int) {

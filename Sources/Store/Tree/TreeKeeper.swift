@@ -69,11 +69,11 @@ struct TreeKeeper {
     }
 
     /// Call this within the transaction that makes the changes.
-    mutating func note(_ changes: [RowChange], _ connection: borrowing Connection) throws(StoreError) {
+    mutating func note(_ changes: [RowChange], _ database: WriterConnection) throws(StoreError) {
         unsavedCount += changes.count
         proof?.note(changes)
         audit?.note(changes)
-        if let lastID { try SavedTree.log(changes, lastID: lastID, connection) }
+        if let lastID { try SavedTree.log(changes, lastID: lastID, database.appendToTree) }
     }
 
     /// Whether to save now. A save costs as much as the tree is large, so larger trees are saved more rarely. `isLast`:

@@ -45,6 +45,7 @@ struct CommitNews {
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
         if item.changes.outside != OutsideChanges() { publish(item.changes.outside) }
         if !item.changes.tree.isEmpty {
+            shared.changedRows.add(item.changes.tree.count)
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))
         }
         if !item.changes.local.isEmpty {

@@ -28,27 +28,38 @@ final class MergeRequest {
 
     /// Merges the rows of `range`, which follow the committed ones. May be called again after
     /// the transaction was rolled back.
-    func run(_ range: Range<Int>, _ writer: RowWriter) throws(StoreError) {
+    func run(_ range: Range<Int>, _ writer: RowWriter, _ connection: borrowing Connection) throws(StoreError) {
         part = MergeOutcome(isNews: [])
         part.isNews.reserveCapacity(range.count)
         let (wall, trust) = (writer.wallReading, writer.fence.trust(in: floor))
         if isBulk, let last = range.last { writer.changes.lastBulkKey = rows[last].key }
         let storedKeys: Set<ByteString>? = isBulk ? try writer.storedKeys(among: rows[range]) : nil
+        // The rows from here to the present one are admitted, and not written yet.
+        var firstNew: Int = range.lowerBound
         for index in range {
-            let isNew: Bool = storedKeys.map { $0.isEmpty || !$0.contains(rows[index].key.text) } ?? false
+            let header: RowHeader = rows[index].header
+            let isNew: Bool = storedKeys.map { $0.isEmpty || !$0.contains(header.key.text) } ?? false
+            if isNew, writer.admitNew(rows[index], header, trust, at: wall) {
+                part.isNews.append(true)
+                part.noteNews(header.latestStamp, over: nil, at: wall)
+                continue
+            }
+            if firstNew < index { try writer.insert(rows[firstNew..<index], connection) }
+            firstNew = index + 1
             switch try writer.merge(rows[index], trust, isNew: isNew, at: wall) {
             case .news(let stored):
                 part.isNews.append(true)
-                part.noteNews(rows[index].header.latestStamp, over: stored, at: wall)
+                part.noteNews(header.latestStamp, over: stored, at: wall)
             case .known: part.isNews.append(false)
             case .refused:
                 part.isNews.append(false)
-                part.refused.append(rows[index].header)
+                part.refused.append(header)
             case .passedOver:
                 part.isNews.append(false)
                 part.passedOverCount += 1
             }
         }
+        try writer.insert(rows[firstNew..<range.upperBound], connection)
     }
 
     /// Notes the commit of a part. After the last part it sends the result.

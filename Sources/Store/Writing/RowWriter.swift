@@ -284,8 +284,10 @@ final class RowWriter {
     }
 
     /// The `created_at` and the stamp of a new row. `earlier`: the latest time in its tombstone.
-    func nextCreate(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
-        let wall = wallClock()
+    func nextCreate(after earlier: HybridTime?, atMilliseconds: Int64?, at wall: WallReading? = nil) throws(StoreError)
+        -> (Int64, Stamp)
+    {
+        let wall = wall ?? wallClock()
         let shown = min(
             max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
         let time = max(earlier ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
@@ -322,7 +324,7 @@ final class RowWriter {
         return reference
     }
 
-    private func noteChange(from old: StoredRow?, to new: Todo?, origin: NodeID?) {
+    func noteChange(from old: StoredRow?, to new: Todo?, origin: NodeID?) {
         let old = old.flatMap { Todo(id: $0.reference.id, row: $0.row) }
         if let change = TodoChange(from: old, to: new, origin: origin) { changes.todos.append(change) }
     }

@@ -63,12 +63,8 @@ extension TodoWrite<Int> {
             bytes += todo.externID.utf8.count + todo.text.utf8.count
         }
         return Self(bytes: bytes) { (core) throws(StoreError) in
-            try todos.count { (todo) throws(StoreError) in
-                let outcome = try core.rows.create(
-                    ByteString(todo.externID), ByteString(todo.text), isCompleted: todo.isCompleted,
-                    atMilliseconds: todo.createdAtMilliseconds)
-                return if case .created = outcome { true } else { false }
-            }
+            try core.database.expect(rowCount: todos.count)
+            return try core.rows.create(todos, core.database.connection)
         }
     }
 }

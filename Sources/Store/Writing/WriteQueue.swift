@@ -28,7 +28,7 @@ final class WriteQueue: @unchecked Sendable {
         func run(_ core: WriterCore) throws(StoreError) {
             switch self {
             case .local(let request), .chore(let request): try request.run(core)
-            case .merge(let request, let range): try request.run(range, core.rows)
+            case .merge(let request, let range): try request.run(range, core.rows, core.database.connection)
             }
         }
 

@@ -1,3 +1,4 @@
+internal import CSQLite
 internal import Replication
 internal import Runtime
 
@@ -5,16 +6,22 @@ internal import Runtime
 final class WriterConnection {
     /// SQLite cuts the log down to this size when it reuses it. The log is usually a quarter as long.
     static let maxUsualLogBytes: Int64 = 64 << 20
+    /// SQLite's page cache during an import. It holds a key index of a million rows, and the rows of a request.
+    private static let largeCacheBytes: Int = 64 << 20
+    static let maxUsualRowCount: Int = 8_000
 
     let connection: Connection
     let vitals: WriterVitals
     let files: WatchedFiles
     let begin: Statement
     let commit: Statement
+    let appendToTree: Statement
     var clockBound: ClockBound
     var dataVersion: DataVersion
     private let logPath: String
     private var isLogCut = false
+    /// During an import: the calls of `relax` that its settings still last for, and the usual `wal_autocheckpoint`.
+    private var largeWrites: (turnCount: Int, checkpointPages: Int64)?
 
     /// `bound`: the durable bound of the clock. `dataVersion`: SQLite's data version when the rows were read.
     init(
@@ -23,6 +30,7 @@ final class WriterConnection {
     ) throws(StoreError) {
         begin = try Statement("BEGIN IMMEDIATE", on: connection)
         commit = try Statement("COMMIT", on: connection)
+        appendToTree = try Statement(SavedTree.appendPart, on: connection)
         clockBound = try ClockBound(bound, on: connection)
         self.dataVersion = try DataVersion(dataVersion, on: connection)
         vitals.watch(connection)
@@ -62,12 +70,42 @@ final class WriterConnection {
         return try emptyLog()
     }
 
+    /// Sets the connection up for a write of so many rows. Each may change another page of an index, and pages that do not
+    /// fit into the cache would be written to the log and read back again and again.
+    func expect(rowCount: Int) throws(StoreError) {
+        guard rowCount > Self.maxUsualRowCount else { return }
+        let present: Int64 = try connection.integer("PRAGMA wal_autocheckpoint")
+        largeWrites = (3, largeWrites?.checkpointPages ?? present)
+        try connection.execute("PRAGMA cache_size = -\(Self.largeCacheBytes >> 10); PRAGMA wal_autocheckpoint = 0")
+    }
+
+    /// Makes the checkpoint that `expect` has taken out of the commit. The next request is parsed meanwhile.
+    func checkpointAfterAnswers() {
+        guard let largeWrites, !seemsLogCut, connection.committedLogBytes > largeWrites.checkpointPages * 4_096 else {
+            return
+        }
+        try? connection.execute("PRAGMA wal_checkpoint(PASSIVE)")
+    }
+
+    /// Undoes `expect` when no large writes come any more. Call this about once a second.
+    func relax() throws(StoreError) {
+        largeWrites?.turnCount -= 1
+        guard let (turnCount, pages) = largeWrites, turnCount <= 0 else { return }
+        try connection.execute(
+            "PRAGMA cache_size = -\(OpenedStore.cacheBytes >> 10); PRAGMA wal_autocheckpoint = \(pages)")
+        largeWrites = nil
+        connection.dropCache()
+        acs_trim_heap()
+    }
+
     /// Moves the log into the database and empties it, as far as that is possible now.
     func checkpoint() { if !isLogCut { _ = try? emptyLog() } }
 
     /// Empties a log that a reader has let grow, if that reader is gone. Notes whether the log stays that large.
     func trimLog() {
-        var isOversized: Bool { files.system.size(of: logPath) > Self.maxUsualLogBytes }
+        // One large write may fill more than the usual log.
+        let limit: Int64 = Self.maxUsualLogBytes * (largeWrites == nil ? 1 : 8)
+        var isOversized: Bool { files.system.size(of: logPath) > limit }
         guard isOversized else { return vitals.isLogOversized.set(false) }
         checkpoint()
         vitals.isLogOversized.set(isOversized)

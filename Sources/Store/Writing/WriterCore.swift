@@ -119,6 +119,7 @@ final class WriterCore {
             noteSuccess()
             for piece in work { piece.answer() }
             saveTreeIfDue()
+            database.checkpointAfterAnswers()
         } catch {
             // One request must not make the others fail, nor cost each of them a transaction.
             if work.count > 1, !error.concernsAllRequests, !isUnreadable {
@@ -165,6 +166,7 @@ final class WriterCore {
     /// reader's two looks; none can here. If a bucket still differs, all rows are read anew, which repairs the damage.
     /// Runs between transactions.
     func repair(buckets: [UInt16]) throws(StoreError) {
+        try? database.relax()
         try repairRows(buckets: buckets)
         try endBulkLoadIfDue()
     }
@@ -382,7 +384,7 @@ final class WriterCore {
                 try keeper.forget(database.connection)
                 try rows.table.records.noteRepair()
             }
-            try keeper.note(rows.changes.tree, database.connection)
+            try keeper.note(rows.changes.tree, database)
             try GCRecord.write(rows.fence.state, over: fence.state, database.connection)
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil

@@ -4,7 +4,7 @@ internal import NIOCore
 internal import NodeREST
 internal import Operations
 
-/// Sends the todos of a file to a node, some thousand in each request. It reads the next ones while the node writes. Requests
+/// Sends the todos of a file to a node, thousands in each request. It reads the next ones while the node writes. Requests
 /// do not overlap, since the first todo with a key wins.
 struct Importer {
     /// What the requests so far have shown.
@@ -14,10 +14,10 @@ struct Importer {
         /// A request is sent when it has this many bytes. At first that is half of what any node accepts by default.
         var batchBytes: Int = HTTPLimits().maximumBodyBytes / 2
         var wasTooLarge: Bool = false
-    }
 
-    /// A node takes at most one JSON value for 32 bytes of its limit.
-    private static let maxBatchCount: Int = 6_000
+        /// A node takes at most one JSON value for 32 bytes of its limit, and a todo has five.
+        var batchCount: Int { max(6_000, batchBytes / 160) }
+    }
 
     private let client: NodeClient
     private let progress = TerminalProgress()
@@ -43,7 +43,7 @@ struct Importer {
                 return
             }
             batch.append(todo)
-            guard batch.byteCount >= tally.batchBytes || batch.indices.count == Self.maxBatchCount else {
+            guard batch.byteCount >= tally.batchBytes || batch.indices.count >= tally.batchCount else {
                 continue
             }
             try await send(batch)
@@ -71,23 +71,30 @@ struct Importer {
         async throws
     {
         let (body, start): (ByteBuffer, ContinuousClock.Instant) = (batch.body(range, as: "todos"), .now)
+        func sendHalves() async throws {
+            try await send(range.prefix(range.count / 2), of: batch, client, &tally)
+            try await send(range.dropFirst(range.count / 2), of: batch, client, &tally)
+        }
+        // The batch was read before the last answer.
+        if range.count > 1, body.readableBytes / 2 > tally.batchBytes { return try await sendHalves() }
         do {
             let answer = try await client.call(.importTodos, text: body)
             guard let created = answer.integer("created").map(Int.init(clamping:)), (0...range.count).contains(created)
             else { throw CommandFailure("the node's answer does not tell how many todos it has created") }
             tally.createdCount += created
             tally.skippedCount += range.count - created
+            guard let limit = answer.integer("max_bytes") else { return }
             // Requests grow only while they are quick, so that none times out on a slow line.
-            guard let limit = answer.integer("max_bytes"), !tally.wasTooLarge, start.duration(to: .now) < .seconds(1)
-            else { return }
+            let time: Duration = start.duration(to: .now)
+            let growth: Int = tally.wasTooLarge || time > .seconds(1) ? 0 : time > .milliseconds(250) ? 2 : 8
             // The last todo of a batch comes on top.
             let room: Int = Int(clamping: max(0, min(limit, Int64(Operation.maximumImportBytes)))) - (16 << 10)
-            tally.batchBytes = max(tally.batchBytes, min(room, body.readableBytes * 2))
+            tally.batchBytes = min(room, max(tally.batchBytes, body.readableBytes * growth))
+            if time > .seconds(10) { tally.batchBytes = min(tally.batchBytes, body.readableBytes / 2) }
         } catch let refusal as NodeClient.Refusal where refusal.status == 413 && range.count > 1 {
             // The limit of an older node, or that of a proxy, is lower.
             (tally.batchBytes, tally.wasTooLarge) = (min(tally.batchBytes, body.readableBytes / 2), true)
-            try await send(range.prefix(range.count / 2), of: batch, client, &tally)
-            try await send(range.dropFirst(range.count / 2), of: batch, client, &tally)
+            try await sendHalves()
         }
     }
 }
