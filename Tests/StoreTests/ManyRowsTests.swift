@@ -130,4 +130,18 @@ struct ManyRowsTests {
         #expect(whole.count == 998 && whole.isLast)
         #expect(short.rows == Array(whole.rows.prefix(512)) && !short.isLast)
     }
+
+    @Test("a page ends early if the disk turns slow while it is read", arguments: [0, 10, 35, 38])
+    func overduePage(quickLooks: Int) async throws {
+        let shop = try Shop()
+        try await shop.store.fill(4_000)
+        let reader = try Reader(path: shop.store.path)
+        var looks = 0
+        let short = try reader.page(after: nil, maxBytes: .max) {
+            looks += 1
+            return looks > quickLooks ? 3 : 0
+        }
+        #expect((1..<4_000).contains(short.count) && !short.isLast)
+        #expect(try reader.page(after: nil, maxBytes: .max).rows.starts(with: short.rows))
+    }
 }

@@ -56,6 +56,9 @@ struct PageScan {
         return min(max(fitting - fitting / 16, Self.sampleCount), Self.maxPrefetchCount)
     }
 
+    /// The pace so far has misled, as when only the first rows were in the system's cache.
+    private var isOverdue: Bool { timeShare() > 2 }
+
     /// The number of rows that the rest of the time allows, at the pace so far.
     private var affordableCount: Int {
         guard page.count >= Self.timedCount else { return Self.timedCount - page.count }
@@ -66,6 +69,7 @@ struct PageScan {
         let (bytes, ranges): ([UInt8], [Range<Int>]) = try prefetch(entries, of: kind)
         if bytes.count > page.byteCount { page.reserve(bytes.count + bytes.count / 4) }
         for (entry, range) in zip(entries, ranges) {
+            if range.isEmpty, page.count > 0, isOverdue { return page.isLast = false }
             guard let row = range.isEmpty ? try read(entry) : bytes[range] else { continue }
             guard row.count <= maxBytes - page.byteCount || page.count == 0 else { return page.isLast = false }
             page.append(row)
@@ -86,7 +90,8 @@ struct PageScan {
             guard wanted.count > Self.sampleCount else { continue }
             wanted.sort { $0.id < $1.id }
             let scanner: RowScanner = try RowScanner(space, .listedIDs(count: Self.idsPerQuery), on: reader.connection)
-            for start in stride(from: 0, to: wanted.count, by: Self.idsPerQuery) where bytes.count < room {
+            for start in stride(from: 0, to: wanted.count, by: Self.idsPerQuery) where bytes.count < room && !isOverdue
+            {
                 defer { scanner.statement.reset() }
                 let last: Int = min(start + Self.idsPerQuery, wanted.count) - 1
                 for offset in 0..<Self.idsPerQuery {
