@@ -141,6 +141,9 @@ struct CollectionTests {
         #expect(try cluster.directory.command("check restored.db").contains("3 records"))
         #expect(try cluster.directory.command("export --from restored.db --collection products") == exports[0])
         try cluster.directory.command("export --from saved.db --collection others", status: 1)
+        let url = cluster[0].client.urlOption
+        #expect(try cluster.directory.command("export \(url)").contains("also has collections"))
+        #expect(try cluster.directory.command("import p.csv \(url)", status: 1).contains("needs --collection"))
     }
 
     @Test("an import fits its requests to the limit of a proxy, and names a record that is too large alone")

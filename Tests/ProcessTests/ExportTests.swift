@@ -41,8 +41,6 @@ struct ExportTests {
         try await cluster.eventually("the peer has all") { try await cluster[1].info().todo_count == 2 }
         try cluster.stop(1)
         try await cluster.eventually("requests may be large") { try await mebibytes() == 8 }
-        #expect(try await cluster[0].client.send("POST", "/todos", #"{"extern_id":"a","todo":"x"}"#).status == 201)
-        #expect(try await mebibytes() == 1)
 
         // Short todos reach the limit of JSON values before that of bytes.
         let lines = (0..<200_000).map { "\($0),x,1,2026-01-02T03:04:05.678Z\n" }.joined()
@@ -50,6 +48,9 @@ struct ExportTests {
             to: cluster.directory.appendingPathComponent("in"))
         #expect(
             try cluster.directory.command("import in \(cluster[0].client.urlOption)").hasPrefix("Created 200000 todos"))
+
+        #expect(try await cluster[0].client.send("POST", "/todos", #"{"extern_id":"a","todo":"x"}"#).status == 201)
+        for _ in 0..<2 { #expect(try await mebibytes() == 1) }
     }
 
     @Test("an import stops at the first wrong line, and names it")
@@ -64,7 +65,8 @@ struct ExportTests {
             let lines = [#"{"extern_id":"\#(index)","todo":"x"}"#, "", line, #"{"extern_id":"later","todo":"x"}"#]
             try Data(("\u{feff}" + lines.joined(separator: "\r\n")).utf8).write(
                 to: single.directory.appendingPathComponent("in"))
-            #expect(try single.directory.command("import in \(single.client.urlOption)", status: 1).hasPrefix("line 3"))
+            let message = try single.directory.command("import in \(single.client.urlOption)", status: 1)
+            #expect(message.hasPrefix("line 3") && message.contains("Correct this"))
             #expect(try await REST(client: single.client).info().todo_count == index + 1)
         }
         node.stop()

@@ -28,7 +28,7 @@ struct ServeCommand: AsyncParsableCommand {
         """
 
     static let configuration = CommandConfiguration(
-        commandName: "serve", abstract: "Run a node: todos over HTTP, the same on every node of a cluster.",
+        commandName: "serve", abstract: "Run a node: your data over HTTP, the same on every node of a cluster.",
         usage: "auto-cluster-sync [<flags>]", discussion: examples,
         helpNames: CommandLineNames.help)
 

@@ -23,8 +23,7 @@ package struct AdminEndpoints: Sendable {
     var collections: [CollectionLayout] = []
     let logger: Logger
     let feed: EventFeed
-    /// `Store.changedRowCount` after the last request of an import.
-    private let changesAtImport: LockedBox<Int?> = LockedBox(nil)
+    private let otherWriters: LockedBox<OtherWriters> = LockedBox(OtherWriters())
     private let backups = DownloadSlot()
     private let exports = DownloadSlot()
 
@@ -129,7 +128,7 @@ package struct AdminEndpoints: Sendable {
     /// Large commits write far fewer pages. But other writes wait for them, and they overrun peers and readers of events.
     private func nextImportBytes(afterCreating count: Int, in store: Store) async -> Int {
         let changes: Int = store.changedRowCount
-        guard changesAtImport.update({ exchange(&$0, with: changes) }) == changes - count,
+        guard !otherWriters.update({ $0.areActive(afterCreating: count, changedRowCount: changes, at: .now) }),
             await feed.stream.figures.readers == 0,
             await parts.node.driver?.look({ core, _ in core.replication.peers.isEmpty }) != false
         else { return Operations.Operation.sharedImportBytes }

@@ -64,7 +64,11 @@ struct ExportCommand: AsyncParsableCommand {
     private func read(_ take: (ByteBuffer) throws -> Void) async throws -> String? {
         guard let from else {
             return try await NodeClient.with(node) { client in
-                if let collection { _ = try await client.declaration(of: collection) }
+                if let collection {
+                    _ = try await client.declaration(of: collection)
+                } else if (try? await client.page(.listCollections, query: ""))?.items.isEmpty == false {
+                    TerminalProgress.warn("The node also has collections: see --collection.")
+                }
                 let operation = collection.map { Operation.exportRecords(of: $0) } ?? .exportTodos
                 return try await client.download(operation) { piece, _ in try take(piece) }
             }

@@ -68,9 +68,12 @@ struct ImportCommand: AsyncParsableCommand {
                 defer { todos.notes.forEach(TerminalProgress.warn) }
                 try await importer.run(&todos)
             } catch {
+                let advice: String = error is RecordFault ? "Correct this, and run" : "It is safe to run"
+                let mayBeRecords: Bool = error is RecordFault && importer.createdCount + importer.skippedCount == 0
                 throw CommandFailure(
                     "\(error)\nThe import is incomplete. \(importer.summary). "
-                        + "It is safe to run it again: it skips the todos that exist.")
+                        + "\(advice) it again: it skips the todos that exist."
+                        + (mayBeRecords ? "\nA file of records needs --collection." : ""))
             }
             if importer.createdCount + importer.skippedCount == 0 { TerminalProgress.warn("The input has no todos.") }
             try result.show(

@@ -11,12 +11,7 @@ struct Importer {
     private struct Tally: Sendable {
         var createdCount: Int = 0
         var skippedCount: Int = 0
-        /// A request is sent when it has this many bytes. At first that is half of what any node accepts by default.
-        var batchBytes: Int = HTTPLimits().maximumBodyBytes / 2
-        var wasTooLarge: Bool = false
-
-        /// A node takes at most one JSON value for 32 bytes of its limit, and a todo has five.
-        var batchCount: Int { max(6_000, batchBytes / 160) }
+        var size: ImportRequestSize = ImportRequestSize()
     }
 
     private let client: NodeClient
@@ -43,7 +38,7 @@ struct Importer {
                 return
             }
             batch.append(todo)
-            guard batch.byteCount >= tally.batchBytes || batch.indices.count >= tally.batchCount else {
+            guard batch.byteCount >= tally.size.bytes || batch.indices.count >= tally.size.todoCount else {
                 continue
             }
             try await send(batch)
@@ -76,24 +71,18 @@ struct Importer {
             try await send(range.dropFirst(range.count / 2), of: batch, client, &tally)
         }
         // The batch was read before the last answer.
-        if range.count > 1, body.readableBytes / 2 > tally.batchBytes { return try await sendHalves() }
+        if range.count > 1, body.readableBytes / 2 > tally.size.bytes || range.count > tally.size.todoCount {
+            return try await sendHalves()
+        }
         do {
             let answer = try await client.call(.importTodos, text: body)
             guard let created = answer.integer("created").map(Int.init(clamping:)), (0...range.count).contains(created)
             else { throw CommandFailure("the node's answer does not tell how many todos it has created") }
             tally.createdCount += created
             tally.skippedCount += range.count - created
-            guard let limit = answer.integer("max_bytes") else { return }
-            // Requests grow only while they are quick, so that none times out on a slow line.
-            let time: Duration = start.duration(to: .now)
-            let growth: Int = tally.wasTooLarge || time > .seconds(1) ? 0 : time > .milliseconds(250) ? 2 : 8
-            // The last todo of a batch comes on top.
-            let room: Int = Int(clamping: max(0, min(limit, Int64(Operation.maximumImportBytes)))) - (16 << 10)
-            tally.batchBytes = min(room, max(tally.batchBytes, body.readableBytes * growth))
-            if time > .seconds(10) { tally.batchBytes = min(tally.batchBytes, body.readableBytes / 2) }
+            tally.size.noteAnswer(toBytes: body.readableBytes, after: .now - start, advice: answer.integer("max_bytes"))
         } catch let refusal as NodeClient.Refusal where refusal.status == 413 && range.count > 1 {
-            // The limit of an older node, or that of a proxy, is lower.
-            (tally.batchBytes, tally.wasTooLarge) = (min(tally.batchBytes, body.readableBytes / 2), true)
+            tally.size.noteRefusal(ofBytes: body.readableBytes)
             try await sendHalves()
         }
     }

@@ -115,7 +115,7 @@ struct TodoFile {
                 guard error == .unknownForm else {
                     throw RecordFault(
                         record, field: name,
-                        "the order of day and month in \(RecordFault.quote(text)) is ambiguous. "
+                        "\(RecordFault.quote(text)) has its year last, so the file's order of day and month is needed. "
                             + "Use --date-order dmy or --date-order mdy")
                 }
             }
