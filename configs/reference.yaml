@@ -49,15 +49,15 @@ node:
     port: 8080
     # Further host names by which clients may call this node, up to 100. Addresses, names without a dot, this machine's
     # name, and the names in host, admin, bind_addr and advertise_addr are always allowed. A request to another name
-    # gets 421, so that no page in a browser reaches the todos by pointing its own name at this node. With tokens or tls
+    # gets 421, so that no page in a browser reaches the data by pointing its own name at this node. With tokens or tls
     # all names are allowed, except for admin.
     hosts:
     cors:
       # Origins whose pages may use the API from a browser, up to 100, such as https://todos.example. Pages of other
       # origins cannot write.
       origins:
-    # The path under which a proxy shows the API, such as /api/todos. Links and /docs then have the path, and requests
-    # may come with it or without.
+    # The path under which a proxy shows the API, such as /shop. Links and /docs then have the path, and requests may
+    # come with it or without.
     base_path:
     # true: a balancer spreads the requests of one client over the nodes. Paths, tags and cursors of todos then hold on
     # every node, and a request by numeric id is refused. Set it on all nodes.
@@ -120,14 +120,14 @@ node:
     # full: acknowledged writes survive a power cut. normal: faster; a power cut may take the last writes of this node.
     # The other nodes still have them, unless the cut took theirs too.
     synchronous: full
-    # Seconds between collections of tombstones, the marks that deleted todos leave. A tombstone stays at least this
-    # long, and until every node of the cluster has it. Give all nodes the same value.
+    # Seconds between collections of tombstones, the marks that deletes leave. A tombstone stays at least this long, and
+    # until every node of the cluster has it. Give all nodes the same value.
     collection_interval: 10
 
 cluster:
   # Name of the cluster: 1 to 64 letters, digits, -, _ and . characters. Nodes of different clusters never become
   # members of one, whatever address or seed leads from one to the other: give each cluster its own name. A database
-  # that is started under another cluster's name keeps its todos and forgets its members, so a backup of one cluster can
+  # that is started under another cluster's name keeps its data and forgets its members, so a backup of one cluster can
   # start as another.
   name: default
 
@@ -162,7 +162,7 @@ cluster:
   encrypt_key: null
 
   # true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then
-  # read and change all todos, and stop nodes. Only for a network of the nodes alone.
+  # read and change all data, and stop nodes. Only for a network of the nodes alone.
   allow_clear: false
 
   # A file with the key, instead of encrypt_key, such as a secret of Kubernetes or Compose. The node reads it at the

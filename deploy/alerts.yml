@@ -32,7 +32,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} serves todos, and may lack writes of other nodes."
+          summary: "{{ $labels.instance }} serves data, and may lack writes of other nodes."
           description: The log of the node names the cause.
 
       # Scrapes are not simultaneous, so fingerprints are comparable only while no node writes. ReplicationLag covers

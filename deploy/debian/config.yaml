@@ -7,7 +7,7 @@ node:
   transport:
     kind: udp # or zmq; the same on all nodes
   http:
-    # Only this machine reaches the todos. "::" is every interface: set token and tls with it.
+    # Only this machine reaches the data. "::" is every interface: set token and tls with it.
     host: 127.0.0.1
     port: 8080
     # Behind a balancer, set this on all nodes. It refuses /todos/{id}, which names another todo on each node.

@@ -15,7 +15,7 @@ extension SettingsTable {
                 "node.http.hosts", upTo: 100, "names", .clientHost,
                 "Further host names by which clients may call this node, up to 100. Addresses, names without a dot, this machine's name, and "
                     + "the names in host, admin, bind_addr and advertise_addr are always allowed. A request to another name gets 421, so that no "
-                    + "page in a browser reaches the todos by pointing its own name at this node. With tokens or tls all names are allowed, "
+                    + "page in a browser reaches the data by pointing its own name at this node. With tokens or tls all names are allowed, "
                     + "except for admin.", \.hosts),
             Setting.list(
                 "node.http.cors.origins", upTo: 100, "origins", .origin,
@@ -23,7 +23,7 @@ extension SettingsTable {
                     + "cannot write.", \.origins),
             Setting(
                 "node.http.base_path", .basePath,
-                "The path under which a proxy shows the API, such as /api/todos. Links and /docs then have the path, and requests may come "
+                "The path under which a proxy shows the API, such as /shop. Links and /docs then have the path, and requests may come "
                     + "with it or without."
             ) { $0.settings.http.basePath = $1 },
             Setting(

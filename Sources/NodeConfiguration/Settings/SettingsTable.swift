@@ -109,7 +109,7 @@ package struct SettingsTable: Sendable {
         ) { $0.settings.database.synchronous = $1 },
         Setting(
             "node.database.collection_interval", .longSeconds, default: "10",
-            "Seconds between collections of tombstones, the marks that deleted todos leave. A tombstone stays at least this long, and "
+            "Seconds between collections of tombstones, the marks that deletes leave. A tombstone stays at least this long, and "
                 + "until every node of the cluster has it. Give all nodes the same value."
         ) { $0.settings.database.gcInterval = $1 },
     ]
@@ -120,7 +120,7 @@ package struct SettingsTable: Sendable {
                 "cluster.name", .clusterName, default: "default",
                 "Name of the cluster: 1 to 64 letters, digits, -, _ and . characters. Nodes of different clusters never become members of "
                     + "one, whatever address or seed leads from one to the other: give each cluster its own name. A database that is started "
-                    + "under another cluster's name keeps its todos and forgets its members, so a backup of one cluster can start as another."
+                    + "under another cluster's name keeps its data and forgets its members, so a backup of one cluster can start as another."
             ) { $0.cluster.name = $1 },
             Setting.list(
                 "cluster.seeds", flag: "seeds", upTo: NodeSettings.Cluster.maximumSeedCount, "addresses",
@@ -160,7 +160,7 @@ package struct SettingsTable: Sendable {
             Setting(
                 "cluster.allow_clear", .flag, default: "false",
                 "true: a cluster without a key may listen where other machines reach it. Any host that reaches bind_addr can then read and change "
-                    + "all todos, and stop nodes. Only for a network of the nodes alone."
+                    + "all data, and stop nodes. Only for a network of the nodes alone."
             ) { $0.cluster.allowsClear = $1 },
         ]
     }

@@ -138,7 +138,7 @@ extension ValueRule<String> {
     /// The path without the slash at its end.
     static var basePath: Self {
         Self(
-            expectation: "a path such as /api/todos of A-Z a-z 0-9 - . _ ~, up to 200 bytes", isEmptyAbsent: true
+            expectation: "a path such as /shop of A-Z a-z 0-9 - . _ ~, up to 200 bytes", isEmptyAbsent: true
         ) { text in
             let path = text.hasSuffix("/") ? text.dropLast() : text[...]
             let segments = path.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)

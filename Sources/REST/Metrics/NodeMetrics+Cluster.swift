@@ -8,7 +8,7 @@ internal import Transport
 extension NodeMetrics {
     static let replication: [Metric<NodeFigures>] = [
         .gauge(
-            "acs_replication_ready", "1 while the node serves todos, as a node that stands alone always does; else 0."
+            "acs_replication_ready", "1 while the node serves data, as a node that stands alone always does; else 0."
         ) {
             $0.isReady ? 1 : 0
         },

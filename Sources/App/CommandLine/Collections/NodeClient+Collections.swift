@@ -18,7 +18,8 @@ extension NodeClient {
             let names = all.compactMap { $0.string("name") }.joined(separator: ", ")
             throw CommandFailure(
                 "the node declares no collection \(RecordFault.quote(collection))"
-                    + (names.isEmpty ? "; 'auto-cluster-sync declare' proposes one" : ", only \(names)"))
+                    + (names.isEmpty ? "; 'auto-cluster-sync declare' proposes one" : ", only \(names)")
+                    + "\nA node reads its collections when it starts: restart it after you declare one.")
         }
         guard let declaration = CollectionDeclaration(found) else {
             throw CommandFailure("the node declares \(collection) in a way that this program does not know")

@@ -8,7 +8,7 @@ struct AdoptCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "adopt", "Gives a copied database file its own identity.",
         """
-        The file gets a new node id, and keeps its todos and its cluster. It can then run beside the original, under \
+        The file gets a new node id, and keeps its data and its cluster. It can then run beside the original, under \
         another node.name. No node may run on the file.
         """, failure: "the file was not changed")
 

@@ -9,7 +9,7 @@ struct EvictCommand: AsyncParsableCommand {
         "evict", "Tells a running node that another member is gone for good.",
         """
         The whole cluster stops waiting for the member, and collects tombstones without it. The member may still come back \
-        with its database. It then enters as a guest: deleted todos stay deleted, and its own new todos are kept.
+        with its database. It then enters as a guest: deleted data stays deleted, and its own new data is kept.
         """, failure: "no member was evicted")
 
     @Argument(help: "The node.name of the member.") var name: String

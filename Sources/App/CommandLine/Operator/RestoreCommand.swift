@@ -6,9 +6,9 @@ struct RestoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
         "restore", "Makes a node's database from a backup.",
         """
-        The database gets a new node id. Its node joins the cluster of the backup, and gets all later changes: todos \
-        that were deleted since stay deleted. To go back in time, use --new-cluster for ONE node, and start the \
-        others with empty databases. To get deleted todos back into a running cluster, see 'export --from'.
+        The database gets a new node id. Its node joins the cluster of the backup, and gets all later changes: data \
+        that was deleted since stays deleted. To go back in time, use --new-cluster for ONE node, and start the \
+        others with empty databases. To get deleted data back into a running cluster, see 'export --from'.
         """, failure: "no database was made")
 
     @Argument(help: "A file that 'backup' has made. It stays as it is.", completion: .file()) var file: String
