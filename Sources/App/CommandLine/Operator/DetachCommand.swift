@@ -24,6 +24,7 @@ struct DetachCommand: ParsableCommand {
             Detached \(file): its next start joins the cluster that its seeds lead to, or begins one
             It keeps its data and has forgotten its deletes, so it removes no todo or record from that cluster.
             The deletes of that cluster apply to it. To keep what they remove, run 'export --from' on it now, and 'import' later.
+            For records, repeat both with --collection NAME for each collection.
             """,
             ["file": .string(file), "node_id": "\(nodeID)"])
     }
