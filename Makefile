@@ -2,7 +2,7 @@
 # make bench    tells which transport is faster on this machine
 # make test     runs everything that checks this project
 # make quick    checks the format, and runs the fast tests, which start no node
-# make test-upgrade   upgrades real nodes from the last release, which it builds once
+# make test-upgrade   upgrades real nodes from the last release, or from FROM=0.2.0, which it builds once
 # make test-install   builds a package that depends on a tagged clone, and runs it as a cluster
 # make soak     runs chaos in virtual time until stopped
 # make fuzz     tries every decoder with a million inputs
@@ -30,7 +30,7 @@ quick: install-for-tests
 	scripts/check-quick
 
 test-upgrade: build
-	AUTO_CLUSTER_SYNC=.build/release/auto-cluster-sync scripts/test-upgrade
+	AUTO_CLUSTER_SYNC=.build/release/auto-cluster-sync scripts/test-upgrade $(FROM)
 
 test-install: install
 	scripts/check-library --install

@@ -20,7 +20,7 @@ struct ReleasedConfigurationTests {
     @Test("Every file that a release has shipped loads")
     func shippedFiles() throws {
         let paths = try FileManager.default.subpathsOfDirectory(atPath: releases.path).filter { $0.hasSuffix(".yaml") }
-        #expect(Set(paths).isSuperset(of: ["0.1.0/configs/reference.yaml", "0.2.0/configs/reference.yaml"]))
+        #expect(Set(paths).isSuperset(of: ["0.1.0", "0.2.0", "0.3.0"].map { "\($0)/configs/reference.yaml" }))
         for path in paths.sorted() {
             #expect(throws: Never.self, "\(path)") {
                 try Settings.resolve(flagValues(config: releases.appending(path: path).path))

@@ -12,6 +12,22 @@ final class ReleaseTests: SingleNode {
             var names: [String]
         }
 
+        /// The answers of a node with these declarations, by their paths.
+        struct View: Decodable {
+            var collections: String
+            var answers: [String: String]
+        }
+
+        struct Records: Decodable {
+            var count: Int
+            /// The `Sync-Token` of the last write.
+            var token: String
+            /// The first view has the declarations of the file's node. The second shows what those hide.
+            var stopped: [View]
+            var pending: [View]
+        }
+
+        var records: Records?
         var todos: [Todo]
         var rows: Int
         var fingerprint: String
@@ -24,6 +40,7 @@ final class ReleaseTests: SingleNode {
         .map { String($0.prefix { $0 != " " }) }
     /// Version 0.1.0 has no backups, no keyring, and no hash key of its cluster.
     static let laterVersions = versions.filter { $0 != "0.1.0" }
+    static let versionsWithRecords = laterVersions.filter { $0 != "0.2.0" }
 
     private static func lines(of file: URL) -> [String] {
         ((try? String(contentsOf: file, encoding: .utf8)) ?? "").split(separator: "\n").map(String.init)
@@ -43,21 +60,44 @@ final class ReleaseTests: SingleNode {
     /// Starts a node that stands alone on `node.db`, and compares it with the node of the release.
     private func openWhole(_ version: String) async throws {
         let (expected, rest) = (try expected(of: version), REST(client: client))
-        let node = try await run(http())
+        if let records = expected.records { try await compare(records.stopped) }
+        let node = try await run(http() + "collections: \(expected.records?.stopped.first?.collections ?? "{}")")
         // Strings are equal in Swift even if their Unicode forms differ.
         func bytes(_ todos: [Todo]) -> [[UInt8]] {
             todos.map { Array("\($0.id) \($0.extern_id) \($0.todo) \($0.completed) \($0.created_at)".utf8) }
         }
         let todos = try await rest.todos()
         #expect(bytes(todos) == bytes(expected.todos), "\(todos)")
-        #expect(expected.rows > expected.todos.count, "the file has tombstones")
+        let recordCount = expected.records?.count ?? 0
+        #expect(try await rest.scrape()["acs_store_records"] == Double(recordCount))
+        #expect(expected.rows > expected.todos.count + recordCount, "the file has tombstones")
         let info = try await rest.info()
-        #expect(info.todo_count + info.collection.tombstones == expected.rows)
+        #expect(info.todo_count + recordCount + info.collection.tombstones == expected.rows)
         if Self.laterVersions.contains(version) { #expect(info.fingerprint == expected.fingerprint) }
         try await rest.create("deleted", "Created again")
         #expect(try await rest.update("edited", ["todo": "Third draft"]).todo == "Third draft")
+        if expected.records != nil {
+            let created = try await client.send("POST", "/api/things", #"{"id": "deleted"}"#)
+            #expect(created.status == 201 && created.json?["text"] == .null, "\(created.text)")
+            let edited = try await client.send("PATCH", "/api/things/edited", #"{"text": "Third draft"}"#)
+            #expect(edited.json?["text"]?.text == "Third draft" && edited.json?["whole"]?.integer == 2)
+        }
         node.stop()
         try directory.command("check node.db")
+    }
+
+    /// Starts a node on `node.db` for each view, and compares its answers byte by byte.
+    private func compare(_ views: [Expected.View]) async throws {
+        #expect(views.count == 2)
+        for view in views {
+            let node = try await run(http() + "collections: \(view.collections)")
+            for (path, text) in view.answers {
+                let answer = try await client.get(path)
+                let isEqual = answer.body == Array(text.utf8)
+                #expect(isEqual, "\(path) gives \(answer.text), and gave \(text)")
+            }
+            node.stop()
+        }
     }
 
     @Test("the executable has every route, flag, setting and metric of each release")
@@ -66,7 +106,7 @@ final class ReleaseTests: SingleNode {
         let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
         try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
         let present = Set(Self.lines(of: script.logFile))
-        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0"]))
+        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0"]))
         for version in Self.versions {
             let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
             #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
@@ -85,6 +125,25 @@ final class ReleaseTests: SingleNode {
     func killedDatabase(version: String) async throws {
         for suffix in ["", "-wal"] { try copy("killed.db\(suffix)", of: version, to: "node.db\(suffix)") }
         try await openWhole(version)
+    }
+
+    @Test(
+        "writes by SQL to a stopped node's file count, and an expired record stays away", arguments: versionsWithRecords
+    )
+    func pendingWrites(version: String) async throws {
+        try copy("pending.db", of: version, to: "node.db")
+        try await compare(try #require(try expected(of: version).records).pending)
+        try directory.command("check node.db")
+    }
+
+    @Test("a node takes the token that it gave before its upgrade", arguments: versionsWithRecords)
+    func token(version: String) async throws {
+        let records = try #require(try expected(of: version).records)
+        try copy("stopped.db", of: version, to: "node.db")
+        let node = try await run(http() + "collections: \(records.stopped[0].collections)")
+        let answer = try await client.get("/api/things/plain", ["Sync-Token: \(records.token)"])
+        #expect(answer.status == 200, "\(answer.text)")
+        node.stop()
     }
 
     @Test("a backup is verified and restored whole", arguments: laterVersions)

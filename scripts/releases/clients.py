@@ -2,6 +2,7 @@
 import collections, concurrent.futures, json, random, threading, time
 
 from .nodes import NO_ANSWER, Node, require, todo_path
+from .record_client import RecordClient
 
 # Text and tick of a todo; `None`: there is no such todo.
 State = tuple[str, bool] | None
@@ -15,6 +16,7 @@ class Client:
     """
 
     MAX_LIVING: int = 40
+    KINDS: list[str] = ["POST", "PUT", "DELETE"]
 
     def __init__(self, name: str, nodes: list[Node]) -> None:
         self.name, self.nodes, self.random = name, nodes, random.Random(name)
@@ -65,12 +67,20 @@ class Client:
         if after:
             self.living.append(key)
 
+    def check(self, node: Node) -> None:
+        shown = {todo["extern_id"]: (todo["todo"], todo["completed"]) for todo in node.ask("GET", "/todos")}
+        for key, allowed in self.allowed.items():
+            require(shown.get(key) in allowed, f"{node.name} shows {key} as {shown.get(key)}, expected {allowed}")
+
 
 class Clients:
-    """Three clients. They write during each `with` statement."""
+    """Three clients of todos, and two of records if the cluster has those. They write during each `with` statement."""
 
-    def __init__(self, nodes: list[Node]) -> None:
-        self.clients = [Client(f"client{number}", nodes) for number in range(3)]
+    def __init__(self, nodes: list[Node], has_records: bool) -> None:
+        self.clients: list[Client | RecordClient] = [Client(f"client{number}", nodes) for number in range(3)]
+        if has_records:
+            self.clients += [RecordClient(f"writer{number}", nodes) for number in range(2)]
+        self.kinds = {kind for client in self.clients for kind in client.KINDS}
         self.is_resting = threading.Event()
         self.pool = concurrent.futures.ThreadPoolExecutor(len(self.clients))
         self.running: list[concurrent.futures.Future[None]] = []
@@ -84,20 +94,22 @@ class Clients:
         for future in self.running:
             future.result()
 
-    def keep_writing(self, client: Client) -> None:
+    def keep_writing(self, client: Client | RecordClient) -> None:
         while not self.is_resting.is_set():
             client.step()
             time.sleep(0.02)
 
-    def acknowledged(self, node: Node, method: str) -> int:
-        return sum(client.acknowledged[node.name, method] for client in self.clients)
+    def acknowledged(self, node: Node, kind: str) -> int:
+        """Raises the failure of a client, which would otherwise look like a node that takes no writes."""
+        for future in self.running:
+            if future.done():
+                future.result()
+        return sum(client.acknowledged[node.name, kind] for client in self.clients)
 
     def total(self) -> int:
         return sum(sum(client.acknowledged.values()) for client in self.clients)
 
     def check(self, node: Node) -> None:
-        """The node shows the last acknowledged state of each todo. Call this while the clients rest."""
-        shown = {todo["extern_id"]: (todo["todo"], todo["completed"]) for todo in node.ask("GET", "/todos")}
+        """The node shows the last acknowledged state of each todo and record. Call this while the clients rest."""
         for client in self.clients:
-            for key, allowed in client.allowed.items():
-                require(shown.get(key) in allowed, f"{node.name} shows {key} as {shown.get(key)}, expected {allowed}")
+            client.check(node)

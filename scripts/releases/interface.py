@@ -9,6 +9,10 @@ METHODS: list[str] = ["get", "head", "post", "put", "patch", "delete", "options"
 PAGES: list[str] = ["/", "/docs", "/metrics", "/openapi.json", "/openapi.yaml"]
 # The values of these labels differ between nodes or builds.
 OPEN_LABELS: set[str] = {"peer", "version", "transport", "le"}
+# Users choose the keys of these sections. A line has the given name in place of each.
+NAMED_SECTIONS: dict[str, str] = {"collections": "things", "collections.things.fields": "label", "node.http.roles": "clerk"}
+# Its routes stand for those of any collection.
+COLLECTIONS: dict[str, Any] = {"things": {"fields": {"label": "string"}, "ttl": "1h"}}
 
 
 def interface(executable: str) -> list[str]:
@@ -18,11 +22,23 @@ def interface(executable: str) -> list[str]:
         lines.update(settings(executable, directory / "settings.yaml", []))
         # Some metrics have series only on a node with a peer.
         with Node(directory, "one") as one, Node(directory, "two") as two:
+            if "setting collections_file" in lines:
+                one.settings["collections"] = two.settings["collections"] = COLLECTIONS
             start_cluster([one, two], executable)
-            lines.update(routes(one.ask("GET", "/openapi.json")))
+            document = one.ask("GET", "/openapi.json")
+            lines.update(routes(document))
+            call_collections(one, document)
             lines.update(f"route GET {path}" for path in PAGES if one.request("GET", path)[0] == 200)
             lines.update(metrics(one.metrics()))
     return sorted(lines)
+
+
+def call_collections(node: Node, document: dict[str, Any]) -> None:
+    """An operation of a collection may have no series before its first request. The query keeps a stream from starting."""
+    for path, item in document["paths"].items():
+        if path.startswith("/api") or "/things" in path:
+            for method in filter(item.__contains__, METHODS):
+                node.request(method.upper(), path.replace("{id}", "a") + "?unknown=1")
 
 
 def flags(command: dict[str, Any], path: list[str]) -> Iterator[str]:
@@ -38,6 +54,9 @@ def flags(command: dict[str, Any], path: list[str]) -> Iterator[str]:
 
 def settings(executable: str, file: pathlib.Path, path: list[str]) -> Iterator[str]:
     """The settings below a path. The executable answers an unknown key of a section with the keys that it knows."""
+    if chosen := NAMED_SECTIONS.get(".".join(path)):
+        yield from settings(executable, file, [*path, chosen])
+        return
     content: dict[str, Any] = {"unknown": 1}
     for name in reversed(path):
         content = {name: content}

@@ -26,11 +26,11 @@ def eventually(claim: str, condition: Callable[[], object]) -> None:
         time.sleep(0.02)
 
 
-def run(executable: str, *arguments: object, text: str = "") -> str:
-    """The standard output of a command, which has to succeed. `text` is its input."""
+def run(executable: str, *arguments: object, text: str = "", statuses: tuple[int, ...] = (0,)) -> str:
+    """The standard output of a command, which has to end with one of the statuses. `text` is its input."""
     command = [executable, *map(str, arguments)]
     result = subprocess.run(command, input=text, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
-    require(result.returncode == 0, f"{' '.join(command)} ended with {result.returncode}: {result.stderr}")
+    require(result.returncode in statuses, f"{' '.join(command)} ended with {result.returncode}: {result.stderr}")
     return result.stdout
 
 
@@ -92,14 +92,22 @@ class Node:
 
     def request(self, method: str, path: str, body: object = None) -> tuple[int, bytes]:
         """Status and body of the answer. Raises one of `NO_ANSWER`."""
+        status, _, content = self.exchange(method, path, body)
+        return status, content
+
+    def exchange(
+        self, method: str, path: str, body: object = None, headers: dict[str, str] | None = None
+    ) -> tuple[int, http.client.HTTPMessage, bytes]:
+        """Status, headers and body of the answer. Raises one of `NO_ANSWER`."""
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS)
         try:
             if body is None:
-                connection.request(method, path)
+                connection.request(method, path, None, headers or {})
             else:
-                connection.request(method, path, json.dumps(body).encode(), {"Content-Type": "application/json"})
+                headers = {"Content-Type": "application/json", **(headers or {})}
+                connection.request(method, path, json.dumps(body).encode(), headers)
             answer = connection.getresponse()
-            return answer.status, answer.read()
+            return answer.status, answer.headers, answer.read()
         finally:
             connection.close()
 
@@ -116,16 +124,19 @@ class Node:
         return self.ask("GET", "/health/info")
 
     def await_synced(self) -> None:
-        """Returns as soon as the node says that it is ready and synced."""
-        def is_synced() -> bool:
+        self.await_state("ready", "synced")
+
+    def await_state(self, *names: str) -> None:
+        """Returns as soon as the node's health has all these flags."""
+        def holds() -> bool:
             require(self.process and self.process.poll() is None, f"{self.name} has ended: {self.log.read_text()}")
             try:
                 status, content = self.request("GET", "/health/info")
             except NO_ANSWER:
                 return False
-            return status == 200 and all(json.loads(content)[name] for name in ["ready", "synced"])
+            return status == 200 and all(json.loads(content)[name] for name in names)
 
-        eventually(f"{self.name} is ready and synced", is_synced)
+        eventually(f"{self.name} is {' and '.join(names)}", holds)
 
     def metrics(self) -> str:
         return self.request("GET", "/metrics")[1].decode()
