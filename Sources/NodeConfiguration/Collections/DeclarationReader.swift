@@ -9,7 +9,7 @@ struct DeclarationReader {
     private static let indexLimits = (count: 32, columnCount: 8)
     /// Keys that need a leader, and what works without one.
     private static let refusals = [
-        "unique": "two nodes can take the same value before they hear of each other; make the value the record's id",
+        "unique": "two nodes can both take the same value, even as an id; one winner needs one node",
         "references":
             "one node can delete a record while another refers to it; keep the id in a string, and join in SQL",
         "counter": "of two writes at once only one stays; write a record for each event or each writer, and use SUM",
