@@ -146,6 +146,28 @@ tests:
         eval_time: 8m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
+  - name: WritesRefused
+    interval: 1m
+    input_series:
+      - { series: 'http_requests_total{instance="put", operation="put-items-record", status="503"}', values: 0+9x9 }
+      - { series: 'http_requests_total{instance="patch", operation="patch-items-record", status="503"}', values: 0+9x9 }
+      - { series: 'http_requests_total{instance="batch", operation="write-batch", status="503"}', values: 0+9x9 }
+      - { series: 'http_requests_total{instance="import", operation="admin-import-records", status="503"}', values: 0+9x9 }
+      - { series: 'http_requests_total{instance="read", operation="get-items-record", status="503"}', values: 0+9x9 }
+      - { series: 'acs_build_info{instance="put"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="patch"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="batch"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="import"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="read"}', values: 1x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="WritesRefused", alertstate="firing"})
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{instance="put"}', value: 1 }
+          - { labels: '{instance="patch"}', value: 1 }
+          - { labels: '{instance="batch"}', value: 1 }
+          - { labels: '{instance="import"}', value: 1 }
+
   - name: DatabaseDamaged
     interval: 1m
     input_series:

@@ -24,7 +24,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} serves no todos."
+          summary: "{{ $labels.instance }} serves no data."
           description: /health/ready tells the reason.
 
       - alert: NodeNotSynced
@@ -93,13 +93,15 @@ groups:
 
       - alert: WritesRefused
         expr: |
-          sum by (job, instance) (increase(http_requests_total{status="503",operation=~"(create|update|delete)-.*"}[2m])) > 0
+          sum by (job, instance) (increase(http_requests_total{
+            status="503",operation=~"(create|update|put|patch|delete)-.*|write-batch|admin-import.*"
+          }[2m])) > 0
           and on (job, instance) acs_build_info
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} answers writes with 503."
-          description: The node is overloaded or not ready, or its disk fails. The log of the node names the cause.
+          description: The node is overloaded or not ready, its disk fails, or it lacks the writes of a Sync-Token. Its answers name the cause.
 
       - alert: DatabaseDamaged
         expr: |
@@ -130,7 +132,7 @@ groups:
         for: 5m
         labels: { severity: info }
         annotations:
-          summary: "{{ $labels.instance }} has set todos aside: {{ $value }}."
+          summary: "{{ $labels.instance }} has set todos or records aside: {{ $value }}."
           description: Restore or drop them with `auto-cluster-sync rescued`.
 
       # The gauge is 0 on a node without TLS.
