@@ -51,6 +51,14 @@ configs:
         # An empty node waits for each of these, since any of them may have the data.
         seeds: ["node-1:7946", "node-2:7946", "node-3:7946"]
         encrypt_key_file: /run/secrets/cluster-key
+      # docs/collections.md has all types and rules. After a change, use `up --force-recreate`: docs/deploy.md.
+      collections:
+        products:
+          fields:
+            name: { type: string, required: true }
+            price: { type: integer, minimum: 0 }
+            status: { type: string, enum: [draft, live], default: live }
+          indexes: [[status, price]]
 
 secrets:
   cluster-key:

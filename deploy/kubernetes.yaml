@@ -37,6 +37,14 @@ data:
       # The DNS of Kubernetes may keep an old answer for 30 s.
       join_timeout: 45
       encrypt_key_file: /run/secrets/auto-cluster-sync/cluster-key
+    # docs/collections.md has all types and rules. After a change, replace the pods: docs/deploy.md.
+    collections:
+      products:
+        fields:
+          name: { type: string, required: true }
+          price: { type: integer, minimum: 0 }
+          status: { type: string, enum: [draft, live], default: live }
+        indexes: [[status, price]]
 ---
 # The nodes find each other by this Service.
 apiVersion: v1

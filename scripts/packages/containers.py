@@ -30,7 +30,11 @@ def check_node(source, arguments, configurations, secrets):
         result = subprocess.run([EXECUTABLE, "check-config", file], capture_output=True, text=True)
     check(f"{source}: the configuration is that of a member\n{result.stderr}",
           result.returncode == 0 and "a member" in result.stdout)
-    return yaml.safe_load(text)
+    settings = yaml.safe_load(text)
+    readme = re.search(r"^```yaml\n(collections:.*?)^```", (PROJECT / "README.md").read_text(), re.MULTILINE | re.DOTALL)
+    check(f"{source}: the node declares the README's collection",
+          settings.get("collections") == yaml.safe_load(readme[1])["collections"])
+    return settings
 
 
 def check_dockerfile():
@@ -53,6 +57,9 @@ def check_compose(key):
         check("the seeds are the services", seeds == set(compose["services"]))
         check(f"{name} has its own name and volume",
               service["hostname"] == name and service["volumes"] == [f"{name}:/data"] and name in compose["volumes"])
+    # The content of a config is no part of the hash by which Compose decides to recreate a container.
+    [command] = re.findall(r'docker compose up .*"\$node"', (PROJECT / "docs/deploy.md").read_text())
+    check("the manual's loop applies a changed configuration", "--force-recreate" in command.split())
 
 
 def check_kubernetes(key):
