@@ -163,7 +163,7 @@ struct TLSContextTests {
         }
     }
 
-    @Test("What cannot be used at a reload leaves what was there, each file for itself")
+    @Test("At a reload, unusable files of TLS change nothing, and a file of tokens admits only its valid lines")
     func reload() throws {
         var settings = Settings.HTTP()
         settings.tls = files("a.pem", "a.key")
@@ -180,9 +180,10 @@ struct TLSContextTests {
         #expect(tls.value === second)
         #expect(tokens.refusal(of: .bearing("abcdefghijklmnop")) != nil)
         #expect(tokens.refusal(of: .bearing("bcdefghijklmnopq")) == nil)
-        _ = try certificates.write("nothing of use\n", to: "tokens")
+        _ = try certificates.write("nothing of use\ncdefghijklmnopqr\n", to: "tokens")
         credentials.reload()
-        #expect(tokens.refusal(of: .bearing("bcdefghijklmnopq")) == nil)
+        #expect(tokens.refusal(of: .bearing("bcdefghijklmnopq")) != nil)
+        #expect(tokens.refusal(of: .bearing("cdefghijklmnopqr")) == nil)
     }
 
     @Test("A node with a file of tokens that is of no use does not start", arguments: [nil, "", "too short\n"])

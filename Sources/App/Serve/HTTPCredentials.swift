@@ -48,29 +48,34 @@ struct HTTPCredentials: Sendable {
         }
     }
 
-    /// Reads the files again, for later connections and requests. Credentials that cannot be read stay as they were.
-    /// Blocks.
+    /// Reads the files again, for later connections and requests. Files of TLS that cannot be used change nothing. A token
+    /// that cannot be read is withdrawn. Blocks.
     func reload() {
         var reloaded: [String] = []
-        var failures: [String] = []
-        func attempt(_ name: String, _ body: () throws -> Void) {
-            do {
-                try body()
-                reloaded.append(name)
-            } catch {
-                failures.append("\(error)")
-            }
-        }
+        var hasFailed: Bool = false
         if let tls, let paths = settings.tls {
-            attempt("certificate") {
+            do {
                 let loaded = try Self.load(paths, files, logger)
                 tls.value = loaded.context
                 certificate.value = (loaded.validity, false)
+                reloaded.append("certificate")
+            } catch {
+                hasFailed = true
+                noteFailure("\(error)")
             }
         }
-        for (name, run) in tokens.reloads { attempt(name, run) }
-        failures.forEach(noteFailure)
-        guard failures.isEmpty || !reloaded.isEmpty else { return }
+        for (name, run) in tokens.reloads {
+            do {
+                try run()
+                reloaded.append(name)
+            } catch {
+                hasFailed = true
+                logger.log(
+                    .error, "Could not reload a file of tokens: only its readable tokens stay valid",
+                    [.reason: "\(error)"])
+            }
+        }
+        guard !hasFailed || !reloaded.isEmpty else { return }
         logger.log(.info, "Reloaded", [.reloaded: reloaded.isEmpty ? "nothing" : reloaded.joined(separator: ", ")])
     }
 

@@ -12,8 +12,8 @@ package enum AccessTokenFile {
         package var description: String
     }
 
-    /// Returns at least one token.
-    package static func parse(_ bytes: [UInt8]) throws(Fault) -> [AccessToken] {
+    /// Returns at least one token, unless the file `mayBeEmpty`.
+    package static func parse(_ bytes: [UInt8], mayBeEmpty: Bool = false) throws(Fault) -> [AccessToken] {
         let rule = ValueRule<AccessToken>.accessToken
         var tokens: [AccessToken] = []
         for line in SecretLine.all(in: TextDecoder.decode(bytes)) {
@@ -23,7 +23,14 @@ package enum AccessTokenFile {
                 throw Fault(description: "expected at most \(maximumCount) tokens, found more")
             }
         }
-        guard !tokens.isEmpty else { throw Fault(description: "it holds no token") }
+        guard mayBeEmpty || !tokens.isEmpty else { throw Fault(description: "it holds no token") }
         return tokens
+    }
+
+    /// The first tokens of a file that `parse` refuses, without its faulty lines.
+    package static func validTokens(in bytes: [UInt8]) -> [AccessToken] {
+        let rule: ValueRule<AccessToken> = .accessToken
+        let lines: [SecretLine] = SecretLine.all(in: TextDecoder.decode(bytes))
+        return Array(lines.compactMap { rule.parse($0.text) }.prefix(maximumCount))
     }
 }

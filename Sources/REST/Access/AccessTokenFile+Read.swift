@@ -3,13 +3,11 @@ internal import NodeConfiguration
 package import Runtime
 
 extension AccessTokenFile {
-    /// Reads the file that the setting or option `key` names. Blocks.
-    package static func read(
-        _ path: String, key: String, from files: CredentialFiles = CredentialFiles()
-    ) throws(UnusableFile) -> (tokens: [AccessToken], isReadableByAll: Bool) {
-        let file = try files.read(path, key: key, maximumBytes: maximumBytes)
+    /// Reads the file that the option `key` names. Blocks.
+    package static func read(_ path: String, key: String) throws(UnusableFile) -> [AccessToken] {
+        let file = try UnusableFile.read(path, key: key, maximumBytes: maximumBytes)
         do {
-            return (try parse(file.bytes), file.isReadableByAll)
+            return try parse(file.bytes)
         } catch {
             throw UnusableFile(key: key, path: path, reason: error.description)
         }

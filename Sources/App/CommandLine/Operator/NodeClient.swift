@@ -27,7 +27,7 @@ struct NodeClient {
     /// Gives `body` a client.
     @discardableResult
     static func with<Value>(_ options: NodeOptions, _ body: (Self) async throws -> Value) async throws -> Value {
-        let token = try options.tokenFile.flatMap { try AccessTokenFile.read($0, key: "--token-file").tokens.first }
+        let token = try options.tokenFile.flatMap { try AccessTokenFile.read($0, key: "--token-file").first }
         let tls: TLSConfiguration = try tls(options)
         let client: HTTPClient = HTTPClient(
             tls: options.url.hasPrefix("https") ? try context(tls) : nil, timeout: .seconds(options.timeoutSeconds))

@@ -1,0 +1,63 @@
+import Foundation
+import Testing
+
+@Suite("Guards fail closed", .serialized, .timeLimit(.minutes(3)))
+final class GuardTests: SingleNode {
+    private static let collections = """
+        collections:
+          orders: {fields: {text: string, details: json}, access: {read: [office], write: [till, office]}}
+          plain: {fields: {text: string}}
+        """
+
+    private static func token(_ name: String) -> String { "the-long-token-of-\(name)" }
+    /// The header lines of a client with this token; `nil`: without one.
+    private func bearer(_ name: String?) -> [String] { name.map { ["Authorization: Bearer \(Self.token($0))"] } ?? [] }
+
+    private func file(_ name: String) -> URL { directory.appendingPathComponent(name) }
+
+    private func write(_ text: String, to name: String) throws {
+        try text.write(to: file(name), atomically: true, encoding: .utf8)
+    }
+
+    /// Each token is in the file of its name. `more`: `node`, `admin` or both.
+    private func configuration(_ more: String...) throws -> String {
+        for name in ["till", "office", "node", "admin"] { try write(Self.token(name), to: name) }
+        let keys = more.map { $0 == "node" ? ", tokens_file: node" : ", admin_tokens_file: admin" }.joined()
+        return http("\(keys), roles: {till: {tokens_file: till}, office: {tokens_file: office}}") + Self.collections
+    }
+
+    @Test(
+        "a file of tokens that is emptied, removed, unreadable or faulty admits nobody after SIGHUP",
+        arguments: [("office", "/api/orders"), ("node", "/todos"), ("admin", "/admin/export")])
+    func withdrawn(name: String, path: String) async throws {
+        let node = try await run(configuration("node", "admin"))
+        func reload(until status: Int, _ what: String) async throws {
+            node.signal(SIGHUP)
+            try await node.eventually(what) { try await client.get(path, bearer(name)).status == status }
+        }
+        for fault in ["", "# nobody", "withdrawn", "removed", "directory"] {
+            try write(fault, to: name)
+            if ["removed", "directory"].contains(fault) { try FileManager.default.removeItem(at: file(name)) }
+            if fault == "directory" {
+                try FileManager.default.createDirectory(at: file(name), withIntermediateDirectories: false)
+            }
+            try await reload(until: 401, "the token is refused: \(fault)")
+            #expect(try await client.get(path).status == 401)
+            try? FileManager.default.removeItem(at: file(name))
+            try write(Self.token(name), to: name)
+            try await reload(until: 200, "the token is back")
+        }
+        node.stop()
+    }
+
+    @Test("a node starts with a role that has no token")
+    func emptyRole() async throws {
+        let yaml = try configuration()
+        try write("", to: "till")
+        let node = try await run(yaml)
+        #expect(try await client.send("PUT", "/api/orders/a", "{}", fields: bearer("till")).status == 401)
+        #expect(try await client.send("PUT", "/api/orders/a", "{}", fields: bearer("office")).status == 201)
+        #expect(node.hasLogged("till.tokens_file holds no token"))
+        node.stop()
+    }
+}
