@@ -60,4 +60,47 @@ final class GuardTests: SingleNode {
         #expect(node.hasLogged("till.tokens_file holds no token"))
         node.stop()
     }
+
+    @Test("a snapshot, a list, an export and a backup that are under way end with their token")
+    func longAnswers() async throws {
+        let node = try await run(configuration("admin"))
+        let text = String(repeating: "x", count: 60_000)
+        for part in 0..<4 {
+            let records = (0..<100).map { #"{"id": "\#(part)-\#($0)", "text": "\#(text)"}"# }.joined(separator: ",")
+            let answer = try await client.send(
+                "POST", "/admin/import/orders", #"{"records": [\#(records)]}"#, fields: bearer("admin"))
+            try #require(answer.status == 200)
+        }
+        let requests = [
+            ("office", "GET", "/events/orders?snapshot=true"), ("office", "GET", "/api/orders"),
+            ("admin", "GET", "/admin/export/orders"), ("admin", "POST", "/admin/backup"),
+        ]
+        // Each reader takes one byte, and the rest when the file `go` exists.
+        let readers = try requests.enumerated().map { index, request in
+            let script = """
+                curl --silent --noproxy '*' --max-time 60 -X \(request.1) --oauth2-bearer \(Self.token(request.0)) \
+                    'http://127.0.0.1:\(port)\(request.2)' | {
+                    head -c 1 >/dev/null && echo begun
+                    for _ in $(seq 600); do [ -e go ] || sleep 0.1; done
+                    wc -c
+                }
+                """
+            return try NodeProcess(command: ["/bin/sh", "-c", script], in: directory, log: "reader-\(index).log")
+        }
+        try await node.eventually("all answers have begun", within: .seconds(40)) {
+            readers.allSatisfy { $0.output.contains("begun") }
+        }
+        for name in ["office", "admin"] { try write(Self.token("other-\(name)"), to: name) }
+        node.signal(SIGHUP)
+        try await node.eventually("the tokens are withdrawn") {
+            try await client.get("/api/orders/none", bearer("office")).status == 401
+        }
+        try write("", to: "go")
+        for (reader, request) in zip(readers, requests) {
+            try await node.eventually("\(request.2) ends", within: .seconds(60)) { !reader.isRunning }
+            let byteCount = try #require(reader.output.split(separator: "\n").last.flatMap { Int($0) })
+            #expect((1..<12_000_000).contains(byteCount), "of 24 MB, \(request.2)")
+        }
+        node.stop()
+    }
 }

@@ -9,12 +9,19 @@ package struct Caller: Sendable {
     /// `nil`: the token is one of the server or of a role.
     private(set) var fault: AccessTokens.Refusal?
     private var realm: String = ""
+    /// The admin tokens have judged the request. They give every right or none.
+    private var isJudgedAsAdmin: Bool = false
 
-    /// The caller of an operation without `access`, whom the server has admitted.
+    /// A caller without roles, whom the server has admitted.
     package init() {}
 
-    init(_ request: HTTPRequest, tokens: AccessTokens?, api: API) {
+    /// `isAdmin`: the request is for an admin operation.
+    init(_ request: HTTPRequest, isAdmin: Bool, tokens: AccessTokens?, api: API) {
         realm = api.title
+        if isAdmin, let adminTokens = api.adminTokens {
+            (isJudgedAsAdmin, fault) = (true, adminTokens.refusal(of: request))
+            return
+        }
         let own = tokens?.refusal(of: request)
         passesServer = own == nil
         fault = own
@@ -26,10 +33,17 @@ package struct Caller: Sendable {
 
     /// The 401 or 403 for this caller; `nil`: it has access.
     package func refusal(by access: Access) -> Problem? {
+        if isJudgedAsAdmin { return fault?.problem(realm: realm) }
         if access.isPublic || (access.followsServer && passesServer) || !access.roles.isDisjoint(with: roles) {
             return nil
         }
         return fault?.problem(realm: realm) ?? Self.forbidden(realm: realm)
+    }
+
+    /// Whether this caller has every right that an earlier one had.
+    func hasRights(of earlier: Caller) -> Bool {
+        if isJudgedAsAdmin { return fault == nil }
+        return roles.isSuperset(of: earlier.roles) && (passesServer || !earlier.passesServer)
     }
 
     /// RFC 6750 §3.1.

@@ -14,6 +14,7 @@ package actor EventStream<Event: ServerEvent>: Service {
         var position: Int
         var isCommentDue = false
         var isSnapshotDue = false
+        var isWithinSnapshot: Bool = false
     }
 
     /// A place among the readers. The answer owns the seat, so an answer that is never sent frees it too.
@@ -98,6 +99,8 @@ package actor EventStream<Event: ServerEvent>: Service {
                         while let bytes = await self.read(id) { try await writer.write(bytes) }
                     }
                 }
+            } catch is TokenWithdrawn {
+                // The stream ends as at a stop. The client's next request learns the cause.
             } catch {
                 await self.remove(id)
                 throw error
@@ -197,6 +200,7 @@ package actor EventStream<Event: ServerEvent>: Service {
             pieces.append(piece)
             readers.values[index].isSnapshotDue = piece.items.isEmpty
         }
+        readers.values[index].isWithinSnapshot = readers.values[index].isSnapshotDue
         if readers.values[index].isSnapshotDue {
             (readers.values[index].isSnapshotDue, readers.values[index].position) = (false, ring.head)
             var ready = ByteBuffer()
@@ -236,7 +240,10 @@ package actor EventStream<Event: ServerEvent>: Service {
         for await _ in firstReader.rings {
             while phase == .recording, (try? await Task.sleep(for: limits.keepAlive)) != nil {
                 for (id, reader) in readers {
-                    if !reader.arguments.isStillAllowed() { remove(id) }
+                    if !reader.arguments.isStillAllowed() {
+                        remove(id)
+                        if reader.isWithinSnapshot { reader.arguments.client.cut() }
+                    }
                     readers[id]?.isCommentDue = true
                     reader.bell.ring()
                 }

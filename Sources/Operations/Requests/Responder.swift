@@ -108,9 +108,8 @@ package final class Responder: Sendable {
         var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
         var arguments = Arguments(client: call.client, caller: call.caller, headers: call.request.headerFields)
         if !endpoint.operation.answer.events.isEmpty {
-            arguments.isStillAllowed = { [self, request = call.request] in
-                let access = endpoint.operation.access ?? Access(followsServer: true)
-                return Caller(request, tokens: tokens, api: api).refusal(by: access) == nil && api.refusal() == nil
+            arguments.isStillAllowed = { [self, isAllowed = repeatedCheck(of: call, endpoint.operation)] in
+                isAllowed?() != false && api.refusal() == nil
             }
         }
         var reader = ParameterReader(request: call.request, pathSegments: segments)
@@ -126,6 +125,11 @@ package final class Responder: Sendable {
             call.isBodyRead = true
             if call.request.headerFields.contains(.expect) { call.client.askForBody() }
             let body: ByteBuffer = try await collect(call.body, limit: limit)
+            // A client can hold its body back until its token is withdrawn.
+            if hasTokens {
+                try checkToken(call)
+                arguments.caller = call.caller
+            }
             let valueCount: Int = max(JSONParser.maximumValueCount, (endpoint.operation.maximumBodyBytes ?? 0) / 32)
             let value: JSONValue
             if endpoint.operation.isAdmin, body.readableBytes > limits.maximumBodyBytes {
@@ -144,7 +148,13 @@ package final class Responder: Sendable {
         }
         guard faults.list.isEmpty else { throw Problem.invalid(faults) }
         do {
-            return try await endpoint.run(arguments)
+            var response: Response = try await endpoint.run(arguments)
+            // These answers are read while they are sent.
+            let isLong: Bool = response.body.contentLength == nil || endpoint.operation.answer.mediaType != nil
+            if isLong, let isAllowed = repeatedCheck(of: call, endpoint.operation) {
+                response.body = response.body.guarded(by: isAllowed)
+            }
+            return response
         } catch {
             let problem = api.problem(for: error)
             if problem.isFault { observer?.operationFailed(error, operationID: endpoint.operation.id) }
@@ -158,11 +168,8 @@ package final class Responder: Sendable {
         if !match.isOpen { try browsers.checkHost(of: request) }
         try browsers.checkOrigin(of: request)
         // The token comes before 404 and 405, so a stranger cannot tell which paths exist.
-        if match.access != nil || !(api.roles.isEmpty || match.isOpen || match.isAdmin) {
-            try checkRoles(call)
-        } else if !match.isOpen {
-            try checkAccess(of: request, call.client, isAdmin: match.isAdmin)
-        }
+        try checkToken(call)
+        if match.isAdmin, api.adminTokens == nil, !request.isLocal(from: call.client.address()) { throw .notLocal }
         switch match {
         case .nothing: throw .notFound
         case .methodNotAllowed(let allow): throw .methodNotAllowed(allow: allow)
@@ -172,8 +179,9 @@ package final class Responder: Sendable {
         }
     }
 
-    private func checkRoles(_ call: Call) throws(Problem) {
-        call.caller = Caller(call.request, tokens: tokens, api: api)
+    private func checkToken(_ call: Call) throws(Problem) {
+        guard !call.match.isOpen else { return }
+        call.caller = Caller(call.request, isAdmin: call.match.isAdmin, tokens: tokens, api: api)
         // A role is no stranger, and learns that a path does not exist.
         guard call.match.route != nil || call.caller.roles.isEmpty,
             let refusal = call.caller.refusal(by: call.match.access ?? Access(followsServer: true))
@@ -182,13 +190,15 @@ package final class Responder: Sendable {
         throw refusal
     }
 
-    private func checkAccess(of request: HTTPRequest, _ client: Client, isAdmin: Bool) throws(Problem) {
-        if let refusal = (isAdmin ? api.adminTokens ?? tokens : tokens)?.refusal(of: request) {
-            if refusal == .unknown { observer?.tokenRefused(client: client.address()) }
-            throw refusal.problem(realm: api.title)
+    /// Tells whether the token of an admitted request still opens its answer; `nil`: the answer needs no token.
+    private func repeatedCheck(of call: Call, _ operation: Operation) -> (@Sendable () -> Bool)? {
+        guard hasTokens, !operation.isOpen, operation.isAdmin || operation.access?.isPublic != true else { return nil }
+        return { [self, request = call.request, first = call.caller, isAdmin = operation.isAdmin] in
+            Caller(request, isAdmin: isAdmin, tokens: tokens, api: api).hasRights(of: first)
         }
-        if isAdmin, api.adminTokens == nil, !request.isLocal(from: client.address()) { throw .notLocal }
     }
+
+    private var hasTokens: Bool { tokens != nil || api.adminTokens != nil || !api.roles.isEmpty }
 
     /// Throws when the body exceeds `limit`, whatever length the client has announced.
     private func collect(_ chunks: RequestBody, limit: Int) async throws -> ByteBuffer {
