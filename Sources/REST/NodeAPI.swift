@@ -40,7 +40,7 @@ package struct NodeAPI: Sendable {
         let feed: EventFeed = EventFeed(
             nodeName: settings.nodeName, limits: EventLimits(limits), resources: records.resources)
         let operators: AdminEndpoints = AdminEndpoints(
-            parts: parts, collections: settings.collections.map(\.layout), logger: logger, feed: feed)
+            parts: parts, collections: settings.collections, logger: logger, feed: feed)
         var api: API = API.node(
             parts, health: health, further: [feed.endpoint] + operators.all, unsent: unsent, basePath: basePath,
             isReady: { parts.isServing })
@@ -49,6 +49,8 @@ package struct NodeAPI: Sendable {
         api.endpoints = api.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
         api.endpoints +=
             records.all(consistency) + records.resources.map { consistency.around(feed.endpoint(of: $0, parts)) }
+        api.endpoints += CollectionEndpoints(parts: parts, collections: settings.collections, basePath: basePath).all
+        api.endpoints = api.endpoints.map(AdminGuard(settings.collections).around)
         api.tags = records.tags + api.tags + [AdminEndpoints.tag]
         (api.adminTokens, api.roles) = (tokens.admin, tokens.roles)
         if parts.isEmbedded {

@@ -37,9 +37,8 @@ struct HTTPCredentials: Sendable {
             logger.warning(
                 "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
         }
-        if !roles.isEmpty, tokens == nil, adminTokens == nil {
-            logger.warning(
-                "Roles without node.http.admin_token: any program on this machine can export all collections")
+        if !roles.isEmpty, adminTokens == nil {
+            logger.warning("Roles without node.http.admin_token: a backup needs a token that may read every collection")
         }
         if tokens == nil, settings.tls?.clientCA == nil, !settings.isLoopback {
             logger.warning(

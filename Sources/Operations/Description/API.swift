@@ -47,7 +47,7 @@ package struct API: Sendable {
     /// The names of the operator's settings for hosts and origins, for refusals; `nil`: there are none.
     package var browserSettings: BrowserRules.SettingNames?
     /// The tokens of operators. Admin operations accept no others. `nil`: admin operations answer only clients on this
-    /// machine, which need the same token as for other operations.
+    /// machine, which need a token as for other operations: one of the server, or one for the operation's `access`.
     package var adminTokens: AccessTokens?
     /// The tokens of each role. They open only operations whose `access` names the role.
     package var roles: [String: AccessTokens] = [:]
@@ -74,8 +74,9 @@ package struct API: Sendable {
 extension API {
     /// - Parameter wantsToken: whether the server asks for a token.
     func needsToken(_ operation: Operation, wantsToken: Bool) -> Bool {
+        if operation.isAdmin, adminTokens != nil { return true }
         if let access = operation.access { return !access.isPublic && (wantsToken || !access.followsServer) }
-        return wantsToken && !operation.isOpen || operation.isAdmin && adminTokens != nil
+        return wantsToken && !operation.isOpen
     }
 
     /// Every problem that `operation` can answer with, except those that concern only the connection.

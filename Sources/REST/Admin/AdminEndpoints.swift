@@ -6,6 +6,7 @@ internal import HTTPTypes
 internal import Hummingbird
 internal import Logging
 package import NIOCore
+internal import NodeConfiguration
 internal import Operations
 internal import Replication
 internal import Runtime
@@ -20,7 +21,7 @@ package struct AdminEndpoints: Sendable {
     private static let pieceBytes = DownloadSlot.pieceBytes
 
     let parts: NodeParts
-    var collections: [CollectionLayout] = []
+    var collections: [CollectionDeclaration] = []
     let logger: Logger
     let feed: EventFeed
     private let otherWriters: LockedBox<OtherWriters> = LockedBox(OtherWriters())
@@ -36,9 +37,11 @@ package struct AdminEndpoints: Sendable {
                 }
             },
             Endpoint(.exportRecords()) { arguments in
-                guard let layout = collections.first(where: { $0.name == arguments.text("collection") }) else {
+                guard let collection = collections.first(where: { $0.name == arguments.text("collection") }) else {
                     throw Problem.noSuchCollection
                 }
+                try arguments.caller.demand(collection.readers, to: collection)
+                let layout: CollectionLayout = collection.layout
                 return try await export(doubt: await parts.doubt) { store, last in
                     let rows = try await store.records(in: layout.name, afterID: last?.id, maxBytes: Self.pieceBytes)
                     return rows.last.map { (ByteBuffer(lines: rows, layout), $0.key) }
@@ -101,7 +104,7 @@ package struct AdminEndpoints: Sendable {
             return todos
         }
         let rows = try await store.rescuedRecords(after: last?.kind == .record ? last : nil, maxBytes: Self.pieceBytes)
-        return rows.last.map { (ByteBuffer(rescued: rows, collections), $0.key) }
+        return rows.last.map { (ByteBuffer(rescued: rows, collections.map(\.layout)), $0.key) }
     }
 
     private static func piece(_ todos: [Todo]) -> Piece? {

@@ -61,6 +61,11 @@ struct RecordEndpoints: Sendable {
                 concerns: { hasConcerns ? batch($0).concerns : [] }),
             Endpoint(.importRecords()) { arguments in
                 guard let resource = byName[arguments.text("collection") ?? ""] else { throw Problem.noSuchCollection }
+                try arguments.caller.demand(resource.declaration.writers, to: resource.declaration)
+                // The counts of an update tell whether the values were equal.
+                if arguments.body.boolean("update") == true {
+                    try arguments.caller.demand(resource.declaration.readers, to: resource.declaration)
+                }
                 var work = try RecordImport(arguments.body, into: resource)
                 while !work.writes.isEmpty { work.note(try await parts.node.write(work.writes, .separate)) }
                 return .json(.ok, work.answer)

@@ -69,9 +69,9 @@ struct CollectionImporter {
     /// Deletes the records whose ids are not among these.
     mutating func deleteAll(but ids: Set<ByteString>) async throws {
         defer { progress.clear() }
-        try await client.eachPage(of: collection, query: "fields=id") { records in
+        try await client.eachPageOfIDs(of: collection) { stored in
             var batch: Batch = Batch(isDelete: true)
-            for id in records.compactMap({ $0.string("id") }) where !ids.contains(ByteString(id)) {
+            for id in stored where !ids.contains(ByteString(id)) {
                 batch.rows.append(.string(id))
             }
             begin(batch)

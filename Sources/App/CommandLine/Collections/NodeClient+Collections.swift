@@ -9,7 +9,7 @@ extension NodeClient {
     func declaration(of collection: String) async throws -> CollectionDeclaration {
         let all: [JSONObject]
         do {
-            all = try await page(.listCollections, query: "").items
+            all = try await declarations()
         } catch let refusal as Refusal where refusal.status == 404 {
             throw CommandFailure(
                 "\(refusal)\nCollections need a node of version 0.3.0 or later. Is the URL that of one?")
@@ -21,21 +21,40 @@ extension NodeClient {
                     + (names.isEmpty ? "; 'auto-cluster-sync declare' proposes one" : ", only \(names)")
                     + "\nA node reads its collections when it starts: restart it after you declare one.")
         }
+        guard found["fields"] != nil else {
+            throw CommandFailure("\(collection) needs an admin token, or a token that may use it; see --token-file")
+        }
         guard let declaration = CollectionDeclaration(found) else {
             throw CommandFailure("the node declares \(collection) in a way that this program does not know")
         }
         return declaration
     }
 
-    /// Hands over all records of a declared collection in the order of their ids, a page at a time.
-    func eachPage(of collection: String, query: String = "", _ take: ([JSONObject]) async throws -> Void) async throws {
-        var list = Operation.listCollections
-        list.path += "/" + collection
-        var next: String? = "limit=\(RecordImport.maximumCount)&" + query
-        while let query = next {
-            let page = try await page(list, query: query)
-            try await take(page.items)
-            next = page.next
+    /// The names and declarations of the node's collections.
+    func declarations() async throws -> [JSONObject] {
+        do {
+            return try await page(.declarations, query: "").items
+        } catch let refusal as Refusal where refusal.status == 404 {
+            // Release 0.3.0 has only this list.
+            return try await page(.listCollections, query: "").items
+        }
+    }
+
+    /// Hands over the ids of a declared collection in their order, a page at a time.
+    func eachPageOfIDs(of collection: String, _ take: ([String]) async throws -> Void) async throws {
+        var list: Operation = .recordIDs(of: collection)
+        var current: (items: [JSONObject], next: String?)
+        do {
+            current = try await page(list, query: "")
+        } catch let refusal as Refusal where refusal.status == 404 {
+            // Release 0.3.0 has only this list.
+            list.path = "\(Operation.listCollections.path)/\(collection)"
+            current = try await page(list, query: "limit=\(RecordImport.maximumCount)&fields=id")
+        }
+        while true {
+            try await take(current.items.compactMap { $0.string("id") })
+            guard let query = current.next else { return }
+            current = try await page(list, query: query)
         }
     }
 }

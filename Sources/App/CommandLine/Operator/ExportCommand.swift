@@ -66,7 +66,7 @@ struct ExportCommand: AsyncParsableCommand {
             return try await NodeClient.with(node) { client in
                 if let collection {
                     _ = try await client.declaration(of: collection)
-                } else if (try? await client.page(.listCollections, query: ""))?.items.isEmpty == false {
+                } else if (try? await client.declarations())?.isEmpty == false {
                     TerminalProgress.warn("The node also has collections: see --collection.")
                 }
                 let operation = collection.map { Operation.exportRecords(of: $0) } ?? .exportTodos

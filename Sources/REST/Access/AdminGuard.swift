@@ -1,0 +1,51 @@
+internal import APIValues
+internal import Hummingbird
+internal import NodeConfiguration
+internal import Operations
+
+/// Makes admin operations obey the `access` of the collections that they reach. An admin token has every right.
+struct AdminGuard: Sendable {
+    /// Those with `access`.
+    private let guarded: [CollectionDeclaration]
+
+    init(_ collections: [CollectionDeclaration]) { guarded = collections.filter { !$0.readers.followsServer } }
+
+    /// Any other endpoint stays as it is.
+    func around(_ endpoint: Endpoint) -> Endpoint {
+        var operation: Operation = endpoint.operation
+        guard operation.isAdmin, !guarded.isEmpty else { return endpoint }
+        operation.access = Access(followsServer: true)
+        if operation.path.contains("{collection}") || operation.id == Operation.declarations.id {
+            // The endpoint knows the collection, and judges the caller by it.
+            operation.access = guarded.reduce(Access(followsServer: true)) { $0.union($1.readers).union($1.writers) }
+        }
+        return endpoint.wrapped(as: operation) { [guarded, rights = Self.rightsToAll(for: operation)] arguments, run in
+            for collection in guarded {
+                if rights.read { try arguments.caller.demand(collection.readers, to: collection) }
+                if rights.write { try arguments.caller.demand(collection.writers, to: collection) }
+            }
+            return try await run(arguments)
+        }
+    }
+
+    /// The rights that an operation needs to every collection.
+    private static func rightsToAll(for operation: Operation) -> (read: Bool, write: Bool) {
+        switch operation.id {
+        case Operation.backup.id, Operation.listRescued.id: (true, false)
+        case Operation.restoreRescued.id, Operation.dropRescued.id: (false, true)
+        // A key lets its owner join the cluster.
+        case Operation.addKey.id: (true, true)
+        default: (false, false)
+        }
+    }
+}
+
+extension Caller {
+    /// Throws the 401 or 403 of an admin operation that lacks a right to this collection.
+    func demand(_ access: Access, to collection: CollectionDeclaration) throws(Problem) {
+        guard var problem = refusal(by: access) else { return }
+        problem.detail +=
+            "; without node.http.admin_token, this operation obeys the access of the collection \(collection.name)"
+        throw problem
+    }
+}

@@ -1,0 +1,66 @@
+internal import APIValues
+internal import HTTPTypes
+internal import Hummingbird
+internal import NodeConfiguration
+package import Operations
+internal import Replication
+internal import Store
+
+/// What `import` and `export` have to know about collections. An admin token does not open `/api`.
+struct CollectionEndpoints: Sendable {
+    let parts: NodeParts
+    let collections: [CollectionDeclaration]
+    let basePath: String
+
+    var all: [Endpoint] {
+        [Endpoint(.declarations) { declarations(for: $0.caller) }, Endpoint(.recordIDs()) { try await ids($0) }]
+    }
+
+    private func declarations(for caller: Caller) -> Response {
+        let all: [JSONValue] = collections.map { collection in
+            let isOpen: Bool = caller.refusal(by: collection.readers.union(collection.writers)) == nil
+            return .object(JSONObject([("name", .string(collection.name))] + (isOpen ? collection.json : [])))
+        }
+        return .json(.ok, .array(all))
+    }
+
+    private func ids(_ arguments: Arguments) async throws -> Response {
+        guard let collection = collections.first(where: { $0.name == arguments.text("collection") }) else {
+            throw Problem.noSuchCollection
+        }
+        try arguments.caller.demand(collection.readers, to: collection)
+        let rows: [EncodedRow] = try await parts.opened.records(
+            in: collection.name, afterID: arguments.text("after"), maxBytes: DownloadSlot.pieceBytes)
+        let ids: [String] = rows.prefix(RecordImport.maximumCount).map(\.key.id)
+        var response: Response = .json(.ok, .array(ids.map { ["id": .string($0)] }))
+        if let last = ids.last {
+            let path: String = basePath + Operation.recordIDs(of: collection.name).path
+            response.headers.setNextPage("\(path)?after=\(PercentEncoding.encode(last, keeping: "-._~"))")
+        }
+        return response
+    }
+}
+
+extension Operation {
+    /// `GET` of the declarations of all collections.
+    package static let declarations: Operation = Operation(
+        id: "admin-list-collections", method: .get, path: "/admin/collections", tag: AdminEndpoints.tag.name,
+        summary: "List the declarations of collections",
+        answer: Answer(
+            status: .ok,
+            note: "Each as in `/api`, without its count. Only the name, if the caller may neither read nor write it.",
+            schema: .array(of: .object(named: "Declaration", [.required("name", .string())]))), isAdmin: true)
+
+    /// `collection` is a name, or `{collection}` for the description.
+    package static func recordIDs(of collection: String = "{collection}") -> Self {
+        Operation(
+            id: "admin-list-record-ids", method: .get, path: "/admin/collections/\(collection)/ids",
+            tag: AdminEndpoints.tag.name, summary: "List the ids of a collection's records",
+            parameters: [.collection, .init("after", in: .query, .string(), "The page begins behind this id.")],
+            answer: Answer(
+                status: .ok, note: "Up to 1,000 ids in their order. The last page is empty.",
+                schema: .array(of: .object(named: "RecordID", [.required("id", .string())])), headers: [.nextPage]),
+            errors: [.noSuchCollection], isAdmin: true
+        ).onRecords()
+    }
+}
