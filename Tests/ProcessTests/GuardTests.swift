@@ -150,4 +150,27 @@ final class GuardTests: SingleNode {
         #expect(try await client.get("/api/orders", bearer("admin")).status == 401)
         node.stop()
     }
+
+    @Test("a writer who may not read can ask nothing about stored values")
+    func writeOnly() async throws {
+        let node = try await run(configuration())
+        let created = try await client.send(
+            "PUT", "/api/orders/a", #"{"details": {"paid": true}}"#, fields: bearer("office"))
+        let tag = try #require(created["etag"])
+        let merge = #"{"details": {"note": "x"}}"#
+        for (method, body, fields, status) in [
+            ("PATCH", merge, [], 403), ("PATCH", "{}", ["If-Match: \(tag)"], 403),
+            ("PATCH", "{}", [#"If-Match: "0""#], 403), ("DELETE", nil, ["If-None-Match: \(tag)"], 403),
+            ("PATCH", #"{"text": "t", "details": [1]}"#, ["If-Match: *"], 200), ("PUT", merge, [], 200),
+        ] as [(String, String?, [String], Int)] {
+            let answer = try await client.send(method, "/api/orders/a", body, fields: bearer("till") + fields)
+            #expect(answer.status == status, "\(method) \(fields): \(answer.text)")
+        }
+        for rest in [#""body": \#(merge)"#, #""body": {}, "headers": {"If-Match": "\"0\""}"#] {
+            let batch = #"{"requests": [{"method": "PATCH", "url": "/api/orders/a", \#(rest)}]}"#
+            #expect(try await client.send("POST", "/api/_batch", batch, fields: bearer("till")).status == 403)
+        }
+        #expect(try await client.send("PATCH", "/api/orders/a", merge, fields: bearer("office")).status == 200)
+        node.stop()
+    }
 }

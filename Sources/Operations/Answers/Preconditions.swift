@@ -36,6 +36,19 @@ package struct Preconditions: Sendable {
     /// Whether the request has no condition.
     package var isEmpty: Bool { ifMatch == nil && ifNoneMatch == nil }
 
+    /// Whether a condition is about a version of the resource, and not only about its existence.
+    package var namesTags: Bool { [ifMatch, ifNoneMatch].contains { if case .tags? = $0 { true } else { false } } }
+
+    /// A weak tag in `If-Match` never matches (RFC 9110 §13.1.1), so reading again would not help. Adds that to a 412.
+    package func explaining(_ problem: Problem) -> Problem {
+        guard problem.status == .preconditionFailed, case .tags(let tags)? = ifMatch, tags.contains(where: \.isWeak)
+        else { return problem }
+        var problem: Problem = problem
+        problem.detail =
+            "If-Match has a weak tag, which never matches; if a compressing proxy has put W/ before the tag, remove that"
+        return problem
+    }
+
     /// Whether a write may change the resource with this tag; `nil`: the resource does not exist.
     package func allowWrite(over tag: EntityTag?) -> Bool {
         tag.map { isMatchMet($0) && isNoneMatchMet($0) } ?? (ifMatch == nil)

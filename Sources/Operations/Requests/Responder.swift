@@ -158,7 +158,7 @@ package final class Responder: Sendable {
         } catch {
             let problem = api.problem(for: error)
             if problem.isFault { observer?.operationFailed(error, operationID: endpoint.operation.id) }
-            throw problem
+            throw (try? Preconditions(arguments))?.explaining(problem) ?? problem
         }
     }
 

@@ -29,6 +29,7 @@ struct RecordBatch {
     /// The writes up to the first request with a fault.
     private(set) var writes: [RecordWrite] = []
     private var resources: [RecordResource] = []
+    private var preconditions: [Preconditions] = []
     /// The problem of that request. An earlier write may fail first.
     private(set) var problem: Problem?
 
@@ -63,10 +64,9 @@ struct RecordBatch {
         else { throw .wrongBatchMethod }
         var faults = RequestFaults()
         resource.rules.check(RecordResource.action(of: method), id: id, request["body"] ?? .null, &faults)
-        let ttl =
-            query.starts(with: "ttl=".utf8) ? PercentEncoding.decode(query.dropFirst(4)).flatMap(TimeToLive.init) : nil
-        if ttl == nil, !query.isEmpty {
-            faults.add("expected no other query than ttl, with \(TimeToLive.expectation)", at: "url", nil)
+        let ttl: String? = query.starts(with: "ttl=".utf8) ? PercentEncoding.decode(query.dropFirst(4)) : nil
+        if ttl.map(TimeToLive.isOfQuery) != true, !query.isEmpty {
+            faults.add("expected no other query than ttl, with \(TimeToLive.queryExpectation)", at: "url", nil)
         }
         // A misspelt condition must not become a write without one.
         for (name, _) in request.object("headers").pairs where !Self.headers.contains(name.lowercased()) {
@@ -76,8 +76,10 @@ struct RecordBatch {
         let conditions = try Preconditions(headers: request.object("headers"))
         writes.append(
             try resource.write(
-                method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions, ttl: ttl))
+                method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions, ttl: ttl,
+                for: caller))
         resources.append(resource)
+        preconditions.append(conditions)
     }
 
     /// Throws the problem of the first request that has failed.
@@ -86,7 +88,7 @@ struct RecordBatch {
         for (resource, outcome) in zip(resources, outcomes) {
             let answer: RecordResource.Answer
             do { answer = try resource.answer(to: outcome, for: caller) } catch {
-                throw Self.placed(error, at: responses.count)
+                throw Self.placed(preconditions[responses.count].explaining(error), at: responses.count)
             }
             responses.append(["status": .integer(answer.status.code), "body": resource.body(of: answer)])
         }

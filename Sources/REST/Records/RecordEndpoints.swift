@@ -152,7 +152,7 @@ struct RecordEndpoints: Sendable {
     {
         let write = try resource.write(
             method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments),
-            ttl: arguments.text(TimeToLive.parameter.name).flatMap(TimeToLive.init))
+            ttl: arguments.text(TimeToLive.parameter.name), for: arguments.caller)
         guard let outcome = try await parts.node.write([write], .atomic).first else { throw Problem.unexpected }
         let answer = try resource.answer(to: outcome, for: arguments.caller)
         guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }

@@ -148,9 +148,15 @@ extension TimeToLive {
     static let parameter: Operation.Parameter = Operation.Parameter(
         "ttl", in: .query,
         .string(
-            pattern: Schema.Pattern(expression: "^(never|[1-9][0-9]{0,3}(ms|s|m|h|d))$", expectation: expectation) {
-                TimeToLive($0) != nil
-            }
+            pattern: Schema.Pattern(
+                expression: "^(never|unchanged|[1-9][0-9]{0,3}(ms|s|m|h|d))$", expectation: queryExpectation
+            ) { isOfQuery($0) }
         ).example("90s"),
-        "The record's time to live from this write on, in place of the collection's: a duration, or `never`.")
+        "The record's time to live from this write on, in place of the collection's: a duration, or `never`. "
+            + "With `unchanged` a record keeps its end, and a new one gets the collection's time to live.")
+
+    static let unchangedText: String = "unchanged"
+    static let queryExpectation: String = "\(expectation), or \(unchangedText)"
+
+    static func isOfQuery(_ text: String) -> Bool { text == unchangedText || TimeToLive(text) != nil }
 }

@@ -35,16 +35,35 @@ final class RecordResource: Sendable {
 
     func location(of row: EncodedRow) -> String { "\(path)/\(PercentEncoding.encode(row.key.id, keeping: "-._~"))" }
 
-    /// `id`: that in the path. The body must have passed the schema of its method. `ttl`: that of the query.
+    /// `id`: that in the path. The body must have passed the schema of its method. `ttl`: the valid one of the query.
     func write(
         _ method: HTTPRequest.Method, id: String?, _ body: JSONObject, if conditions: Preconditions,
-        ttl: TimeToLive? = nil
+        ttl: String? = nil, for caller: Caller = Caller()
     ) throws(Problem) -> RecordWrite {
+        if let cause = Self.causeToRead(method, body, conditions), var refusal = caller.refusal(by: declaration.readers)
+        {
+            refusal.detail = "\(cause) needs the right to read: \(refusal.detail)"
+            throw refusal
+        }
+        let keepsExpiry: Bool = ttl == TimeToLive.unchangedText
+        // `rules` refuses any time to live for a collection that declares none.
+        let timeToLive: TimeToLive? = keepsExpiry ? declaration.timeToLive ?? .never : ttl.flatMap(TimeToLive.init)
         do throws(NodeError) {
-            var write = try rules.write(Self.action(of: method), id: id, body, timeToLive: ttl)
+            var write = try rules.write(Self.action(of: method), id: id, body, timeToLive: timeToLive)
+            write.keepsExpiry = keepsExpiry
             if !conditions.isEmpty { write.condition = { conditions.allowWrite(over: $0.map { EntityTag($0) }) } }
             return write
         } catch { throw Problem(error) }
+    }
+
+    /// The part of a write whose outcome depends on stored values, and so would reveal them.
+    private static func causeToRead(_ method: HTTPRequest.Method, _ body: JSONObject, _ conditions: Preconditions)
+        -> String?
+    {
+        if conditions.namesTags { return "a condition with a tag" }
+        let merges: Bool =
+            method == .patch && body.pairs.contains { if case .object = $0.value { true } else { false } }
+        return merges ? "merging an object into a field" : nil
     }
 
     static func action(of method: HTTPRequest.Method) -> RecordWrite.Action {
