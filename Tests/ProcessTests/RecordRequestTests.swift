@@ -52,4 +52,14 @@ final class RecordRequestTests: SingleNode {
         #expect(answer.status == 412 && answer.text.contains("weak tag"))
         node.stop()
     }
+
+    @Test("no cache may keep a problem, or an answer that it cannot revalidate")
+    func caches() async throws {
+        let node = try await run()
+        for path in ["/api/notes/none", "/todos/7", "/nowhere", "/api", "/health/ready", "/health/info", "/metrics"] {
+            #expect(try await client.get(path)["cache-control"] == "no-store", "\(path)")
+        }
+        #expect(try await client.get("/api/notes")["cache-control"] == "no-cache")
+        node.stop()
+    }
 }

@@ -39,6 +39,8 @@ package struct Problem: Error, Equatable, Sendable {
     package func response() -> Response {
         var fields = headers
         fields[.contentType] = Self.mediaType
+        // A cache may otherwise keep a 404 or a 410 (RFC 9110 §15.1).
+        fields[.cacheControl] = "no-store"
         return Response(status: status, headers: fields, body: ResponseBody(byteBuffer: json))
     }
 

@@ -93,6 +93,10 @@ package final class Responder: Sendable {
             response = Problem.crowded.response()
         }
         status = response.status.code
+        // A cache would guess how long such an answer stays current (RFC 9111 §4.2.2).
+        if call.request.method.isRead, !response.headers.contains(.cacheControl) {
+            response.headers[.cacheControl] = "no-store"
+        }
         response.headers.append(Self.noSniffing)
         browsers.complete(&response.headers, for: call.request)
         if call.isGuest || !call.isBodyRead && call.request.hasLongBody { response.headers[.connection] = "close" }
