@@ -62,4 +62,18 @@ final class RecordRequestTests: SingleNode {
         #expect(try await client.get("/api/notes")["cache-control"] == "no-cache")
         node.stop()
     }
+
+    @Test("the series of an operation on a collection appear at its first request")
+    func series() async throws {
+        let node = try await run()
+        #expect(try await !client.get("/metrics").text.contains("-notes-record"))
+        try #require(await client.send("PUT", "/api/notes/a", "{}").status == 201)
+        let text = try await client.get("/metrics").text
+        for series in [#"status="201"} 1"#, #"status="503"} 0"#] {
+            #expect(text.contains(#"http_requests_total{operation="put-notes-record",\#(series)"#))
+        }
+        #expect(text.contains(#"http_request_duration_seconds_count{operation="put-notes-record"} 1"#))
+        #expect(!text.contains("get-notes-record") && text.contains("get-todo"))
+        node.stop()
+    }
 }

@@ -8,11 +8,14 @@ final class HTTPMetrics: Sendable {
     private struct OfOperation: Sendable {
         let id: String
         let byStatus: [(status: Int, count: AtomicCount)]
+        /// The series of a collection's operation appear at its first use: 200 collections would have 45,000.
+        let isShown: AtomicFlag = AtomicFlag()
         let other = AtomicCount()
         let duration = Histogram(bounds: HTTPMetrics.bounds)
 
-        init(_ id: String, _ statuses: Set<Int>) {
+        init(_ id: String, _ statuses: Set<Int>, isShown: Bool = true) {
             self.id = id
+            self.isShown.set(isShown)
             byStatus = statuses.sorted().map { ($0, AtomicCount()) }
         }
     }
@@ -38,7 +41,8 @@ final class HTTPMetrics: Sendable {
         operations = Dictionary(
             (api.endpoints.map(\.operation) + further).map { operation in
                 let statuses = api.statuses(of: operation, wantsToken: wantsToken).union([431])
-                return (operation.id, OfOperation(operation.id, statuses))
+                let isOfCollection: Bool = operation.tag?.hasPrefix("/api/") == true
+                return (operation.id, OfOperation(operation.id, statuses, isShown: !isOfCollection))
             }, uniquingKeysWith: { first, _ in first })
         clientCounts = api.endpoints.filter { !$0.operation.reportsHealth }
             .compactMap { [operations] in operations[$0.operation.id] }.flatMap { $0.byStatus.map(\.count) }
@@ -53,6 +57,7 @@ final class HTTPMetrics: Sendable {
         let operation = operations[request.operationID] ?? none
         (operation.byStatus.first { $0.status == status }?.count ?? operation.other).add()
         operation.duration.record(request.duration)
+        if !operation.isShown.isSet { operation.isShown.set(true) }
     }
 
     /// Samples of requests by operation and status.
@@ -66,5 +71,5 @@ final class HTTPMetrics: Sendable {
     /// Samples of the time that requests took, by operation.
     var durations: [Sample] { inOrder.map { Sample([$0.id], $0.duration) } }
 
-    private var inOrder: [OfOperation] { operations.values.sorted { $0.id < $1.id } + [none] }
+    private var inOrder: [OfOperation] { operations.values.filter(\.isShown.isSet).sorted { $0.id < $1.id } + [none] }
 }

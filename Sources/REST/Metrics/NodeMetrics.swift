@@ -31,14 +31,14 @@ enum NodeMetrics {
         ) { [Sample([BuildInfo.version, $0.transportKind ?? "none"], 1)] },
         .counters(
             "prometheus_refused_series_total", by: "cause",
-            "Series that are left out of this page. Always 0: every metric is declared, and a scrape writes all of its series."
+            "Series that are left out of this page. Always 0: every metric is declared, and has a bounded number of series."
         ) { _ in [("undeclared", 0), ("limit", 0)] },
     ]
 
     private static let http: [Metric<NodeFigures>] = [
         .metric(
             "http_requests_total", .counter, by: ["operation", "status"],
-            "Answered HTTP requests, refused ones included. operation is the id of the operation; none where no operation has the path and the method. status is other for a status that the operation does not document. Not counted: requests that the parser of HTTP/1 refuses, breaches of HTTP/2, and requests whose connection broke before the answer."
+            "Answered HTTP requests, refused ones included. operation is the id of the operation; none where no operation has the path and the method. status is other for a status that the operation does not document. The series of an operation on a collection appear at its first request. Not counted: requests that the parser of HTTP/1 refuses, breaches of HTTP/2, and requests whose connection broke before the answer."
         ) { $0.http.requests },
         .metric(
             "http_request_duration_seconds", .histogram, by: ["operation"],
