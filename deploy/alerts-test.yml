@@ -27,6 +27,16 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{job="bad"}', value: 1 }]
 
+  - name: DeclarationsDiffer
+    interval: 1m
+    input_series:
+      - { series: 'acs_membership_other_declarations{job="bad"}', values: 1x20 }
+      - { series: 'acs_membership_other_declarations{job="rolling"}', values: 0x9 2x10 }
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertname="DeclarationsDiffer", alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{ labels: '{job="bad"}', value: 1 }]
+
   - name: NodeNotReady
     interval: 1m
     input_series:

@@ -19,6 +19,15 @@ groups:
           summary: "The cluster {{ $labels.job }} has failed members: {{ $value }}."
           description: "`auto-cluster-sync status` names them. Start each one, or evict it if it is gone for good."
 
+      # Declarations differ while a change is rolled out.
+      - alert: DeclarationsDiffer
+        expr: max by (job) (acs_membership_other_declarations) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The nodes of {{ $labels.job }} declare their collections differently."
+          description: "A node without a collection's `access` serves it to all. `auto-cluster-sync status` names the nodes."
+
       - alert: NodeNotReady
         expr: acs_replication_ready == 0
         for: 10m

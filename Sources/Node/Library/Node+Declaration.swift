@@ -11,6 +11,7 @@ extension Node {
         ///   - expires: the expiry that each write gives its record. With ``Expiry/never``, single writes can give one.
         ///   - concern: that of each write which names none.
         ///   - access: the roles, or `public`, that may use the routes of the collection. It does not bind Swift code.
+        ///     With `nil`, the `access` that the configuration file gives this collection stays.
         public init(
             fields: KeyValuePairs<String, Field>, indexes: [[String]] = [], expires: Expiry? = nil,
             concern: WriteConcern? = nil, access: (read: [String], write: [String])? = nil

@@ -7,7 +7,8 @@ package struct GivenSettings: Sendable {
     package var yaml: String = ""
     /// By keys such as `cluster.name`.
     package var values: [String: JSONValue] = [:]
-    /// Declarations by name, with the keys that a file has. Each replaces one of its name in the file.
+    /// Declarations by name, with the keys that a file has. Each replaces one of its name in the file, but keeps that
+    /// one's `access` unless it has its own.
     package var collections: [String: JSONValue] = [:]
 
     /// Gives nothing.
@@ -27,8 +28,14 @@ package struct GivenSettings: Sendable {
         guard !collections.isEmpty else { return others }
         var reader: DeclarationReader = DeclarationReader()
         let own: JSONObject = JSONObject(collections.sorted { $0.key < $1.key }.map { ($0, $1) })
-        let all: [CollectionDeclaration] =
-            others.filter { collections[$0.name] == nil } + reader.read(YAMLNode(.object(own)) { $0 })
+        let given: [CollectionDeclaration] = reader.read(YAMLNode(.object(own)) { $0 }).map { declaration in
+            guard declaration.readers.followsServer, let replaced = others.first(where: { $0.name == declaration.name })
+            else { return declaration }
+            var guarded: CollectionDeclaration = declaration
+            (guarded.readers, guarded.writers) = (replaced.readers, replaced.writers)
+            return guarded
+        }
+        let all: [CollectionDeclaration] = others.filter { collections[$0.name] == nil } + given
         guard reader.faults.isEmpty else { throw ConfigurationError(faults: reader.faults) }
         guard all.count <= CollectionDeclaration.maximumCount else {
             let message: String = "expected at most \(CollectionDeclaration.maximumCount), found \(all.count)"

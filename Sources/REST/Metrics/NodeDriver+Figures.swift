@@ -5,8 +5,8 @@ internal import Replication
 internal import Transport
 
 extension NodeDriver {
-    /// Membership's counts since the start, and its current state.
-    func membershipFigures() -> MembershipFigures {
+    /// Membership's counts since the start, and its current state. `declaration`: the digest of this node's collections.
+    func membershipFigures(declaration: String?) -> MembershipFigures {
         look { core, _ in
             let engine = core.membership
             let counts = MemberStatus.allCases.map { ($0, engine.confirmedCount(of: $0)) }
@@ -16,7 +16,10 @@ extension NodeDriver {
                 localHealth: engine.localHealth, roundTrips: engine.roundTrips,
                 names: Dictionary(
                     engine.livingMembers.compactMap { member in member.nodeID.map { ($0, member.name) } }
-                ) { first, _ in first })
+                ) { first, _ in first },
+                otherDeclarations: engine.livingMembers.count {
+                    $0.nodeID != nil && $0.tags.values[MemberTags.Key.declaration] != declaration
+                })
         }
     }
 
@@ -48,6 +51,8 @@ struct MembershipFigures: Sendable {
     var roundTrips: [String: Duration] = [:]
     /// The names of living members whose `NodeID` is known.
     var names: [NodeID: String] = [:]
+    /// Living replicas that declare their collections differently.
+    var otherDeclarations: Int = 0
 }
 
 /// Replication's part of the metrics.

@@ -1,4 +1,5 @@
 internal import AutoClusterSyncNode
+internal import NodeConfiguration
 internal import Operations
 internal import Replication
 internal import Runtime
@@ -61,7 +62,8 @@ extension NodeFigures {
         figures.isSynced = store?.syncWaitsAlone == []
         if let transport = node.transport {
             if let found = await node.driver?.replicationFigures() { figures.replication = found }
-            if let found = await node.driver?.membershipFigures() { figures.membership = found }
+            let declaration: String? = node.configuration.collections.digest
+            if let found = await node.driver?.membershipFigures(declaration: declaration) { figures.membership = found }
             figures.transport = transport.stats
             figures.isSynced = figures.replication.isSynced
         }

@@ -145,6 +145,10 @@ extension NodeMetrics {
         .gauge("acs_membership_unconfirmed_members", "Members that this node has heard of and not reached yet.") {
             $0.membership.unconfirmedMembers
         },
+        .gauge(
+            "acs_membership_other_declarations",
+            "Running nodes whose declarations of collections differ from this node's, in fields, rules or access. Above 0 during the rollout of a change."
+        ) { $0.membership.otherDeclarations },
         .counter("acs_membership_probes_total", "Probes of members that this node had reached before.") {
             $0.membership.stats.probes
         },
