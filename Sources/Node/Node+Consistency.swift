@@ -61,6 +61,8 @@ extension Node {
             let isMet = concerns.allSatisfy { if case .count(let count) = $0 { count <= 1 } else { true } }
             return concerns.isEmpty ? nil : Wait.End(isMet ? .met : .timedOut)
         }
+        // Peers cannot confirm a stream without numbers.
+        if !concerns.isEmpty, store.committedRowCount == 0 { await driver.skipFirstNumber() }
         guard let head = await driver.positions.head(covering: store.committedRowCount) else {
             throw NodeError(StoreError.closed)
         }

@@ -64,6 +64,9 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
     public private(set) var description: String
     /// For a batch: the index of the first write that has failed.
     public private(set) var batchIndex: Int?
+    /// For a write that has missed its concern: the replicas that have confirmed it. With ``Code/alreadyExists``,
+    /// ``Code/notFound`` or ``Code/versionMismatch`` they have confirmed the state that the write has met.
+    public private(set) var tooFewReplicaCount: Int?
     /// The faults with their places in a request of the REST API.
     package private(set) var requestFaults: [RequestFault] = []
     /// The cause, if it is one of the store.
@@ -115,6 +118,17 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         var error = self
         (error.batchIndex, error.description) = (index, "write \(index): \(description)")
         return error
+    }
+
+    func unconfirmed(replicaCount: Int) -> NodeError {
+        var error: NodeError = self
+        error.tooFewReplicaCount = replicaCount
+        error.description += "; replicas that have confirmed it: \(replicaCount)"
+        return error
+    }
+
+    static func tooFewReplicas(_ count: Int) -> NodeError {
+        NodeError(.tooFewReplicas, "the write is done").unconfirmed(replicaCount: count)
     }
 
     static let noSuchRecord: NodeError = NodeError(.notFound, "record not found")

@@ -29,18 +29,34 @@ final class Consistency: Sendable {
         return endpoint.wrapped(as: endpoint.operation.withTokens) { [self] arguments, run in
             if !isBalancerKnown.isSet { lookForBalancer(arguments.headers) }
             var token = try await parts.node.awaited(arguments.text(Operation.Parameter.syncToken.name) ?? "")
-            var response = try await run(arguments)
-            guard isWrite else { return response }
+            guard isWrite else { return try await run(arguments) }
             let asked = arguments.text(Operation.Parameter.writeConcern.name).flatMap(WriteConcern.init)
-            let end = try await parts.node.finishWrite(&token, asked.map { [$0] } ?? concerns(arguments))
-            response.headers.append(HTTPField(name: .syncToken, value: try parts.node.text(of: token)))
-            guard let end else { return response }
-            response.headers.append(HTTPField(name: .syncReplicas, value: String(end.replicaCount)))
-            guard end.cause != .met else { return response }
+            var response: Response
+            do { response = try await run(arguments) } catch {
+                guard var problem = error as? Problem ?? Problem(failure: error), problem.tellsOfStoredState else {
+                    throw error
+                }
+                _ = try await finish(&token, asked.map { [$0] } ?? concerns(arguments), &problem.headers)
+                throw problem
+            }
+            if try await finish(&token, asked.map { [$0] } ?? concerns(arguments), &response.headers) {
+                return response
+            }
             if response.status == .noContent { response.headers[.contentLength] = "0" }
             response.status = .accepted
             return response
         }
+    }
+
+    /// Waits for the concerns, and adds the headers. Returns whether the concerns are met.
+    private func finish(_ token: inout SyncToken, _ concerns: [WriteConcern], _ headers: inout HTTPFields) async throws
+        -> Bool
+    {
+        let end: Wait.End? = try await parts.node.finishWrite(&token, concerns)
+        headers.append(HTTPField(name: .syncToken, value: try parts.node.text(of: token)))
+        guard let end else { return true }
+        headers.append(HTTPField(name: .syncReplicas, value: String(end.replicaCount)))
+        return end.cause == .met
     }
 
     private func lookForBalancer(_ headers: HTTPFields) {
@@ -51,6 +67,11 @@ final class Consistency: Sendable {
             "A request has come through a proxy: if that leads to several nodes, set node.http.balanced: true, since the id of a todo names another todo on each node"
         )
     }
+}
+
+extension Problem {
+    /// A repeated write gets such an answer if its first attempt has succeeded.
+    fileprivate var tellsOfStoredState: Bool { [.notFound, .conflict, .preconditionFailed].contains(status) }
 }
 
 extension Operation {
@@ -90,7 +111,8 @@ extension Operations.Operation.Parameter {
                 WriteConcern($0) != nil
             }
         ).example("1"),
-        "The answer waits until so many replicas have the write on their disks: a number, `majority` or `all`.")
+        "The answer waits until so many replicas have the write on their disks: a number, `majority` or `all`. "
+            + "A 404, 409 or 412 waits for the state that it tells of, and has `Sync-Token` and `Sync-Replicas` too.")
 }
 
 extension HTTPField.Name {

@@ -1,3 +1,4 @@
+internal import AutoClusterSyncNode
 internal import Replication
 package import Store
 internal import Transport
@@ -25,17 +26,45 @@ extension NodeParts: TodoService {
     func todo(externID: String) async throws -> Todo? { try await opened.todo(externID: externID) }
 
     func create(externID: String, text: String, isCompleted: Bool) async throws -> CreateOutcome {
-        try await writable.create(externID: externID, text: text, isCompleted: isCompleted)
+        try await write(to: .externID(externID), isIdle: { if case .exists = $0 { true } else { false } }) {
+            try await $0.create(externID: externID, text: text, isCompleted: isCompleted)
+        }
     }
 
     func update(
         _ address: TodoAddress, text: String?, isCompleted: Bool?, if condition: TodoCondition?
     ) async throws -> Todo? {
-        try await writable.update(address, text: text, isCompleted: isCompleted, if: condition)
+        try await write(to: address, isIdle: { $0 == nil || (text == nil && isCompleted == nil) }) {
+            try await $0.update(address, text: text, isCompleted: isCompleted, if: condition)
+        }
     }
 
     func delete(_ address: TodoAddress, if condition: TodoCondition?) async throws -> Bool {
-        try await writable.delete(address, if: condition)
+        try await write(to: address, isIdle: { !$0 }) { try await $0.delete(address, if: condition) }
+    }
+
+    /// `isIdle`: whether a result tells that nothing was written. Token and concern then cover the todo as it is.
+    private func write<Value>(to address: TodoAddress, isIdle: (Value) -> Bool, _ body: (Store) async throws -> Value)
+        async throws -> Value
+    {
+        do {
+            let result: Value = try await body(writable)
+            if isIdle(result) { await cover(address) }
+            return result
+        } catch StoreError.refused {
+            await cover(address)
+            throw StoreError.refused
+        }
+    }
+
+    private func cover(_ address: TodoAddress) async {
+        switch address {
+        case .externID(let externID): await node.cover([RowKey(.todo, ByteString(externID))])
+        case .id(let id):
+            // A tombstone has no id.
+            guard let todo = try? await todo(id: id) else { return await node.coverEarlierStarts() }
+            await cover(.externID(todo.externID))
+        }
     }
 
     /// The newest todos, or those behind the cursor.

@@ -36,6 +36,10 @@ struct PersistDriverTests {
         try await withDriver(concern: .replicas(2)) { driver in
             let error = await #expect(throws: NodeError.self) { try await driver.set(key: "k", value: 1) }
             #expect(error?.code == .tooFewReplicas)
+            for _ in 0..<2 {
+                let error = await #expect(throws: NodeError.self) { try await driver.remove(key: "k") }
+                #expect(error?.code == .tooFewReplicas)
+            }
         }
     }
 

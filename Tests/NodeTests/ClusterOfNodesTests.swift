@@ -76,6 +76,29 @@ struct ClusterOfNodesTests {
         }
     }
 
+    @Test("A repeated write waits for its concern, and says so if it misses that")
+    func repeatedWrite() async throws {
+        let all = try (1...2).map { try nodes.member($0, of: 2) }
+        let items = try all.map { try $0.collection("items", of: Item.self) }
+        try await Node.run(all) {
+            try await eventually("two replicas") {
+                try await items[0].put(Item(id: "a"), concern: .replicas(2)).id == "a"
+            }
+            #expect(try await !items[1].delete("none", concern: .all))
+            let error = try await failure { try await items[1].create(Item(id: "a"), concern: .all) }
+            #expect(error.code == .alreadyExists && error.tooFewReplicaCount == nil)
+        }
+        try await nodes.withItems { items, _ in
+            try await items.put(Item(id: "a"))
+            let error = try await failure { try await items.create(Item(id: "a"), concern: .replicas(2)) }
+            #expect(error.code == .alreadyExists && error.tooFewReplicaCount == 1)
+            for _ in 0..<2 {
+                #expect(
+                    try await failure { try await items.delete("a", concern: .replicas(2)) }.code == .tooFewReplicas)
+            }
+        }
+    }
+
     @Test("A node whose address is taken fails with one sentence, and creates no file")
     func addressInUse() async throws {
         try await nodes.member(1, of: 1).run {

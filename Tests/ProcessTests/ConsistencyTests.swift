@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @Suite("Tokens, write concern and balanced nodes", .serialized, .timeLimit(.minutes(2)))
@@ -171,5 +172,79 @@ struct ConsistencyTests {
             process.stop()
             #expect(process.output.split(separator: "\n").count { $0.contains("node.http.balanced") } == 1, "\(field)")
         }
+    }
+
+    /// Writes whose repetition changes nothing, with the status of that repetition.
+    private static let repeats: [(method: String, path: String, body: String?, status: Int)] = [
+        ("POST", "/api/notes", #"{"id": "new"}"#, 409), ("DELETE", "/api/notes/old", nil, 404),
+        ("POST", "/todos", todo, 409), ("DELETE", "/todos/by-extern-id/old", nil, 404),
+        (
+            "POST", "/api/_batch",
+            #"{"requests": [{"method": "POST", "url": "/api/notes", "body": {"id": "b"}}, "#
+                + #"{"method": "PUT", "url": "/api/notes/c", "body": {}}]}"#, 409
+        ),
+        ("PATCH", "/api/notes/new", "{}", 200), ("PUT", "/todos/by-extern-id/a", "{}", 200),
+    ]
+
+    @Test("a repeated write has a token and a concern that cover the first one, though an earlier start took that")
+    func repeatedAfterRestart() async throws {
+        let cluster = try cluster()
+        try await startWithRoster(cluster)
+        try await cluster.founded(0..<2)
+        let (first, second) = (cluster[0].client, cluster[1].client)
+        try #require(await first.send("PUT", "/api/notes/old?w=all", "{}").status == 201)
+        for name in ["by-id", "old"] {
+            try #require(
+                await first.send("POST", "/todos?w=all", #"{"extern_id": "\#(name)", "todo": "x"}"#).status == 201)
+        }
+        cluster.crash(1)
+        let steps = [("DELETE", "/todos/1", nil, 404)] + Self.repeats
+        for step in steps { try #require(await first.send(step.0, step.1, step.2).status < 300) }
+        cluster.crash(0)
+        try cluster.start(0)
+        try await cluster.ready(0)
+        var tokens: [String] = []
+        for step in steps {
+            let answer = try await first.send(step.0, step.1, step.2)
+            #expect(answer.status == step.3 && answer.tokenField != nil, "\(step)")
+            tokens += answer.tokenField.map { [$0] } ?? []
+        }
+        let missed = try await first.send("DELETE", "/api/notes/old?w=all")
+        #expect(missed.isProblem(404) && missed["sync-replicas"] == "1")
+        cluster.crash(0)
+
+        try cluster.start(1)
+        try await cluster.ready(1)
+        let statuses = try await withThrowingTaskGroup(of: Int.self) { group in
+            for token in tokens { group.addTask { try await second.get("/todos", [token]).status } }
+            return try await group.reduce(into: []) { $0.append($1) }
+        }
+        #expect(statuses == steps.map { _ in 503 })
+    }
+
+    @Test("a repeated write on another node sends the rows again, and waits until the replicas have them")
+    func repeatedElsewhere() async throws {
+        let cluster = try cluster()
+        try await startWithRoster(cluster)
+        let (first, second) = (cluster[0].client, cluster[1].client)
+        try #require(await first.send("PUT", "/api/notes/old?w=all", "{}").status == 201)
+        try #require(await first.create("old").status == 201)
+        // This node has written nothing yet.
+        let none = try await second.send("DELETE", "/api/orders/none")
+        #expect(none.isProblem(404) && none["sync-replicas"] == "2")
+        for step in Self.repeats {
+            try #require(await first.send(step.method, "\(step.path)?w=all", step.body)["sync-replicas"] == "2")
+            let before = try await cluster[1].scrape()["acs_replication_sent_rows_total"] ?? 0
+            let answer = try await second.send(step.method, "\(step.path)?w=all", step.body)
+            #expect(answer.status == step.status && answer["sync-replicas"] == "2", "\(step)")
+            #expect(try await first.get("/todos", [try #require(answer.tokenField)]).status == 200)
+            // A tombstone that all replicas have may be collected already.
+            guard step.method != "DELETE" else { continue }
+            let sent = try await cluster[1].scrape()["acs_replication_sent_rows_total"] ?? 0
+            #expect(sent - before == (step.path == "/api/_batch" ? 2 : 1), "\(step)")
+        }
+        let stale = try await second.send("PUT", "/api/notes/new?w=all", "{}", fields: ["If-None-Match: *"])
+        #expect(stale.isProblem(412) && stale["sync-replicas"] == "2" && stale.tokenField != nil)
+        #expect(try await second.send("POST", "/api/notes", #"{"text": 1}"#).tokenField == nil)
     }
 }

@@ -50,6 +50,7 @@ package actor NodeDriver {
     /// The requests that wait, by the ids of their waits; `nil` after the end of `run`.
     private var waiters: [UInt64: CheckedContinuation<Wait.End, Never>]? = [:]
     private var waitCount: UInt64 = 0
+    private var hasSkippedNumber: Bool = false
     /// As of the last input.
     private var damageCount: Int = 0
     nonisolated let positions: Positions = Positions()
@@ -104,6 +105,16 @@ package actor NodeDriver {
             _ = take(.wait(wait, id: id))
         }
     }
+
+    /// Gives a number of the stream to no message. A peer holds it only after a comparison, so with all that is stored here.
+    func skipNumber() {
+        hasSkippedNumber = true
+        _ = take(.commitsDropped)
+        positions.noteNumbered(rowCount: 0, head: Self.ownHead(of: &core))
+    }
+
+    /// The same once in a start, since the confirmations of all later writes wait for that comparison.
+    func skipFirstNumber() { if !hasSkippedNumber { skipNumber() } }
 
     /// Makes sure that other nodes have this node's changes, says farewell, and gives the farewell time to spread. The
     /// core has a deadline for this.

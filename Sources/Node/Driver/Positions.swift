@@ -32,7 +32,7 @@ final class Positions: Sendable {
 
     func noteNumbered(rowCount: Int, head: UInt64) {
         let done = state.update { state in
-            state.numbered = (rowCount, head)
+            state.numbered = (max(state.numbered.rowCount, rowCount), head)
             defer { state.writers.removeAll { $0.rowCount <= rowCount } }
             return state.writers.filter { $0.rowCount <= rowCount }
         }

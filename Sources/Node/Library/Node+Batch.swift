@@ -68,11 +68,21 @@ extension Node {
         _ = try await commit(batch.writes, concern.map { [$0.rule] } ?? Array(batch.concerns), isBatch: true)
     }
 
-    /// Throws the first failure, and waits for the replicas of the concerns.
-    func commit(_ writes: [RecordWrite], _ concerns: [Replication.WriteConcern], isBatch: Bool) async throws(NodeError)
-        -> [RecordOutcome]
+    /// Waits for the replicas of the concerns, and then throws the first failure.
+    ///
+    /// - Parameter isRetried: the caller tries again after a `versionMismatch`, so that one needs no replicas.
+    func commit(_ writes: [RecordWrite], _ concerns: [Replication.WriteConcern], isBatch: Bool, isRetried: Bool = false)
+        async throws(NodeError) -> [RecordOutcome]
     {
         let outcomes: [RecordOutcome] = try await write(writes, .atomic)
+        if isRetried, outcomes.last == .refused { throw .otherVersion }
+        await cover(writes, outcomes)
+        var end: Wait.End = Wait.End(.met)
+        if !concerns.isEmpty {
+            var token: SyncToken = SyncToken()
+            // The write is done also if the node stops meanwhile.
+            end = (try? await finishWrite(&token, concerns)) ?? Wait.End(.timedOut)
+        }
         for (index, outcome) in outcomes.enumerated() {
             let failure: NodeError? =
                 switch outcome {
@@ -81,15 +91,11 @@ extension Node {
                 case .missing: .noSuchRecord
                 case .refused: .otherVersion
                 }
-            if let failure { throw isBatch ? failure.inBatch(at: index) : failure }
+            guard let failure = end.cause == .met ? failure : failure?.unconfirmed(replicaCount: end.replicaCount)
+            else { continue }
+            throw isBatch ? failure.inBatch(at: index) : failure
         }
-        guard !concerns.isEmpty else { return outcomes }
-        var token: SyncToken = SyncToken()
-        // The write is done also if the node stops meanwhile.
-        let end: Wait.End = (try? await finishWrite(&token, concerns)) ?? Wait.End(.timedOut)
-        guard end.cause == .met else {
-            throw NodeError(.tooFewReplicas, "the write is done; replicas that have confirmed it: \(end.replicaCount)")
-        }
+        guard end.cause == .met else { throw .tooFewReplicas(end.replicaCount) }
         return outcomes
     }
 }

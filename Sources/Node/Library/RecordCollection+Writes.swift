@@ -58,7 +58,8 @@ extension RecordCollection {
                 cleared + new.pairs.filter { old[$0.name] != $0.value }.map { ($0.name, $0.value) })
             do throws(NodeError) {
                 return try await write(
-                    shape.write(.patch, id: id, changed, expires: expires, ifVersion: entry.version), concern)
+                    shape.write(.patch, id: id, changed, expires: expires, ifVersion: entry.version), concern,
+                    isRetried: true)
             } catch {
                 guard error.code == .versionMismatch else { throw error }
             }
@@ -66,7 +67,8 @@ extension RecordCollection {
         throw NodeError(.versionMismatch, "other writes have changed the record \(Self.maximumAttempts) times in a row")
     }
 
-    /// Returns whether there was such a record.
+    /// Returns whether there was such a record. It waits for its concern in both cases, so it can be repeated after
+    /// ``NodeError/Code/tooFewReplicas``.
     @discardableResult
     public func delete(_ id: String, ifVersion version: String? = nil, concern: Node.WriteConcern? = nil)
         async throws(NodeError) -> Bool
@@ -78,6 +80,9 @@ extension RecordCollection {
             return true
         } catch {
             guard error.code == .notFound else { throw error }
+            if let count = error.tooFewReplicaCount {
+                throw version == nil ? .tooFewReplicas(count) : .otherVersion.unconfirmed(replicaCount: count)
+            }
             guard version == nil else { throw .otherVersion }
             return false
         }
@@ -106,8 +111,10 @@ extension RecordCollection {
         (given?.rule ?? shape.rules.declaration.writeConcern).map { [$0] } ?? []
     }
 
-    private func write(_ write: RecordWrite, _ concern: Node.WriteConcern?) async throws(NodeError) -> Record {
-        switch try await node.commit([write], concerns(concern), isBatch: false).first {
+    private func write(_ write: RecordWrite, _ concern: Node.WriteConcern?, isRetried: Bool = false)
+        async throws(NodeError) -> Record
+    {
+        switch try await node.commit([write], concerns(concern), isBatch: false, isRetried: isRetried).first {
         case .created(let row)?, .updated(let row)?, .unchanged(let row)?:
             guard let record = row.record else { throw .noSuchRecord }
             return try decode(record)

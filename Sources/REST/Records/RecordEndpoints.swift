@@ -153,14 +153,20 @@ struct RecordEndpoints: Sendable {
         let write = try resource.write(
             method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments),
             ttl: arguments.text(TimeToLive.parameter.name), for: arguments.caller)
-        guard let outcome = try await parts.node.write([write], .atomic).first else { throw Problem.unexpected }
+        guard let outcome = try await commit([write], .atomic).first else { throw Problem.unexpected }
         let answer = try resource.answer(to: outcome, for: arguments.caller)
         guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }
         return answer.row.map { response(answer.status, $0, resource) } ?? Response(status: answer.status)
     }
 
     private func write(_ batch: RecordBatch) async throws -> Response {
-        .json(.ok, try batch.answer(to: await parts.node.write(batch.writes, batch.problem == nil ? .atomic : .dryRun)))
+        .json(.ok, try batch.answer(to: await commit(batch.writes, batch.problem == nil ? .atomic : .dryRun)))
+    }
+
+    private func commit(_ writes: [RecordWrite], _ mode: RecordWrite.Mode) async throws -> [RecordOutcome] {
+        let outcomes: [RecordOutcome] = try await parts.node.write(writes, mode)
+        await parts.node.cover(writes, outcomes)
+        return outcomes
     }
 
     private func response(_ status: HTTPResponse.Status, _ row: EncodedRow, _ resource: RecordResource) -> Response {

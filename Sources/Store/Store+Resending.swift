@@ -1,0 +1,24 @@
+package import Replication
+
+extension Store {
+    /// A batch that has succeeded has touched no more, so its repetition finds all its rows within this size.
+    private static let maxResentBytes: Int = RecordWrite.maxTouchedBytes
+
+    /// Puts the stored rows with these keys into `committed` as they are, tombstones too. It writes nothing.
+    package func resend(_ keys: [RowKey]) async throws(StoreError) {
+        try await write { (core) throws(StoreError) in
+            var (seen, bytes): (Set<RowKey>, Int) = ([], 0)
+            for key in keys where bytes <= Self.maxResentBytes && seen.insert(key).inserted {
+                let stored: EncodedRow? =
+                    if key.kind == .todo {
+                        try core.rows.table.row(key: key.text).map { EncodedRow($0.row) }
+                    } else {
+                        try core.rows.table.records.record(key: key)?.encoded
+                    }
+                guard let stored else { continue }
+                bytes += stored.bytes.count
+                core.rows.changes.local.append(stored)
+            }
+        }
+    }
+}
