@@ -42,9 +42,11 @@ struct RoutesTests {
     }
 
     private func withSite(
+        declaring collections: [String: Node.Declaration] = [:],
         _ add: (Router<BasicRequestContext>, Node) throws -> Void, _ body: (Site) async throws -> Void
     ) async throws {
         var configuration = Node.Configuration(yaml: Self.yaml)
+        configuration.collections = collections
         configuration.collections["sessions"] = .persist()
         try await withNode(configuration) { node in
             let router = Router()
@@ -60,6 +62,17 @@ struct RoutesTests {
             try await body(Site(node: node, port: try #require(port), group: group))
             await group.triggerGracefulShutdown()
             try await running
+        }
+    }
+
+    @Test("A declaration in code keeps the access of the file, unless it has its own", arguments: [false, true])
+    func accessOfTheFile(hasOwn: Bool) async throws {
+        let prices = Node.Declaration(fields: ["cents": .integer], access: hasOwn ? (read: [], write: ["public"]) : nil)
+        try await withSite(declaring: ["prices": prices]) { router, node in
+            try router.addRoutes(of: node)
+        } _: { site in
+            let answer = try await site.call("PUT /api/prices/a", "{}")
+            #expect(answer.status == (hasOwn ? 201 : 401))
         }
     }
 

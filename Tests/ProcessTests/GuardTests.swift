@@ -1,4 +1,5 @@
 import Foundation
+import TestSupport
 import Testing
 
 @Suite("Guards fail closed", .serialized, .timeLimit(.minutes(3)))
@@ -172,5 +173,27 @@ final class GuardTests: SingleNode {
         }
         #expect(try await client.send("PATCH", "/api/orders/a", merge, fields: bearer("office")).status == 200)
         node.stop()
+    }
+
+    @Test("a gauge on each node shows that one lacks the access of a collection")
+    func otherDeclarations() async throws {
+        let cluster = try TestCluster(2, transport: "udp", joinTimeout: 1)
+        try cluster.declare("{orders: {fields: {}, access: {read: []}}}")
+        try cluster.configure(1, replacing: ", access: {read: []}", with: "")
+        try await cluster.startAll()
+        func gauges(are value: Double) async throws {
+            try await cluster.eventually("both gauges are \(value)") {
+                try await [0, 1].asyncMap { try await cluster[$0].scrape() }.allSatisfy {
+                    $0["acs_membership_other_declarations"] == value
+                        && $0[#"acs_membership_members{state="alive"}"#] == 2
+                }
+            }
+        }
+        try await gauges(are: 1)
+        try cluster.stop(1)
+        try cluster.configure(1, replacing: "fields: {}", with: "fields: {}, access: {read: []}")
+        try cluster.start(1)
+        try await cluster.ready(1)
+        try await gauges(are: 0)
     }
 }
