@@ -109,6 +109,20 @@ tests:
         eval_time: 9m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
+  - name: DiskFull
+    interval: 1m
+    input_series:
+      - { series: 'http_requests_total{instance="bad", operation="put-items-record", status="507"}', values: _x8 1x2 }
+      - { series: 'http_requests_total{instance="sound", operation="put-items-record", status="507"}', values: _x8 0x2 }
+      - { series: 'http_requests_total{instance="found", operation="put-items-record", status="507"}', values: _x8 5x2 }
+      - { series: 'acs_build_info{instance="bad"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="sound"}', values: 1x9 }
+      - { series: 'acs_build_info{instance="found"}', values: _x8 1x2 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="DiskFull", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
   - name: DiskHangs
     interval: 15s
     input_series:

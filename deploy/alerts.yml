@@ -65,11 +65,14 @@ groups:
           summary: "{{ $labels.instance }} lacks changes that are {{ $value | humanizeDuration }} old."
           description: Check the network, and the disk of the node.
 
-      # Other programs have metrics named http_* too. Only nodes have acs_build_info.
+      # Other programs have metrics named http_* too. Only nodes have acs_build_info. The series of a collection's
+      # operation begins with its first answer, which `increase` does not count.
       - alert: DiskFull
         expr: |
           sum by (job, instance) (increase(http_requests_total{status="507"}[5m])) > 0
           and on (job, instance) acs_build_info
+          or sum by (job, instance) (http_requests_total{status="507"} unless http_requests_total offset 5m) > 0
+          and on (job, instance) acs_build_info offset 5m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} refuses writes, since its disk is full."
