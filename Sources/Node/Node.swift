@@ -222,6 +222,17 @@ extension Logger {
                 "Another program has dropped or altered the table of a collection: its rows are kept as 'NAME (replaced N)', and the node makes the table anew once the name is free",
                 [.count: changes.alteredTables])
         }
+        if changes.invalidIDs > 0 {
+            log(
+                .warning,
+                "Another program has written ids that no record can have, such as ones that are not UTF-8: their rows are kept in 'NAME (invalid ids)'",
+                [.count: changes.invalidIDs])
+        }
+        for dropped in changes.dropped {
+            log(
+                .warning, "Dropped what another program had put on a table, since the node could not write with it",
+                [.reason: dropped])
+        }
         if changes.damaged > 0 {
             log(
                 .warning, "Rows of the database file were damaged: copies on other nodes replace them",

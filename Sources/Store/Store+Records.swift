@@ -14,6 +14,9 @@ extension Store {
     /// For each declared collection, the values that have another type than their field. Read from memory.
     package var mistypedCounts: [String: Int] { rows.shared.mistypedCounts }
 
+    /// The first few tables in the file that keep rows of other programs which the node has set aside.
+    package var asideTables: [String] { rows.shared.asideTables }
+
     /// `nil`: there is no such record, or it has expired.
     package func record(_ key: RowKey) async throws(StoreError) -> EncodedRow? {
         let row = try await readers.read(.short) { (reader) throws(StoreError) in try reader.record(key) }

@@ -149,7 +149,8 @@ struct TakeoverTests {
         let rows = try await allRows(of: store)
         #expect(rows.map(\.key) == ["deleted", "hand", "kept", "removed"])
         #expect(rows[0].presence.stamp > deleted.latestStamp && !rows[0].isDeleted)
-        #expect(rows[1].presence.stamp.time.milliseconds == 1_762_593_011_000)
+        // The machine's clock, which has dated the insert, is later than the node's.
+        #expect(rows[1].presence.stamp.time.milliseconds == clock.milliseconds)
         #expect(rows[2].text?.value == "edited")
         #expect(rows[2].presence.stamp > before[1].latestStamp && rows[2].text?.stamp == rows[2].presence.stamp)
         #expect(rows[3].isDeleted && rows[3].presence.stamp > before[2].latestStamp)

@@ -9,9 +9,16 @@ package let toVersionThree = """
 
 /// Removes the change log, which 0.2.0 does not make.
 package let withoutChangeLog =
-    ["before_insert", "after_insert", "before_update", "after_update", "before_delete"].map {
+    withoutTodoTimes
+    + ["before_insert", "after_insert", "before_update", "after_update", "before_delete"].map {
         "DROP TRIGGER acs_changes_\($0);"
     }.joined() + "DROP TABLE acs_changes;"
+
+/// Removes the triggers that note the times of writes to `todos`, which 0.3.0 does not make.
+package let withoutTodoTimes =
+    ["before_insert", "after_insert", "before_update", "after_update", "after_delete"].map {
+        "DROP TRIGGER acs_changes_\($0)_time;"
+    }.joined()
 
 /// Turns a file of the present version into one of version 5.
 package let toVersionFive =

@@ -89,7 +89,7 @@ package struct RecordSelection: Sendable {
             }
             test = value(text, column.type, at: name).map { .compare(comparison, $0) }
         }
-        if let test { query.conditions.append((column, test)) }
+        if let test { query.conditions.append((column, test.byValue)) }
     }
 
     /// Reads the cursor, and throws `invalid` with all faults. `isLive`: the conditions are for a `RecordFilter`.
@@ -99,6 +99,7 @@ package struct RecordSelection: Sendable {
         }
         var valueCount: Int = 0
         for case (_, .oneOf(let values)) in query.conditions { valueCount += values.count }
+        for case (_, .json(let values, _)) in query.conditions { valueCount += values.count }
         if valueCount > Self.maximumValueCount {
             faults.add("expected at most \(Self.maximumValueCount) values for in", at: "query", nil)
         }

@@ -91,6 +91,15 @@ extension Schema {
                         "For each collection that has any, the number of values of another type than the declared one.")
                 ),
                 .optional(
+                    "set_aside",
+                    array(of: string()).noted(
+                        "Up to 20 tables that keep rows of other programs which the node has set aside.")),
+                .optional(
+                    "dropped",
+                    array(of: string()).noted(
+                        "The latest indexes, triggers and columns of other programs that the node has dropped since its start."
+                    )),
+                .optional(
                     "fingerprint",
                     string().noted(
                         "Two nodes with equal fingerprints have equal data. Missing until the database is read."

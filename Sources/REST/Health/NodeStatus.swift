@@ -59,6 +59,10 @@ struct NodeStatus: Sendable, Equatable {
     var recordCount = 0
     /// See `Store.mistypedCounts`.
     var mistypedCounts: [String: Int] = [:]
+    /// See `Store.asideTables`.
+    var asideTables: [String] = []
+    /// See `OutsideChanges.dropped`.
+    var dropped: [String] = []
 }
 
 extension NodeStatus {
@@ -78,6 +82,8 @@ extension NodeStatus {
             "todo_count": todoCount.map(JSONValue.integer),
             "record_count": recordCount > 0 ? .integer(recordCount) : nil,
             "mistyped": mistyped.isEmpty ? nil : .object(JSONObject(mistyped)),
+            "set_aside": asideTables.isEmpty ? nil : .array(asideTables.map(JSONValue.string)),
+            "dropped": dropped.isEmpty ? nil : .array(dropped.map(JSONValue.string)),
             "fingerprint": fingerprint.map(JSONValue.string),
             "held_back": heldBackCount.map(JSONValue.integer),
             "disk_fault": diskFault.map(JSONValue.string),

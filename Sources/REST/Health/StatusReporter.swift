@@ -40,7 +40,8 @@ struct StatusReporter: Sendable {
             gc: store.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
             heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             diskFault: store?.diskFault?.description, recordCount: store?.recordCount ?? 0,
-            mistypedCounts: store?.mistypedCounts ?? [:])
+            mistypedCounts: store?.mistypedCounts ?? [:], asideTables: store?.asideTables ?? [],
+            dropped: store?.outsideChanges.dropped ?? [])
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

@@ -13,12 +13,15 @@ package struct WallReading: Hashable, Sendable {
     /// The time that a write is stamped with: that of its arrival, if it has waited.
     package var stampMilliseconds: Int64 { min(milliseconds, arrivalMilliseconds) }
     private var arrivalMilliseconds = Int64.max
+    /// How far this node's own clock is behind `milliseconds`.
+    private let lagMilliseconds: Int64
 
     /// `ownMilliseconds`: the reading of this node's own clock, if it differs.
     package init(milliseconds: Int64, isConfirmed: Bool = false, ownMilliseconds: Int64? = nil) {
         self.milliseconds = milliseconds
         self.isConfirmed = isConfirmed
         shownMilliseconds = isConfirmed ? milliseconds : ownMilliseconds ?? milliseconds
+        lagMilliseconds = max(milliseconds &- (ownMilliseconds ?? milliseconds), 0)
     }
 
     /// This reading for a write that arrived when the wall time was `arrivalMilliseconds`; `nil`: it arrives now.
@@ -29,6 +32,13 @@ package struct WallReading: Hashable, Sendable {
         var reading = self
         reading.arrivalMilliseconds = arrivalMilliseconds ?? .max
         return reading
+    }
+
+    /// This reading for a write that another program has made when the machine's own clock showed `ownMilliseconds`. Its
+    /// stamp is no later than that of any other write with this reading.
+    package func forEdit(madeAt ownMilliseconds: Int64) -> Self {
+        let (time, overflow): (Int64, Bool) = max(ownMilliseconds, 0).addingReportingOverflow(lagMilliseconds)
+        return overflow ? self : forWrite(arrivedAt: min(time, arrivalMilliseconds))
     }
 
     /// Whether the time is too late to come from a right clock.

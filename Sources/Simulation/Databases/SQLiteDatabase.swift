@@ -103,9 +103,11 @@ final class SQLiteDatabase: NodeDatabase {
         }
     }
 
-    /// Runs SQL as another program; `false`: it has failed.
-    func runOutside(_ sql: String, making writes: [OutsideWrite]) -> Bool {
-        guard run(sql) else { return false }
+    /// Runs SQL as another program; `false`: it has failed. `milliseconds`: the machine's own clock; `nil`: as the store
+    /// last read it.
+    func runOutside(_ sql: String, at milliseconds: Int64? = nil, making writes: [OutsideWrite]) -> Bool {
+        let time: Int64 = milliseconds ?? wall.value.milliseconds
+        guard VirtualFileSystem.$wallMilliseconds.withValue(time, operation: { run(sql) }) else { return false }
         outside = (outside.writes + writes, store?.outsideChanges)
         if store == nil { contents.forget() }
         return true

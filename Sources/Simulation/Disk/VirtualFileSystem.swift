@@ -52,15 +52,17 @@ enum VirtualFileSystem {
         }
         vfs.pointee.xSleep = { _, microseconds in microseconds }
         vfs.pointee.xCurrentTimeInt64 = { _, milliseconds in
-            milliseconds?.pointee = NodeClock.epochMilliseconds + julianEpoch
+            milliseconds?.pointee = VirtualFileSystem.wallMilliseconds + julianEpoch
             return SQLITE_OK
         }
         vfs.pointee.xGetLastError = { _, _, _ in 0 }
         return vfs
     }()
 
-    /// Milliseconds from the start of Julian days to 1970. SQLite always gets the time at which the world began; the
-    /// store does not ask it for the time.
+    /// The time that SQLite gets, for the triggers of other programs. The store does not ask SQLite for the time.
+    @TaskLocal static var wallMilliseconds: Int64 = NodeClock.epochMilliseconds
+
+    /// Milliseconds from the start of Julian days to 1970.
     private static let julianEpoch: Int64 = 210_866_760_000_000
 
     /// A handle begins with SQLite's own part. The address of our `OpenFile` follows.

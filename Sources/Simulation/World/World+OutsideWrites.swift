@@ -61,7 +61,7 @@ extension World {
         let writes = kinds.map { OutsideWrite(key: ByteString($0), kind: $1, before: $0 == key ? row : nil, at: now) }
         let logs: [(Mechanism, String)] = [(.changeLog, "acs_changes"), (.tableEdits, "acs_edits")]
         let rest = logs.filter { options.without.contains($0.0) }.map { "; DELETE FROM \($0.1)" }.joined()
-        guard database.runOutside(sql + rest, making: writes) else { return }
+        guard database.runOutside(sql + rest, at: node.clock.milliseconds(at: now), making: writes) else { return }
         say("\(node.name): \(sql)")
         for write in writes { ledger.allow(write, by: node.nodeID) }
     }

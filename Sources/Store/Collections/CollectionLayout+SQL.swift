@@ -38,11 +38,27 @@ extension CollectionLayout {
             trigger("delete", "", ["OLD"]),
         ])
     }
+
+    /// The same for the triggers that fill `EditTimes`. A table without them is intact, and gets them.
+    var createTimeTriggers: [String: String] {
+        Dictionary(
+            uniqueKeysWithValues: EditTimes.notes(in: name, key: "id", columns: fields.map(\.quoted)).map {
+                let trigger: String = "\(ownPrefix)time of \($0.write)"
+                return (trigger, "CREATE TRIGGER \"\(trigger)\" AFTER \($0.write) ON \(quoted) BEGIN\n\($0.body)END")
+            })
+    }
 }
 
 extension CollectionLayout.Column {
-    /// The column in a SELECT that reads what other programs have written: a time comes in its standard form.
-    var standardized: String { type == .timestamp ? Self.standardTime(quoted) : quoted }
+    /// The column's time in the standard form; NULL for any other value. SQLite would round the digits beyond the
+    /// millisecond, so they are cut off first, as in the API.
+    var standardized: String {
+        guard type == .timestamp else { return "NULL" }
+        let cut: String = "substr(\(quoted), 1, 23) || ltrim(substr(\(quoted), 24), '0123456789')"
+        return Self.standardTime(
+            "CASE WHEN \(quoted) GLOB '????-??-?????:??:??.[0-9][0-9][0-9]*' THEN \(cut)"
+                + " WHEN \(quoted) GLOB '????-??-??*' THEN \(quoted) END")
+    }
 
     private static func standardTime(_ value: String) -> String {
         "strftime('%Y-%m-%dT%H:%M:%fZ', \(value), '+0 days')"

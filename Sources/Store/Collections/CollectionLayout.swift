@@ -54,11 +54,14 @@ package struct CollectionLayout: Hashable, Sendable {
         else { return nil }
     }
 
+    /// The node's tables whose names do not begin with `acs_`.
+    static let reservedTables: [String] = [
+        "todos", "stamps", "tombstones", "removals", "rescued", "members", "node", "cluster", "collection", "tree",
+    ]
+
     /// Whether SQLite or the store needs this name for itself.
     package static func isReserved(_ name: String) -> Bool {
-        let tables = "todos stamps tombstones removals rescued members node cluster collection tree"
-        return ["sqlite_", "acs_", "idx_todos_"].contains { name.utf8.starts(with: $0.utf8) }
-            || tables.split(separator: " ").contains(name[...])
+        ["sqlite_", "acs_", "idx_todos_"].contains { name.utf8.starts(with: $0.utf8) } || reservedTables.contains(name)
     }
 
     /// All columns, in the order of the table.

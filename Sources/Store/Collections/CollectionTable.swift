@@ -4,10 +4,10 @@ internal import Replication
 /// thread of its connection. Writes run within the caller's transaction.
 final class CollectionTable {
     let layout: CollectionLayout
+    let reader: TableReader
     private let put: Statement
     private let putMany: MultiRowStatement
     private let delete: Statement
-    private let select: Statement
 
     init(_ layout: CollectionLayout, on connection: borrowing Connection) throws(StoreError) {
         self.layout = layout
@@ -18,8 +18,7 @@ final class CollectionTable {
             "REPLACE INTO \(layout.quoted) (\(names)) \($0)"
         }
         delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
-        let values = layout.columns.map(\.standardized).joined(separator: ", ")
-        select = try Statement("SELECT \(values) FROM \(layout.quoted) WHERE id = ?1", on: connection)
+        reader = try TableReader(layout, on: connection)
     }
 
     /// Makes the row with this id show the record. `nil` and a tombstone remove it.
@@ -45,21 +44,12 @@ final class CollectionTable {
         }
     }
 
-    /// The row with this id: its `created_at` if that is a time, and the value of each field.
-    func row(id: String) throws(StoreError) -> (createdAt: Int64?, values: [FieldValue.Content])? {
-        defer { select.reset() }
-        try select.bind(id, at: 1)
-        guard try select.step() else { return nil }
-        var values: [FieldValue.Content] = []
-        for (field, column) in zip(layout.fields, Int32(2)...) { values.append(select.content(column, as: field.type)) }
-        guard case .timestamp(let created) = select.content(1, as: .timestamp) else { return (nil, values) }
-        return (created, values)
-    }
-
     /// Whether the table has the row that `show` writes for this living record.
     func shows(_ record: UserRecord) throws(StoreError) -> Bool {
-        guard let row = try row(id: record.key.id), row.createdAt == record.createdAtMilliseconds else { return false }
-        return zip(layout.fields, row.values).allSatisfy { record[$0.storedName].content(as: $0.type) == $1 }
+        guard let row = try reader.row(id: record.key.id), row.createdAt == record.createdAtMilliseconds else {
+            return false
+        }
+        return row.fields.allSatisfy { record[$0.column.storedName].content(as: $0.column.type) == $0.content }
     }
 
     /// The number of the record's values that the table hides, since they have another type than their column.

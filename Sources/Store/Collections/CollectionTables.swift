@@ -3,11 +3,23 @@ internal import Replication
 /// Makes the file's tables those of the declarations. `acs_tables` names the tables that are this node's, each with the
 /// layout that it was made for. For the writer's thread, within its transaction, so a crash leaves the old tables whole.
 final class CollectionTables {
-    /// A row of `acs_tables`.
+    /// What other programs have made of one row.
+    struct Edit {
+        let key: RowKey
+        /// `nil`: the row was deleted.
+        let row: TableReader.Values?
+        let times: EditTimes.Times
+    }
+
+    /// A row of `acs_tables`, and what another program has left of its table.
     private struct Made {
         let name: String
         let text: String
         let isStale: Bool
+        /// Whether the triggers that note writes are there, and those that note their times.
+        var hasTriggers: (edits: Bool, times: Bool) = (false, false)
+        /// For an altered table; `nil` also if its rows cannot be found by their ids.
+        var altered: TableReader?
     }
 
     /// The tables that follow the records, by name.
@@ -17,35 +29,60 @@ final class CollectionTables {
     private var made: [Made] = []
     private let edits: Statement
     private let clearEdits: Statement
+    private let editTimes: EditTimes
+    private let clearTimes: Statement
     private let addMistyped: Statement
 
     init(on connection: borrowing Connection) throws(StoreError) {
         edits = try Statement("SELECT DISTINCT collection, record_id FROM acs_edits", on: connection)
         // Without a condition SQLite would write a page even if the table is empty.
         clearEdits = try Statement("DELETE FROM acs_edits WHERE rowid = rowid", on: connection)
+        editTimes = try EditTimes(on: connection)
+        clearTimes = try Statement(
+            "DELETE FROM acs_times WHERE collection IN (SELECT name FROM acs_tables)", on: connection)
         addMistyped = try Statement("UPDATE acs_tables SET mistyped = mistyped + ?2 WHERE name = ?1", on: connection)
     }
 
     /// Finds the tables that are as this node has made them. Another program may have dropped, altered or replaced one,
-    /// or its triggers. Its rows then say nothing about the records.
-    func open(_ connection: borrowing Connection) throws(StoreError) {
+    /// or its triggers. Only the rows that triggers have noted count then, with the columns that are `declared` too.
+    func open(_ connection: borrowing Connection, declared: [CollectionLayout] = []) throws(StoreError) {
         let select = try Statement("SELECT name, layout, is_stale FROM acs_tables", on: connection)
         (made, isInDoubt) = ([], true)
         while try select.step() {
             made.append(Made(name: select.text(0), text: select.text(1), isStale: select.isTrue(2)))
         }
         guard !made.isEmpty else { return tables = [:] }
-        let found = Set(
-            try connection.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' OR name GLOB 'acs:*:after *'"))
+        let found = Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' OR name GLOB 'acs:*'"))
         var intact: [String: CollectionTable] = [:]
-        for each in made {
-            guard let layout = CollectionLayout(each.name, text: each.text),
-                found.contains(layout.createTable), found.isSuperset(of: layout.createTriggers.values)
-            else { continue }
+        for (index, each) in made.enumerated() {
+            guard let layout = CollectionLayout(each.name, text: each.text) else { continue }
+            made[index].hasTriggers = (
+                found.isSuperset(of: layout.createTriggers.values),
+                found.isSuperset(of: layout.createTimeTriggers.values)
+            )
+            // The times are older than the writes that followed without them.
+            if made[index].hasTriggers == (true, false) { try EditTimes.clear(each.name, connection) }
+            guard found.contains(layout.createTable), made[index].hasTriggers.edits else {
+                let next: [CollectionLayout.Column] = declared.first { $0.name == each.name }?.fields ?? []
+                made[index].altered = try reader(ofAltered: layout, declared: next, connection)
+                continue
+            }
             let known = tables[each.name].flatMap { $0.layout.fields == layout.fields ? $0 : nil }
             if let known { intact[each.name] = known } else { intact[each.name] = try .init(layout, on: connection) }
         }
         tables = intact
+    }
+
+    private func reader(
+        ofAltered layout: CollectionLayout, declared: [CollectionLayout.Column], _ connection: borrowing Connection
+    ) throws(StoreError) -> TableReader? {
+        let columns: String = "SELECT lower(name) FROM pragma_table_info('\(layout.name)')"
+        do throws(StoreError) {
+            guard try connection.text(columns + " WHERE pk = 1") == "id" else { return nil }
+            return try TableReader(layout, present: try connection.texts(columns), declared: declared, on: connection)
+        } catch .failed {
+            return nil
+        }
     }
 
     /// Makes the collection's table follow a change of a record. Returns whether `Connection.mistypedCounts` has changed.
@@ -77,25 +114,54 @@ final class CollectionTables {
     /// Whether other programs have written rows that were not taken over.
     func hasEdits() throws(StoreError) -> Bool { try edits.run() }
 
-    /// Hands over each row that other programs have written, once.
-    func takeEdits(_ take: (CollectionTable, _ id: String) throws(StoreError) -> Void) throws(StoreError) {
-        defer { edits.reset() }
-        while try edits.step() {
-            if let table = tables[edits.text(0)], let id = edits.validText(1) { try take(table, id) }
+    /// Sets the written rows aside that no record can stand for, and returns their number. Call this after `open`.
+    func setInvalidRowsAside(_ connection: borrowing Connection) throws(StoreError) -> Int {
+        let isEdited: Bool = try hasEdits()
+        var count: Int = 0
+        for each in made where tables[each.name] != nil && (isEdited || !each.hasTriggers.times) {
+            // Release 0.3.0, which noted no times, left such rows in the table.
+            let ids: String =
+                each.hasTriggers.times
+                ? "SELECT DISTINCT record_id FROM acs_edits WHERE collection = '\(each.name)'"
+                : "SELECT id FROM \"\(each.name)\""
+            count += try AsideTables.moveInvalidRows(of: each.name, among: ids, connection)
         }
-        try clearEdits.run()
+        return count
     }
 
-    /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the number of
-    /// tables that were not as this node had made them.
+    /// Hands over each row that other programs have written, once. A row that an altered table lacks was deleted only if a
+    /// trigger says so.
+    func takeEdits(_ take: (Edit) throws(StoreError) -> Void) throws(StoreError) {
+        defer { edits.reset() }
+        while try edits.step() {
+            let name: String = edits.text(0)
+            guard let table = made.first(where: { $0.name == name }), let id = edits.validText(1),
+                let key = RowKey(collection: name, id: id)
+            else { continue }
+            let reader: TableReader? = tables[name]?.reader ?? table.altered
+            let edit: Edit = Edit(key: key, row: try reader?.row(id: id), times: try editTimes.times(in: name, key: id))
+            if edit.row != nil || edit.times.isGone || reader != nil && table.hasTriggers.edits { try take(edit) }
+        }
+        try clearEdits.run()
+        try clearTimes.run()
+    }
+
+    /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the tables that
+    /// were not as this node had made them, and what could not be put on the new ones.
     @discardableResult
-    func reconcile(with declared: [CollectionLayout], _ connection: borrowing Connection) throws(StoreError) -> Int {
-        let alteredCount = made.count { tables[$0.name] == nil }
-        var theirs: [String] = []
+    func reconcile(with declared: [CollectionLayout], _ connection: borrowing Connection) throws(StoreError)
+        -> OutsideChanges
+    {
+        var changes: OutsideChanges = OutsideChanges()
+        changes.alteredTables = made.count { tables[$0.name] == nil }
+        var theirs: [ForeignSchema.Object] = []
         for each in made {
             let layout = declared.first { $0.name == each.name }
-            guard each.isStale || tables[each.name] == nil || layout?.text != each.text else { continue }
-            theirs += try retire(each.name, connection)
+            if let layout, !each.isStale, tables[each.name] != nil, layout.text == each.text {
+                if !each.hasTriggers.times { try make(triggers: layout.createTimeTriggers, connection) }
+            } else {
+                theirs += try retire(each.name, connection)
+            }
         }
         let hasIndexes: Bool = try !BulkLoad.isUnderWay(connection)
         for layout in declared {
@@ -103,31 +169,37 @@ final class CollectionTables {
             if hasIndexes, tables[layout.name] != nil { try makeIndexes(of: layout, connection) }
         }
         // Indexes and triggers of other programs stay if their table and columns do.
-        for sql in theirs { try? connection.execute(sql) }
-        return alteredCount
+        changes.dropped = try ForeignSchema.restore(theirs, connection)
+        return changes
     }
 
-    /// Drops a table, or renames it if it may have rows that no record has. Returns the SQL of the indexes and triggers
-    /// that other programs had put on a dropped table.
-    private func retire(_ name: String, _ connection: borrowing Connection) throws(StoreError) -> [String] {
+    /// Drops a table, and keeps a copy if it may have values that no record has. Returns the indexes and triggers that
+    /// other programs had put on it.
+    private func retire(_ name: String, _ connection: borrowing Connection) throws(StoreError)
+        -> [ForeignSchema.Object]
+    {
         let isIntact = tables.removeValue(forKey: name) != nil
         try Statement("DELETE FROM acs_tables WHERE name = ?1", on: connection).run(name)
         guard RowKey.isCollectionName(name.utf8) else { return [] }
         let own = "SELECT 'DROP ' || type || ' \"' || name || '\"' FROM sqlite_schema WHERE name GLOB 'acs:\(name):*'"
         for drop in try connection.texts(own) { try connection.execute(drop) }
-        guard try kind(of: name, connection) == "table" else { return [] }
         let isEdited = try connection.integer("SELECT 1 FROM acs_edits WHERE collection = '\(name)'") == 1
         try connection.execute("DELETE FROM acs_edits WHERE collection = '\(name)'")
+        try EditTimes.clear(name, connection)
+        guard try kind(of: name, connection) == "table" else { return [] }
         if !isIntact || isEdited, try connection.integer("SELECT 1 FROM \"\(name)\"") == 1 {
-            let aside = "\(name) (replaced \(try connection.integer("PRAGMA schema_version")))"
-            // In the legacy mode views and triggers keep the name, and so lead to the new table.
-            try connection.execute("PRAGMA legacy_alter_table = ON; ALTER TABLE \"\(name)\" RENAME TO \"\(aside)\"")
-            return []
+            try AsideTables.keepRows(of: name, connection)
         }
-        let theirs = try connection.texts(
-            "SELECT sql FROM sqlite_schema WHERE tbl_name = '\(name)' AND type <> 'table' AND sql NOTNULL")
+        let theirs: [ForeignSchema.Object] = try ForeignSchema.objects(
+            where: "lower(s.tbl_name) = '\(name)'", connection)
         try connection.execute("DROP TABLE \"\(name)\"")
         return theirs
+    }
+
+    private func make(triggers: [String: String], _ connection: borrowing Connection) throws(StoreError) {
+        for (name, sql) in triggers.sorted(by: <) {
+            try connection.execute("DROP TRIGGER IF EXISTS \"\(name)\"; \(sql)")
+        }
     }
 
     private func make(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
@@ -135,7 +207,8 @@ final class CollectionTables {
         try connection.execute(layout.createTable)
         let table = try CollectionTable(layout, on: connection)
         let mistypedCount = Int64(try table.fill(connection))
-        for sql in layout.createTriggers.values.sorted() { try connection.execute(sql) }
+        try make(triggers: layout.createTriggers, connection)
+        try make(triggers: layout.createTimeTriggers, connection)
         try Statement("INSERT INTO acs_tables VALUES (?1, ?2, 0, ?3)", on: connection)
             .run(layout.name, layout.text, mistypedCount)
         tables[layout.name] = table

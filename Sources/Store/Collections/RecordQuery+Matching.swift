@@ -2,11 +2,31 @@ package import Replication
 
 /// The conditions of a query, judged without SQLite and with its results.
 extension RecordQuery.Test {
+    /// This test, but an equality of JSON holds for any spelling of the value. Strings and booleans have only one, so an
+    /// index still finds them.
+    package var byValue: Self {
+        let values: [FieldValue.Content]
+        var isOneOf: Bool = true
+        switch self {
+        case .compare(.equal, let value): values = [value]
+        case .compare(.notEqual, let value): (values, isOneOf) = ([value], false)
+        case .oneOf(let all): values = all
+        case .compare, .contains, .startsWith, .isNull, .json: return self
+        }
+        let texts: [String] = values.compactMap { if case .json(let text) = $0 { text } else { nil } }
+        guard texts.contains(where: { !"\"tf".utf8.contains($0.utf8.first ?? 0) }) else { return self }
+        return .json(comparable: texts.map(JSONText.comparable), isOneOf: isOneOf)
+    }
+
     /// Whether a column with this value meets the test. For `contains` a `number` never does, since only SQLite knows its
     /// text.
     package func isMet(by value: FieldValue.Content) -> Bool {
         switch self {
         case .isNull(let isNull): return (value == .null) == isNull
+        case .json(let texts, let isOneOf):
+            guard case .json(let text) = value else { return false }
+            let comparable: String = JSONText.comparable(text)
+            return texts.contains { $0.utf8.elementsEqual(comparable.utf8) } == isOneOf
         case .oneOf(let values): return values.contains { value.order(to: $0) == 0 }
         case .contains(let part): return value.text.map { part.isEmpty || $0.utf8.contains(part.utf8) } ?? false
         case .startsWith(let start): return value.text?.utf8.starts(with: start.utf8) ?? false

@@ -13,6 +13,8 @@ package struct RecordQuery: Sendable {
         case contains(String)
         case startsWith(String)
         case isNull(Bool)
+        /// Whether the column is one of these JSON values, or is none of them: see `byValue`.
+        case json(comparable: [String], isOneOf: Bool)
     }
 
     /// The raw value is the operator in SQL.
@@ -60,7 +62,7 @@ package struct RecordQuery: Sendable {
         for (column, test) in conditions {
             switch test {
             case .compare(.equal, _), .isNull(true): equal.append(column)
-            case .compare(.notEqual, _), .contains: break
+            case .compare(.notEqual, _), .contains, .json: break
             case .compare, .oneOf, .startsWith, .isNull: ranges.append(column)
             }
         }

@@ -178,7 +178,14 @@ extension RecordTable {
             CREATE TABLE IF NOT EXISTS acs_tables (name TEXT PRIMARY KEY, layout TEXT NOT NULL, is_stale INTEGER NOT NULL,
               mistyped INTEGER NOT NULL) WITHOUT ROWID;
             CREATE TABLE IF NOT EXISTS acs_edits (collection TEXT, record_id);
+            \(EditTimes.install)
             """)
+    }
+
+    /// Whether the file has all tables that `install` makes.
+    static func isInstalled(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        let names: String = "'acs_records', 'acs_tombstones', 'acs_rescued', 'acs_tables', 'acs_edits', 'acs_times'"
+        return try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN (\(names))") == 6
     }
 
     /// Whether the file has ever held a record.

@@ -64,6 +64,7 @@ struct OpenedStore {
             rescuedCount: try connection.rescuedCount())
         if rows.hasRecords { shared.noteRecords() }
         shared.nextExpiry = try rows.table.records.nextExpiry()
+        shared.asideTables = try AsideTables.names(connection)
         shared.resumeKey = try BulkLoad.lastKey(connection)
         shared.hasUncheckedIndexes.set(opening.hasUncheckedIndexes)
         // A node that stands alone has no first sync to resume.

@@ -54,6 +54,7 @@ struct Opening {
         try connection.transaction { () throws(StoreError) in
             let isTakeOver = try Schema.migrate(connection, path: path, newNodeID: configuration.newNodeID)
             try RecordTable.install(connection)
+            let dropped: [String] = try ForeignSchema.dropUnusable(connection)
             try BackupLabel.remove(connection)
             let cluster = try ClusterRecord.open(connection, configuration)
             let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
@@ -62,6 +63,7 @@ struct Opening {
             var opening = Self(
                 nodeID: nodeID, cluster: cluster, clock: HybridClock(bound: bound),
                 keeper: TreeKeeper(minUnsavedCount: configuration.minUnsavedRows))
+            opening.loaded.changes.dropped = dropped
             if try opening.restore(connection) {
                 opening.hasUncheckedIndexes = checksIndexes
                 return opening

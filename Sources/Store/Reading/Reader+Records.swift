@@ -175,6 +175,11 @@ extension RecordQuery.Test {
         switch self {
         case .compare(let comparison, let value): ("\(column) \(comparison.rawValue) ?", [value])
         case .oneOf(let values): ("\(column) IN (\(values.map { _ in "?" }.joined(separator: ", ")))", values)
+        case .json(let texts, let isOneOf):
+            (
+                "acs_json(\(column)) \(isOneOf ? "IN" : "NOT IN") (\(texts.map { _ in "?" }.joined(separator: ", ")))",
+                texts.map { .string($0) }
+            )
         case .contains(let text): ("instr(\(column), ?) > 0", [.string(text)])
         // UTF-8 has no byte 0xFF. As a range, this can use an index.
         case .startsWith(let text): ("\(column) >= ? AND \(column) < ? || x'ff'", [.string(text), .string(text)])

@@ -60,6 +60,7 @@ final class Reader {
     init(path: String, vfsName: String? = nil) throws(StoreError) {
         connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
         connection.keepLogOnClose()
+        JSONText.register(on: connection)
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = MEMORY")
         todoByID = try Statement(RowTable.valuesByID, on: connection)
         todoByExternID = try Statement(RowTable.valuesByKey, on: connection)

@@ -69,6 +69,9 @@ final class ChangedRows {
     /// See `Fence.timeBeforeCreate`; `nil`: no round has begun.
     private let floorTime: HybridTime?
     private let foreign: Statement
+    private let editTimes: EditTimes
+    /// `nil`: the file has no change log.
+    private let earlierCreatedAt: PreparedQuery?
     private var indexEntries: [RowScanner] = []
 
     /// `isTakeOver`: the rows without stamps come from the seed's database.
@@ -84,6 +87,8 @@ final class ChangedRows {
         floorTime =
             state.floor.isEmpty && state.proposed == .zero ? nil : Fence(state).timeBeforeCreate(by: nodeID, at: wall)
         foreign = try Statement(RowTable.valuesByID, on: connection)
+        editTimes = try EditTimes(on: connection)
+        earlierCreatedAt = try? PreparedQuery(ChangeLog.createdAt, on: connection)
         lookup = try RowLookup(on: connection)
         for space in RowSpace.allCases { indexEntries.append(try RowScanner(space, .indexEntry, on: connection)) }
     }
@@ -148,36 +153,58 @@ final class ChangedRows {
     /// Makes the edited registers of `todos` row `id` writes of this node.
     private func restamp(_ id: Int64, _ clock: inout HybridClock) throws(StoreError) -> Written {
         guard let todo = try foreignTodo(id), let old = try storedRow(id) else { return Written() }
-        guard let stamp = nextStamp(after: old.row.latestStamp.time, &clock) else {
-            return try place(todo.row(stamp: .least), old.reference, counting: \.damaged)
-        }
+        let times: EditTimes.Times = try editTimes.times(in: "todos", key: todo.key.string)
+        let isCreate: Bool = try hasNewCreatedAt(todo, old)
+        let earlier: HybridTime = max(old.row.latestStamp.time, isCreate ? floorTime ?? .zero : .zero)
+        let stamps: [Stamp] = (0..<3).compactMap { nextStamp(after: earlier, madeAt: times.of(column: $0), &clock) }
+        guard stamps.count == 3 else { return try place(todo.row(stamp: .least), old.reference, counting: \.damaged) }
         var row = old.row
-        if old.claim.edits.contains(.presence) {
+        if isCreate {
             buried.raise(to: row.presence.stamp)
-            row = todo.row(stamp: stamp)
-        } else {
-            if old.claim.edits.contains(.text) { row.text = Register(todo.text, stamp) }
-            if old.claim.edits.contains(.completed) { row.completed = Register(todo.isCompleted, stamp) }
+            row = todo.row(stamp: stamps[0])
         }
+        let edits: ForeignEdits = old.claim.edits
+        if edits.contains(.text) { row.text = Register(todo.text, max(stamps[1], row.presence.stamp)) }
+        if edits.contains(.completed) { row.completed = Register(todo.isCompleted, max(stamps[2], row.presence.stamp)) }
         return try place(row, old.reference, counting: \.edited)
     }
 
-    /// Gives stamps to `todos` row `id`, which has none. The stamp is the time of its creation, unless that lies in the
-    /// future or its key may have existed before; then it is a new one.
+    /// A program that saves whole rows writes the same time back in a spelling of its own.
+    private func hasNewCreatedAt(_ todo: ForeignTodo, _ old: StoredRow) throws(StoreError) -> Bool {
+        guard old.claim.edits.contains(.presence) else { return false }
+        guard let image = earlierCreatedAt else { return true }
+        defer { image.statement.reset() }
+        try image.statement.bind(old.reference.id, at: 1)
+        try image.statement.bind(old.claim.checksum, at: 2)
+        guard try image.statement.step() else { return true }
+        return Timestamp.parse(image.statement.text(0)) != todo.createdAtMilliseconds
+    }
+
+    /// Gives stamps to `todos` row `id`, which has none. They have the time of the insert. If no trigger has noted that,
+    /// `created_at` stands in for it, unless that lies in the future or the key may have existed before.
     private func stamp(_ id: Int64, _ vanished: Vanished, _ clock: inout HybridClock) throws(StoreError) -> Written {
         guard let todo = try foreignTodo(id) else { return Written() }
-        var stamp = todo.takeOverStamp(nodeID)
-        if !isTakeOver {
-            let isPast = todo.createdAtMilliseconds <= wall.stampMilliseconds
-            let created = Stamp(time: HybridTime(milliseconds: todo.createdAtMilliseconds), origin: nodeID)
-            stamp = isPast ? created : nextStamp(after: .zero, &clock) ?? stamp
-        }
+        let times: EditTimes.Times = try editTimes.times(in: "todos", key: todo.key.string)
         // The other program inserted the row although the todo was deleted or existed. So the insert has to win.
         let tombstone = try table.tombstone(key: todo.key)
         let replaced = [vanished.times[todo.key], vanished.unknown, tombstone?.row.latestStamp.time, floorTime]
-        if let time = replaced.compactMap({ $0 }).max() { stamp = nextStamp(after: time, &clock) ?? stamp }
+        let earlier: HybridTime? = replaced.compactMap { $0 }.max()
+        var stamp = todo.takeOverStamp(nodeID)
+        if times.inserted != nil || earlier != nil || !isTakeOver && todo.createdAtMilliseconds > wall.stampMilliseconds
+        {
+            stamp = nextStamp(after: earlier ?? .zero, madeAt: times.inserted, &clock) ?? stamp
+        } else if !isTakeOver {
+            stamp = Stamp(time: HybridTime(milliseconds: todo.createdAtMilliseconds), origin: nodeID)
+        }
+        var new: Row = todo.row(stamp: stamp)
+        if let time = times.updated[1], let later = nextStamp(after: stamp.time, madeAt: time, &clock) {
+            new.text = Register(todo.text, later)
+        }
+        if let time = times.updated[2], let later = nextStamp(after: stamp.time, madeAt: time, &clock) {
+            new.completed = Register(todo.isCompleted, later)
+        }
         if let tombstone { try table.remove(tombstone.reference) }
-        let row = EncodedRow(todo.row(stamp: stamp))
+        let row = EncodedRow(new)
         try table.insertStamps(of: row, id: id)
         if !todo.hasOneForm { try table.setCreatedAt(todo.createdAtMilliseconds, id: id) }
         counts.takenOver += 1
@@ -191,7 +218,8 @@ final class ChangedRows {
         do throws(StoreError) { if try table.row(key: key) != nil { return Written() } } catch .invalidRow {
             return Written()
         }
-        guard let stamp = nextStamp(after: vanished.times[key] ?? .zero, &clock) else { return Written() }
+        let time: Int64? = try editTimes.times(in: "todos", key: key.string).deleted
+        guard let stamp = nextStamp(after: vanished.times[key] ?? .zero, madeAt: time, &clock) else { return Written() }
         let row = EncodedRow(Row(key: key, presence: Register(.deleted, stamp), text: nil, completed: nil))
         counts.removed += 1
         return Written(new: (try table.storeTombstone(row, id: nil), row))
@@ -269,9 +297,9 @@ final class ChangedRows {
         try lookup.read(RowReference(.todos, id)) { (row) throws(StoreError) in try row.statement.todoRow() }
     }
 
-    /// A stamp for a write of this node; `nil`: it would be later than any stamp may be.
-    private func nextStamp(after stored: HybridTime, _ clock: inout HybridClock) -> Stamp? {
-        let time = clock.next(wall, after: stored)
+    /// A stamp for a write of another program; `nil`: it would be later than any stamp may be.
+    private func nextStamp(after stored: HybridTime, madeAt: Int64?, _ clock: inout HybridClock) -> Stamp? {
+        let time = clock.time(ofEditAt: madeAt, wall, after: stored)
         return time.milliseconds <= Stamp.maxMilliseconds ? Stamp(time: time, origin: nodeID) : nil
     }
 }

@@ -16,6 +16,12 @@ package struct OutsideChanges: Hashable, Sendable {
     package var recoveredFiles = 0
     /// Tables of collections that another program has dropped or altered, and that were made anew.
     package var alteredTables = 0
+    /// Rows of collections whose id no record can have, and that were set aside.
+    package var invalidIDs: Int = 0
+    /// The latest indexes, triggers and generated columns of other programs that had to go, each in words or as its SQL.
+    package var dropped: [String] = []
+
+    private static let maxDroppedCount: Int = 20
 
     /// By default all numbers are zero.
     package init(
@@ -43,5 +49,7 @@ package struct OutsideChanges: Hashable, Sendable {
         left.mismatchedBuckets += right.mismatchedBuckets
         left.recoveredFiles += right.recoveredFiles
         left.alteredTables += right.alteredTables
+        left.invalidIDs += right.invalidIDs
+        left.dropped = (left.dropped + right.dropped).suffix(max(maxDroppedCount, right.dropped.count))
     }
 }

@@ -10,7 +10,7 @@ enum ChangeLog {
 
     /// `REPLACE` runs no delete trigger, so a write also logs the rows that it may replace. It also overrides the conflict
     /// clauses in triggers, so these must meet no conflict.
-    private static let triggers: [(name: String, sql: String)] = [
+    private static let imageTriggers: [(name: String, sql: String)] = [
         trigger("before", "insert", image("id = NEW.id") + image("extern_id = NEW.extern_id") + displaced()),
         trigger("after", "insert", absence),
         trigger(
@@ -19,8 +19,22 @@ enum ChangeLog {
         trigger("after", "update", absence), trigger("before", "delete", image("id = OLD.id")),
     ]
 
-    private static func trigger(_ time: String, _ write: String, _ body: String) -> (name: String, sql: String) {
-        let name = "acs_changes_\(time)_\(write)"
+    /// See `EditTimes`. A todo whose id another one takes is deleted without a trigger.
+    private static let timeTriggers: [(name: String, sql: String)] =
+        EditTimes.notes(in: "todos", key: "extern_id", columns: ["created_at", "todo", "completed"])
+        .map { trigger("after", $0.write, $0.body, suffix: "_time") }
+        + [("insert", ""), ("update", " AND id <> OLD.id")].map { write, condition in
+            let source: String = " FROM todos WHERE id = NEW.id AND extern_id IS NOT NEW.extern_id\(condition)"
+            let note: String = EditTimes.note(in: "todos", key: "extern_id", what: "'delete'", source)
+            return trigger("before", write, note, suffix: "_time")
+        }
+
+    private static let triggers: [(name: String, sql: String)] = imageTriggers + timeTriggers
+
+    private static func trigger(_ time: String, _ write: String, _ body: String, suffix: String = "")
+        -> (name: String, sql: String)
+    {
+        let name = "acs_changes_\(time)_\(write)\(suffix)"
         return (name, "CREATE TRIGGER \(name) \(time) \(write) ON todos BEGIN\n\(body)END")
     }
 
@@ -43,17 +57,26 @@ enum ChangeLog {
     }
 
     static let ids = "SELECT id FROM acs_changes"
+    /// The `created_at` that the row ?1 had when its checksum was ?2.
+    static let createdAt: String = "SELECT created_at FROM acs_changes WHERE id = ?1 AND checksum = ?2"
 
-    /// Whether the table and its triggers are as this version makes them.
+    /// Whether the table and its triggers are as this version makes them, and `Schema`'s triggers for edits are there.
     static func isInstalled(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE name GLOB 'acs_changes*'"))
-            .isSuperset(of: [table] + triggers.map(\.sql))
+        guard try Schema.hasTriggers(connection) else { return false }
+        let texts: [String] = [table] + triggers.map(\.sql)
+        let parameters: String = texts.map { _ in "?" }.joined(separator: ", ")
+        let count: Statement = try Statement(
+            "SELECT count(*) FROM sqlite_schema WHERE sql IN (\(parameters))", on: connection)
+        try count.bind(texts)
+        return try count.step() && count.integer(0) == texts.count
     }
 
     /// Leaves an empty log that works. Call this within a transaction in which the tree has all writes of other programs.
     static func reset(_ connection: borrowing Connection) throws(StoreError) {
+        try EditTimes.clear("todos", connection)
         // Without a condition SQLite would write a page even if the table is empty.
         if try isInstalled(connection) { return try connection.execute("DELETE FROM acs_changes WHERE id = id") }
+        if try !Schema.hasTriggers(connection) { try Schema.restoreTriggers(connection) }
         try connection.execute("DROP TABLE IF EXISTS acs_changes; \(table)")
         for (name, sql) in triggers { try connection.execute("DROP TRIGGER IF EXISTS \(name); \(sql)") }
     }

@@ -12,6 +12,9 @@ extension RowTable {
     static let rescuedCount = "SELECT count(*) FROM rescued"
     static let deleteRescued = "DELETE FROM rescued WHERE id = ?1"
 
+    /// Reads a column that another program has added.
+    static func values(ofColumn name: String) -> String { "SELECT \(name.quotedForSQL) FROM todos" }
+
     /// Lists, newest first: from the start, at the time ?1 below the id ?2, and before that time. One statement with
     /// `(created_at, id) < (?, ?)` would walk through all todos of that moment.
     static func lists(isCompleted: Bool?) -> (newest: String, atOnce: String, older: String) {
@@ -35,6 +38,8 @@ extension RowTable {
     }
 
     // MARK: Indexes
+
+    static let keyColumn: String = "extern_id"
 
     /// Has a row if the index leads from the key ?1 to the id ?2. `+` keeps SQLite from looking up the id in the table.
     static func indexEntry(in space: RowSpace) -> String {

@@ -18,6 +18,7 @@ final class SharedIndex: @unchecked Sendable {
     private var isRecordHolder = false
     private var commits = 0
     private var mistyped: [String: Int] = [:]
+    private var aside: [String] = []
     private var earliestExpiry: Int64?
     private var lastBulkKey: RowKey?
     /// The end of the bulk load was asked for. No other one begins.
@@ -60,6 +61,11 @@ final class SharedIndex: @unchecked Sendable {
     var mistypedCounts: [String: Int] {
         get { lock.withLock { mistyped } }
         set { lock.withLock { mistyped = newValue } }
+    }
+
+    var asideTables: [String] {
+        get { lock.withLock { aside } }
+        set { lock.withLock { aside = newValue } }
     }
 
     var gc: (state: GCState, tombstoneCount: Int) {

@@ -40,6 +40,7 @@ struct CommitNews {
         }
         if item.changes.hasRecords { shared.noteRecords() }
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
+        if let tables = item.changes.asideTables { shared.asideTables = tables }
         shared.nextExpiry = item.nextExpiry
         if let key = item.changes.lastBulkKey { shared.resumeKey = key }
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)

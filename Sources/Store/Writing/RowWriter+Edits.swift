@@ -1,4 +1,5 @@
 internal import Replication
+internal import Transport
 
 /// The tables of collections, and what other programs have written to them.
 extension RowWriter {
@@ -7,26 +8,31 @@ extension RowWriter {
 
     /// Takes over what other programs have written to the tables of collections, and then makes these tables those of the
     /// declarations. Call this before any other work on records, so that no merge overwrites an edit unseen.
-    /// `isStart`: a taken name throws `nameTaken`. Later it must not stop the node's writes.
-    func reconcileCollections(_ connection: borrowing Connection, isStart: Bool) throws(StoreError) {
-        try table.collections.open(connection)
-        if admitsRecords { try takeEdits() }
-        changes.outside.alteredTables += try table.collections.reconcile(with: collections, connection)
+    /// `isStart`: a taken name throws `nameTaken`. Later it must not stop the node's writes. `waitingSince`: as in
+    /// `takeLoggedWrites`.
+    func reconcileCollections(_ connection: borrowing Connection, isStart: Bool, waitingSince: Int64?)
+        throws(StoreError)
+    {
+        try table.collections.open(connection, declared: collections)
+        changes.outside.invalidIDs += try table.collections.setInvalidRowsAside(connection)
+        if admitsRecords { try takeEdits(waitingSince: waitingSince) }
+        changes.outside += try table.collections.reconcile(with: collections, connection)
         if isStart, let taken = collections.first(where: { table.collections.tables[$0.name] == nil }) {
             throw .nameTaken(path: try connection.text("SELECT file FROM pragma_database_list"), name: taken.name)
         }
         (hasWaitingEdits, changes.hasMistypedChanged) = (try table.collections.hasEdits(), true)
+        changes.asideTables = try AsideTables.names(connection)
     }
 
-    func takeEdits() throws(StoreError) {
+    func takeEdits(waitingSince: Int64? = nil) throws(StoreError) {
+        let wall: WallReading = wallReading.forWrite(arrivedAt: waitingSince)
         var bytes = 0
-        try table.collections.takeEdits { (collection, id) throws(StoreError) in
-            guard let key = RowKey(collection: collection.layout.name, id: id) else { return }
-            let old = try table.records.record(key: key)
-            guard let new = try plan(edit(of: key, in: collection, old?.record), over: old?.encoded, isEdit: true).1
-            else {
+        try table.collections.takeEdits { (edit) throws(StoreError) in
+            let old = try table.records.record(key: edit.key)
+            guard let new = try record(after: edit, over: old?.record, at: wall).map({ EncodedRow($0) }) else {
                 // The row may differ from the record in its form alone.
-                return try collection.show(old?.record, id: id)
+                try table.collections.tables[edit.key.collection]?.show(old?.record, id: edit.key.id)
+                return
             }
             try writeLocal(new, over: old)
             let count: WritableKeyPath<OutsideChanges, Int> =
@@ -38,23 +44,57 @@ extension RowWriter {
         hasWaitingEdits = false
     }
 
-    /// The write that makes the record show what its row has. Only columns that differ count, so a value that the table
-    /// hides stays.
-    private func edit(of key: RowKey, in collection: CollectionTable, _ old: UserRecord?) throws(StoreError)
-        -> RecordWrite
+    /// The record that shows what its row has; `nil`: `old` does. Only changed columns count, so a value that the table
+    /// hides stays. Each gets the time of its own change. Other programs see expired rows, so these count as living.
+    private func record(after edit: CollectionTables.Edit, over old: UserRecord?, at wall: WallReading)
+        throws(StoreError) -> UserRecord?
     {
-        guard let row = try collection.row(id: key.id) else { return RecordWrite(.delete, key) }
-        var values: [RecordWrite.Value] = []
-        for (field, content) in zip(collection.layout.fields, row.values) {
-            let value = FieldValue(content)
-            let shown = old?.isDeleted == false ? old?[field.storedName].content(as: field.type) : nil
-            // The triggers refuse larger values, unless bytes that are no UTF-8 have grown.
-            if value != FieldValue(shown ?? .null), value.bytes.count <= FieldValue.maxBytes {
-                values.append((field.storedName, value))
-            }
+        let living: UserRecord? = old?.isDeleted == false ? old : nil
+        guard let row = edit.row else {
+            guard let living else { return nil }
+            let stamp: Stamp = try stamp(ofEditAt: edit.times.deleted, after: living.latestStamp.time, at: wall)
+            return UserRecord(key: edit.key, presence: Register(.deleted, stamp))
         }
-        var write = RecordWrite(.put, key, values)
-        write.createdAtMilliseconds = row.createdAt
-        return write
+        let record: UserRecord
+        if let living, edit.times.deleted == nil {
+            record = living
+        } else {
+            record = try created(by: edit, over: old, at: wall)
+        }
+        let isNew: Bool = record.presence.stamp != living?.presence.stamp
+        var fields: [UserRecord.Field] = []
+        for (place, column, written) in row.fields {
+            let shown: FieldValue.Content = record[column.storedName].content(as: column.type)
+            // A value that was changed back is a write too. The triggers cannot tell that from a new spelling.
+            let hasOneSpelling: Bool = column.type != .json && column.type != .timestamp
+            let isUpdated: Bool = edit.times.updated[place] != nil && (isNew || hasOneSpelling)
+            guard isUpdated || !written.isSameValue(as: shown) else { continue }
+            let value: FieldValue = FieldValue(written.compacted)
+            // The triggers refuse larger values, unless bytes that are no UTF-8 have grown.
+            guard value.bytes.count <= FieldValue.maxBytes, isUpdated || value != FieldValue(shown) else { continue }
+            // The values of a plain insert share its stamp.
+            var stamp: Stamp = record.presence.stamp
+            if living != nil || isUpdated {
+                stamp = try self.stamp(ofEditAt: edit.times.of(column: place), after: record.latestStamp.time, at: wall)
+            }
+            fields.append(UserRecord.Field(name: column.storedName, value: value, stamp: stamp))
+        }
+        let new: UserRecord = record.writing(fields)
+        return new == old ? nil : new
+    }
+
+    /// The record that an insert begins, before it has the row's values. A row that was deleted and inserted again keeps
+    /// the values that the table hides, since `REPLACE` does just that if recursive triggers are on.
+    private func created(by edit: CollectionTables.Edit, over old: UserRecord?, at wall: WallReading) throws(StoreError)
+        -> UserRecord
+    {
+        let earlier: HybridTime = max(old?.timeBeforeCreate ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
+        let stamp: Stamp = try stamp(ofEditAt: edit.times.inserted, after: earlier, at: wall)
+        let shown: Int64 =
+            edit.row?.createdAt ?? old?.createdAtMilliseconds
+            ?? min(wall.shownMilliseconds, stamp.time.milliseconds)
+        let createdAt: Int64 = min(max(shown, Row.createdRange.lowerBound), Row.createdRange.upperBound)
+        let kept: [UserRecord.Field] = old?.isDeleted == false ? old?.restamped { _ in stamp }.fields ?? [] : []
+        return UserRecord(key: edit.key, presence: Register(.created(atMilliseconds: createdAt), stamp), fields: kept)
     }
 }

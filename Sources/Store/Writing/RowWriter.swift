@@ -21,6 +21,8 @@ final class RowWriter {
         var hasExpiryChanged = false
         var hasRescuedChanged = false
         var hasMistypedChanged = false
+        /// See `Store.asideTables`; `nil`: they have not changed.
+        var asideTables: [String]?
         var hasRecords = false
         /// The last key that a bulk load has brought.
         var lastBulkKey: RowKey?
@@ -296,6 +298,15 @@ final class RowWriter {
 
     func nextStamp(after earlier: HybridTime, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
         let time = clock.next((wall ?? wallClock()).forWrite(arrivedAt: arrival), after: earlier)
+        guard time.milliseconds <= Stamp.maxMilliseconds else { throw .stampsUsedUp }
+        return Stamp(time: time, origin: nodeID)
+    }
+
+    /// The stamp of a write that another program has made at this time: see `EditTimes`.
+    func stamp(ofEditAt milliseconds: Int64?, after earlier: HybridTime, at wall: WallReading) throws(StoreError)
+        -> Stamp
+    {
+        let time: HybridTime = clock.time(ofEditAt: milliseconds, wall, after: earlier)
         guard time.milliseconds <= Stamp.maxMilliseconds else { throw .stampsUsedUp }
         return Stamp(time: time, origin: nodeID)
     }

@@ -30,6 +30,8 @@ final class WriterCore {
     private var isStarting = false
     /// Whether SQLite's temporary data goes to files now.
     private var hasTemporaryFiles = false
+    /// What the transaction under way does without, since it has failed before.
+    private var suspects: ForeignSchema.Suspects?
     /// SQLite's count of changed rows when the disk last failed a write; `nil`: a write has succeeded since.
     private var changesAtFailure: Int32?
     /// How often all rows were read.
@@ -303,8 +305,6 @@ final class WriterCore {
 
     private func readAll() throws(StoreError) -> Loader.Loaded {
         readingCount += 1
-        // A backup may have been restored over the file.
-        try RecordTable.install(database.connection)
         if try RecordTable.hasRecords(database.connection) {
             rows.changes.hasRecords = true
         } else if rows.hasRecords {
@@ -314,7 +314,7 @@ final class WriterCore {
     }
 
     /// Reading all rows may rebuild an index. SQLite chooses the place of temporary data when a transaction begins.
-    private func transactionWithTemporaryFiles(_ work: [WriteQueue.Work], _ upkeep: Upkeep) throws(StoreError)
+    private func transactionWithTemporaryFiles(_ work: [WriteQueue.Work], _ upkeep: Upkeep?) throws(StoreError)
         -> CommitNews.Item
     {
         database.connection.rollBack()
@@ -326,11 +326,39 @@ final class WriterCore {
         }
     }
 
-    /// Runs the work in one durable transaction. If it throws, nothing has changed except the
-    /// clock, which does not go back.
+    /// Runs the work in one durable transaction. If it throws, nothing has changed except the clock, which does not go
+    /// back. SQLite does not tell whether an index of another program has failed, so the work is tried without those.
     private func transaction(
         _ work: [WriteQueue.Work], _ upkeep: Upkeep? = nil
     ) throws(StoreError) -> CommitNews.Item {
+        do throws(StoreError) { return try attempt(work, upkeep) } catch {
+            guard case .failed = error, suspects == nil, (try? ForeignSchema.hasSuspects(database.connection)) == true
+            else { throw error }
+            defer { suspects = nil }
+            for each in ForeignSchema.Suspects.allCases {
+                suspects = each
+                do throws(StoreError) {
+                    return hasTemporaryFiles
+                        ? try attempt(work, upkeep) : try transactionWithTemporaryFiles(work, upkeep)
+                } catch .failed {
+                    continue
+                }
+            }
+            throw error
+        }
+    }
+
+    /// Drops what other programs have put in the way of the transaction. The indexes come back at its end, if they can.
+    private func clearSchema(isChanged: Bool) throws(StoreError) -> (indexes: [ForeignSchema.Object], dropped: [String])
+    {
+        var dropped: [String] = []
+        if isChanged { dropped = try ForeignSchema.dropUnusable(database.connection) }
+        guard let suspects else { return ([], dropped) }
+        let suspended = try ForeignSchema.suspend(suspects, database.connection)
+        return (suspended.indexes, dropped + suspended.dropped)
+    }
+
+    private func attempt(_ work: [WriteQueue.Work], _ upkeep: Upkeep?) throws(StoreError) -> CommitNews.Item {
         if let fault = database.files.fault {
             // The log alone may hold acknowledged writes.
             database.checkpoint()
@@ -346,13 +374,20 @@ final class WriterCore {
             var keeper = keeper
             isUnreadable = version != database.dataVersion.known
             var readsAll = upkeep == .readAll
+            if isUnreadable, try !RecordTable.isInstalled(database.connection) {
+                // A backup may have been restored over the file.
+                try RecordTable.install(database.connection)
+                readsAll = true
+            }
+            let foreign = try clearSchema(isChanged: isUnreadable)
             if isUnreadable, !readsAll { readsAll = try !takeLoggedWrites(&keeper) }
             if readsAll, !hasTemporaryFiles { return try transactionWithTemporaryFiles(work, .readAll) }
             var reloaded = readsAll ? try readAll() : nil
             if upkeep == .endBulkLoad { try BulkLoad.end(database.connection) }
             if isUnreadable || readsAll || upkeep == .reconcile || upkeep == .endBulkLoad || hasDueEdits {
                 do throws(StoreError) {
-                    try rows.reconcileCollections(database.connection, isStart: isStarting)
+                    try rows.reconcileCollections(
+                        database.connection, isStart: isStarting, waitingSince: queue.oldestArrival)
                 } catch .rowChanged where !readsAll {
                     // Another program has edited the row of a damaged record.
                     database.connection.rollBack()
@@ -366,6 +401,9 @@ final class WriterCore {
             }
             isUnreadable = false
             for piece in work { try piece.run(self) }
+            rows.changes.outside.dropped +=
+                foreign.dropped + (try ForeignSchema.restore(foreign.indexes, database.connection))
+            if suspects != nil { try keeper.renewHeader(cluster, database.connection) }
             if news.shared.isBulkLoadOver.isSet { rows.changes.lastBulkKey = nil }
             if let key = rows.changes.lastBulkKey, try BulkLoad.note(key, database.connection) {
                 try keeper.renewHeader(cluster, database.connection)

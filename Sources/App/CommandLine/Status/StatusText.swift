@@ -61,7 +61,7 @@ struct StatusText {
         return Cell("\(short) differs since \(Self.date(since))", .warning)
     }
 
-    /// What differs from this node's declarations of collections: other nodes, and stored values.
+    /// What differs from this node's declarations of collections: other nodes, stored values, and tables.
     private var declarations: [String] {
         let own = members.first { $0["name"] == info["node_name"] }?["declaration"]
         // Serf agents have no fingerprint, and neither have members that are down.
@@ -72,7 +72,10 @@ struct StatusText {
             + mistyped.pairs.map { name, _ in
                 "\(name): \((mistyped.integer(name) ?? 0).counted("value")) of another type, shown as null"
             }
-        return lines.isEmpty ? [] : [""] + lines
+        let outside: [String] =
+            info.strings("set_aside").map { "Rows of another program were set aside: check and drop the table '\($0)'" }
+            + info.strings("dropped").map { "Dropped, since the node could not write with it: \($0)" }
+        return (lines + outside).isEmpty ? [] : [""] + lines + outside
     }
 
     private var waiting: [String] {

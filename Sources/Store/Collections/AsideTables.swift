@@ -1,0 +1,66 @@
+internal import Replication
+
+/// Tables that keep what other programs have written and no record holds. The operator drops them.
+enum AsideTables {
+    private static let maxNamedCount: Int = 20
+
+    /// The first few that the file has.
+    static func names(_ connection: borrowing Connection) throws(StoreError) -> [String] {
+        try connection.texts(
+            """
+            SELECT name FROM sqlite_schema WHERE type = 'table'
+              AND (name GLOB '* (replaced [0-9]*)' OR name GLOB '* (invalid ids)') ORDER BY name LIMIT \(maxNamedCount)
+            """)
+    }
+
+    /// Copies all rows of a collection's table. A rename would take the indexes and triggers of other programs along, and
+    /// fails if any index in the file needs one of their collations.
+    static func keepRows(of table: String, _ connection: borrowing Connection) throws(StoreError) {
+        let aside: String = "\(table) (replaced \(try connection.integer("PRAGMA schema_version")))"
+        try connection.execute(try copy(table, to: aside, connection))
+    }
+
+    /// Moves the rows out of a collection's table whose id no record can have, such as one that is not UTF-8. `ids`: a
+    /// query for those to look at. Returns the number of rows.
+    static func moveInvalidRows(of table: String, among ids: String, _ connection: borrowing Connection)
+        throws(StoreError) -> Int
+    {
+        let (select, row): (PreparedQuery, String) = (
+            try PreparedQuery(ids, on: connection), " WHERE id = CAST(?1 AS TEXT)"
+        )
+        var invalid: [Blob] = []
+        while try select.statement.step() {
+            guard select.statement.validText(0).flatMap({ RowKey(collection: table, id: $0) }) == nil else { continue }
+            invalid.append(Blob(bytes: select.statement.withRawBytes(0) { ArraySlice($0) }))
+        }
+        guard !invalid.isEmpty else { return 0 }
+        let exists: Statement = try Statement("SELECT 1 FROM \(table.quotedForSQL)" + row, on: connection)
+        var present: [Blob] = []
+        for id in invalid where try exists.run(id) { present.append(id) }
+        guard !present.isEmpty else { return 0 }
+        let keep: Statement = try Statement(
+            try copy(table, to: "\(table) (invalid ids)", connection) + row, on: connection)
+        let delete: Statement = try Statement("DELETE FROM \(table.quotedForSQL)" + row, on: connection)
+        for id in present {
+            try keep.run(id)
+            try delete.run(id)
+        }
+        return present.count
+    }
+
+    /// Gives `aside` the stored columns of `table`, and returns the statement that copies the rows.
+    private static func copy(_ table: String, to aside: String, _ connection: borrowing Connection) throws(StoreError)
+        -> String
+    {
+        let columns: [String] = try connection.texts("SELECT name FROM pragma_table_info('\(table)')")
+        let list: String = columns.map(\.quotedForSQL).joined(separator: ", ")
+        try connection.execute("CREATE TABLE IF NOT EXISTS \(aside.quotedForSQL) (\(list))")
+        let missing: [String] = try connection.texts(
+            "SELECT name FROM pragma_table_info('\(table)')"
+                + " WHERE lower(name) NOT IN (SELECT lower(name) FROM pragma_table_info('\(aside)'))")
+        for column in missing {
+            try connection.execute("ALTER TABLE \(aside.quotedForSQL) ADD COLUMN \(column.quotedForSQL)")
+        }
+        return "INSERT INTO \(aside.quotedForSQL) (\(list)) SELECT \(list) FROM \(table.quotedForSQL)"
+    }
+}
