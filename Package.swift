@@ -396,7 +396,7 @@ let package = Package(
                 "Prometheus", "Runtime", "TestSupport",
                 "Transport", "TransportKit",
                 .product(name: "Yams", package: "Yams"),
-            ], exclude: ["Shims", "delay.py", "schemathesis.toml"],
+            ], exclude: ["Shims", "delay.py", "orm.py", "schemathesis.toml"],
             swiftSettings: strict),
     ]
 )

@@ -64,7 +64,7 @@ enum Checkers {
     static let configuration = root.appendingPathComponent("Tests/ProcessTests/schemathesis.toml").path
 
     static var areInstalled: Bool {
-        ["openapi-spec-validator", "schemathesis"].allSatisfy {
+        ["openapi-spec-validator", "schemathesis", "sqlite-utils"].allSatisfy {
             FileManager.default.isExecutableFile(atPath: programs.appendingPathComponent($0).path)
         }
     }
