@@ -71,7 +71,9 @@ groups:
         expr: |
           sum by (job, instance) (increase(http_requests_total{status="507"}[5m])) > 0
           and on (job, instance) acs_build_info
-          or sum by (job, instance) (http_requests_total{status="507"} unless http_requests_total offset 5m) > 0
+          or sum by (job, instance) (
+            http_requests_total{status="507"} unless http_requests_total{status="507"} offset 5m
+          ) > 0
           and on (job, instance) acs_build_info offset 5m
         labels: { severity: critical }
         annotations:
