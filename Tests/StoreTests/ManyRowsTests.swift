@@ -121,6 +121,8 @@ struct ManyRowsTests {
     func shortPage() async throws {
         let shop = try Shop()
         try await shop.store.fill(1_000)
+        // The writer saves its tree after the answer, and would take the edit over with that.
+        try await shop.store.repair(after: nil)
         try OtherProgram(shop.store.path).run(
             "UPDATE todos SET todo = 'x' WHERE id = 200; UPDATE todos SET id = -1 WHERE id = 300")
         let reader = try Reader(path: shop.store.path)
