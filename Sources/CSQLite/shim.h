@@ -25,6 +25,12 @@ static inline int acs_disable_triggers(sqlite3 *connection) {
 /// before the first connection. Variadic in C.
 static inline int acs_skip_memory_statistics(void) { return sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); }
 
+/// Sets the directory of temporary files for the whole process, while no connection is open. Variadic in C.
+static inline void acs_set_temporary_directory(const char *path) {
+    sqlite3_free(sqlite3_temp_directory);
+    sqlite3_temp_directory = sqlite3_mprintf("%s", path);
+}
+
 /// The least size of the write-ahead log, by the header of its shared memory (https://sqlite.org/walformat.html, §2.1).
 /// Call this within a write transaction, which keeps the header from changing. 0: the log has no frames.
 static inline sqlite3_int64 acs_least_wal_bytes(sqlite3 *connection) {

@@ -81,6 +81,14 @@ package enum StoreError: Error, Hashable, Sendable {
     }
 }
 
+extension StoreError {
+    /// Whether SQLite needs a function or a collation that only another program has, as for that program's index.
+    var lacksFunction: Bool {
+        guard case .failed(_, _, let reason) = self else { return false }
+        return ["unknown function", "no such function", "no such collation"].contains { reason.contains($0) }
+    }
+}
+
 extension StoreError: CustomStringConvertible {
     /// One sentence for the operator, with the path.
     package var description: String {
@@ -90,7 +98,8 @@ extension StoreError: CustomStringConvertible {
         case .foreign(let path, let found):
             "\(path) is a database of another program (\(found)); it was left as it is"
         case .newerVersion(let path, let found, let supported):
-            "\(path) has schema version \(found), but this program knows none above \(supported); use a newer program"
+            "\(path) has schema version \(found), but this program knows none above \(supported); use a newer program. "
+                + "If another program has set PRAGMA user_version, set it to 0"
         case .inUse(let path): "\(path) is in use by another node"
         case .busy(let path): "\(path) is locked by another program"
         case .invalidRow(let path, let id, let reason):

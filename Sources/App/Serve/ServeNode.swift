@@ -48,6 +48,7 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
 
     let (http, logging) = (settings.http, logger)
     let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
+    try await Blocking.run { [path = settings.database.path] in SQLiteProcess.keepTemporaryFiles(beside: path) }
     let parts = NodeParts(Node(settings: settings, logger: logger), signals: signals)
     do {
         try await run(settings, ReloadService(credentials: credentials, signals: hangups), parts, signals, tap, logger)

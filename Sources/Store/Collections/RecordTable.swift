@@ -188,9 +188,13 @@ extension RecordTable {
         return try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN (\(names))") == 6
     }
 
-    /// Whether the file has ever held a record.
+    /// Whether the file has ever held a record. Another program may have changed the header, so the rows count too.
     static func hasRecords(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        try connection.integer("PRAGMA user_version") >= Schema.recordsVersion
+        guard try connection.integer("PRAGMA user_version") < Schema.recordsVersion else { return true }
+        // A file of 0.2.0 lacks these tables.
+        return ["acs_records", "acs_tombstones", "acs_rescued"].contains {
+            (try? connection.integer("SELECT 1 FROM \($0)")) == 1
+        }
     }
 
     static func noteFirstRecord(_ connection: borrowing Connection) throws(StoreError) {

@@ -40,7 +40,14 @@ extension Restamping {
         let label = try BackupLabel.read(connection)
         // The new fingerprint must not vouch for damage.
         if label != nil, let fault = try FileCheck(path).faults.first { throw .corrupt(path: path, reason: fault) }
-        try Statement("VACUUM INTO ?1", on: connection).run(copyPath)
+        do throws(StoreError) { try Statement("VACUUM INTO ?1", on: connection).run(copyPath) } catch {
+            // Only the program that has the function can build its index anew. So the pages are copied as they are.
+            guard error.lacksFunction else { throw error }
+            unlink(copyPath)
+            try connection.beginSnapshot()
+            defer { connection.rollBack() }
+            try connection.copy(to: copyPath)
+        }
         try FileOwner.inherit(copyPath)
         try SystemFiles().sync(copyPath)
         try connection.execute("PRAGMA synchronous = FULL")

@@ -59,14 +59,18 @@ package struct StampSurvey: Sendable {
         case .nothing: throw .cannotOpen(path: file.path, reason: "it is missing or empty")
         case .other: throw .notADatabase(path: file.path)
         case .database(Schema.applicationID, let version): try Schema.checkVersion(version, path: file.path)
-        case .database: throw .foreign(path: file.path, found: "no node has opened it yet")
+        case .database:
+            let connection = try Connection(path: file.path, mode: .inspection(isImmutable: !file.hasCompanion("-wal")))
+            guard try Schema.version(of: connection, path: file.path) != nil else {
+                throw .foreign(path: file.path, found: "no node has opened it yet")
+            }
         }
         return file
     }
 
     private init(_ connection: borrowing Connection, _ path: String, _ limit: HybridTime) throws(StoreError) {
         self.path = path
-        schemaVersion = Int(try connection.integer("PRAGMA user_version"))
+        schemaVersion = Int(try Schema.version(of: connection, path: path) ?? 0)
         nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
         clockBound = HybridTime(rawValue: UInt64(bitPattern: try connection.integer("SELECT clock_bound FROM node")))
         streamStart = try connection.integer("SELECT stream_start FROM node")

@@ -41,7 +41,7 @@ struct OpenedStore {
         let opening: Opening
         do throws(StoreError) {
             let hasLog = try Self.prepare(connection, configuration, path)
-            opening = try connection.withTemporaryFiles(beside: file.path, in: configuration.files) {
+            opening = try connection.withTemporaryFiles(in: configuration.files) {
                 () throws(StoreError) in try Opening(connection, configuration, path: file.path, checksIndexes: hasLog)
             }
         } catch {
@@ -129,6 +129,7 @@ struct OpenedStore {
     ) throws(StoreError) {
         let connection = try Connection(path: path, mode: mode, vfsName: vfsName)
         cancellation.watch(connection)
+        guard try Schema.version(of: connection, path: file.path) == nil else { return }
         switch try SeedDatabase.classify(connection) {
         case .blank: break
         case .seed: try SeedDatabase.checkRows(of: connection, path: file.path)
@@ -144,6 +145,7 @@ struct OpenedStore {
         try connection.prepareForWriting(configuration, path: path)
         // The second check is of the file with its log, which SQLite has now replayed or rolled back.
         if try connection.integer("PRAGMA application_id") != Int64(Schema.applicationID),
+            try Schema.version(of: connection, path: path) == nil,
             case .foreign(let found) = try SeedDatabase.classify(connection)
         {
             throw .foreign(path: path, found: found)

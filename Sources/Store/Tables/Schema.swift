@@ -17,6 +17,7 @@ enum Schema {
     static func migrate(
         _ connection: borrowing Connection, path: String, newNodeID: () -> NodeID
     ) throws(StoreError) -> Bool {
+        try restoreHeader(connection, path: path)
         let found = Int32(truncatingIfNeeded: try connection.integer("PRAGMA user_version"))
         try checkVersion(found, path: path)
         guard found < version else { return false }

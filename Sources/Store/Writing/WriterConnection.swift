@@ -66,7 +66,10 @@ final class WriterConnection {
         let used = try connection.integer("PRAGMA page_count") * pageBytes - free
         let isDue = free >= used && used <= 32 << 20
         guard isDue || isRepeated, !isLogCut else { return true }
-        if isDue { try connection.execute("VACUUM") }
+        do throws(StoreError) { if isDue { try connection.execute("VACUUM") } } catch {
+            // Only the program that has the function can build its index anew. The free pages stay for later writes.
+            guard error.lacksFunction else { throw error }
+        }
         return try emptyLog()
     }
 

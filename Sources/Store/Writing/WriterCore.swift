@@ -321,7 +321,7 @@ final class WriterCore {
         hasTemporaryFiles = true
         defer { hasTemporaryFiles = false }
         let database = database
-        return try database.connection.withTemporaryFiles(beside: path, in: database.files.system) {
+        return try database.connection.withTemporaryFiles(in: database.files.system) {
             () throws(StoreError) in try transaction(work, upkeep)
         }
     }
