@@ -23,6 +23,7 @@ package final class Store: Sendable {
     let rows: IndexedRows
     let writer: Writer
     let readers: ReaderPool
+    let spool: ListSpool = ListSpool()
 
     init(_ opened: OpenedStore, _ configuration: StoreConfiguration, writer: Writer, readers: ReaderPool) {
         (path, nodeID, streamStart) = (opened.path, opened.nodeID, opened.streamStart)

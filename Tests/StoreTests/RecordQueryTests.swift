@@ -41,7 +41,46 @@ struct RecordQueryTests {
             let sql = "SELECT id FROM products WHERE 1\(chosen.map { " AND " + $0.1 }.joined()) ORDER BY \(keys)id"
             #expect(try ids == shop.rows(sql).map { .string($0) }, "\(sql)")
             #expect(try await shop.store.count(query, timeLimit: .seconds(60)) == ids.count)
+            (query.columns, query.cursor, query.limit) = (shop.layout.columns, nil, 30)
+            #expect(try await shop.store.list(query, timeLimit: .seconds(60)).rows().map { $0[0] } == ids, "\(sql)")
         }
+    }
+
+    @Test("a list that waits for its reader keeps its moment and every type, and holds no snapshot")
+    func spooled() async throws {
+        let values: [String: FieldValue.Content] = [
+            "b": .boolean(true), "i": .integer(.min), "n": .number(0.5), "s": .string("é\0"),
+            "t": .timestamp(milliseconds: 7), "j": .json("[1]"),
+        ]
+        let shop = try Shop(
+            Shop.layout(["b": .boolean, "i": .integer, "n": .number, "s": .string, "t": .timestamp, "j": .json]))
+        _ = try await shop.store.write((0..<50).map { product(.create, "\($0)", $0 % 2 == 0 ? values : [:]) })
+        var query = RecordQuery(shop.layout)
+        query.order = [(shop.layout.fields[1], true)]
+        let expected = try await shop.store.page(query, timeLimit: .seconds(60)).rows
+        query.limit = 7
+        let list = try await shop.store.list(query, timeLimit: .seconds(60))
+        try await shop.write(.delete, "48")
+        #expect(try await shop.store.list(query, timeLimit: .seconds(60)).rows().count == 49)
+        #expect(try shop.rows("PRAGMA wal_checkpoint(TRUNCATE)") == ["0|0|0"])
+        #expect(try await list.rows() == expected && list.partCount == 8)
+        let unwanted = query
+        #expect(
+            await failure { _ = try await shop.store.list(unwanted, timeLimit: .seconds(60)) { false } } == .cancelled)
+    }
+
+    @Test("lists take no more than the cache where the disk has no room, and free theirs when they end")
+    func spoolRoom() throws {
+        let (spool, part) = (ListSpool(), [UInt8](repeating: 1, count: 1 << 20))
+        let (first, second) = (spool.begin(), spool.begin())
+        try spool.append(part, number: 0, to: first, in: nil)
+        #expect(throws: StoreError.diskFull(path: "a temporary file")) {
+            try spool.append([1], number: 0, to: second, in: nil)
+        }
+        spool.end(first)
+        spool.tidy()
+        try spool.append(part, number: 0, to: second, in: nil)
+        #expect(try spool.part(0, of: second).count == part.count)
     }
 
     @Test("a live query judges each condition as SQLite does")
@@ -108,5 +147,13 @@ struct RecordQueryTests {
         query.conditions = Array(repeating: (shop.layout.fields[0], .isNull(true)), count: 40)
         #expect(await failure { _ = try await shop.store.count(query, timeLimit: .zero) } == .cancelled)
         #expect(try await shop.store.count(query, timeLimit: .seconds(60)) == 4_000)
+    }
+}
+
+extension SpooledList {
+    fileprivate func rows() async throws -> [[FieldValue.Content]] {
+        var rows: [[FieldValue.Content]] = []
+        for index in 0..<partCount { rows += try await part(index).rows }
+        return rows
     }
 }

@@ -6,6 +6,8 @@ package import Store
 extension Node {
     /// SQLite may work this long for one page, or for one count.
     private static let queryTimeLimit: Duration = .seconds(2)
+    /// The same for sorting a whole list, whose first page has kept that limit.
+    private static let sortTimeLimit: Duration = .seconds(30)
 
     /// The store, while callers may use it.
     var servingStore: Store {
@@ -29,6 +31,17 @@ extension Node {
         let store: Store = if let store, query.cursor != nil { store } else { try servingStore }
         do { return try await store.page(query, timeLimit: Self.queryTimeLimit) } catch {
             throw NodeError(error, of: query)
+        }
+    }
+
+    /// All records of the query, of one moment.
+    func list(_ query: RecordQuery, isWanted: @escaping @Sendable () -> Bool) async throws(NodeError) -> SpooledList {
+        let store: Store = try servingStore
+        do { return try await store.list(query, timeLimit: Self.sortTimeLimit, isWanted: isWanted) } catch {
+            guard case .diskFull = error else { throw NodeError(error, of: query) }
+            throw NodeError(
+                .unavailable,
+                "the disk has no room for a copy of this list; read it in pages, or in the order of the ids")
         }
     }
 

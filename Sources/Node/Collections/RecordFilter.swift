@@ -8,7 +8,7 @@ package struct RecordFilter: Sendable {
         case created, updated, deleted, left
     }
 
-    /// The first page of the matching records. Pages are of different moments, so the reader needs each change since
+    /// The query for `RecordParts`. Its parts may be of different moments, so the reader needs each change since
     /// before the first.
     package let snapshot: RecordQuery
     /// The conditions, each with the place of its column.

@@ -40,18 +40,15 @@ extension RecordCollection {
 
 /// The rows of a query, one by one.
 struct PagedRows {
-    /// `nil` after the last page.
-    private var query: RecordQuery?
+    private var parts: RecordParts
     private var rows: ArraySlice<[FieldValue.Content]> = []
 
-    init(_ query: RecordQuery) { self.query = query }
+    init(_ query: RecordQuery) { parts = RecordParts(query) }
 
     mutating func next(from node: Node) async throws(NodeError) -> [FieldValue.Content]? {
-        while rows.isEmpty, let current = query {
+        while rows.isEmpty, !parts.isAtEnd {
             guard !Task.isCancelled else { throw .cancelled }
-            let page: RecordQuery.Page = try await node.page(current)
-            rows = page.rows[...]
-            if page.next == nil { query = nil } else { query?.cursor = page.next }
+            rows = try await parts.next(from: node)?.rows[...] ?? []
         }
         return rows.popFirst()
     }

@@ -23,7 +23,7 @@ final class LiveQuery: Sendable {
 
     var view: EventView<RecordEvent> {
         EventView(beginsWithSnapshot: wantsSnapshot, name: { self.name(of: $0) }) {
-            let rest = LockedBox<RecordQuery?>(self.filter.snapshot)
+            let rest = LockedBox(RecordParts(self.filter.snapshot))
             return { try await self.nextPart(of: rest) }
         }
     }
@@ -39,12 +39,14 @@ final class LiveQuery: Sendable {
         }
     }
 
-    private func nextPart(of rest: LockedBox<RecordQuery?>) async throws -> ByteBuffer? {
-        guard var query = rest.value else { return nil }
-        let page: RecordQuery.Page
-        do { page = try await node.page(query) } catch { throw error.code == .slowQuery ? Problem(error) : error }
-        query.cursor = page.next
-        rest.value = page.next == nil ? nil : query
+    private func nextPart(of rest: LockedBox<RecordParts>) async throws -> ByteBuffer? {
+        var parts: RecordParts = rest.value
+        let page: RecordQuery.Page?
+        do { page = try await parts.next(from: node) } catch {
+            throw error.code == .slowQuery || error.code == .unavailable ? Problem(error) : error
+        }
+        rest.value = parts
+        guard let page else { return nil }
         var text = ByteBuffer()
         for row in 0..<page.rowCount {
             text.writeStaticString("event: created\ndata: {\"record\":")

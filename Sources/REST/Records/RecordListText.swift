@@ -4,16 +4,16 @@ internal import Operations
 internal import Replication
 internal import Store
 
-/// The JSON array of a list of records. Without a limit it is read in pages while it is sent, so the node holds one page.
+/// The JSON array of a list of records. Without a limit it is made in parts while it is sent, so the node holds one part.
 ///
 /// `@unchecked Sendable`: only the task that answers the request uses the list.
 final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sendable {
     /// A page with a limit ends early at the first size, and a part of a whole list at the second.
     private static let maximumBytes = (page: RecordSelection.maximumPageBytes, part: 256 << 10)
-    private static let slowPart = Duration.milliseconds(20)
 
     private let node: Node
-    private let isPaged: Bool
+    /// `nil`: the list is one page.
+    private var parts: RecordParts?
     private let share: SharedRoom.Share
     private let isWanted: @Sendable () -> Bool
     private var query: RecordQuery
@@ -22,9 +22,10 @@ final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sen
     private var heldBytes = 0
 
     init(_ list: RecordList, _ node: Node, _ unsent: SharedRoom, for client: Client) {
-        (self.node, isPaged, query, isWanted) = (node, list.isPaged, list.selection.query, client.isThere)
+        (self.node, query, isWanted) = (node, list.selection.query, client.isThere)
         share = unsent.share(of: client.address().flatMap { ClientNetwork($0) })
-        query.maxBytes = isPaged ? Self.maximumBytes.page : Self.maximumBytes.part
+        query.maxBytes = list.isPaged ? Self.maximumBytes.page : Self.maximumBytes.part
+        parts = list.isPaged ? nil : RecordParts(query, isWanted: isWanted)
     }
 
     deinit { share.give(heldBytes) }
@@ -48,13 +49,11 @@ final class RecordListText: AsyncSequence, AsyncIteratorProtocol, @unchecked Sen
 
     private func read() async throws -> ByteBuffer {
         guard isWanted() else { throw CancellationError() }
-        let start = ContinuousClock.now
-        let page = try await node.page(query)
-        // Where no index serves the order, each part costs a sort of the whole table. Larger parts are fewer.
-        if !isPaged, !query.order.isEmpty, .now - start > Self.slowPart, query.maxBytes < Self.maximumBytes.page / 2 {
-            (query.limit, query.maxBytes) = (query.limit * 2, query.maxBytes * 2)
+        var rest: RecordParts? = parts
+        guard let page = rest == nil ? try await node.page(query) : try await rest?.next(from: node) else {
+            throw Problem.unexpected
         }
-        (query.cursor, isAtEnd) = (page.next, isPaged || page.next == nil)
+        (parts, query.cursor, isAtEnd) = (rest, page.next, rest?.isAtEnd ?? true)
         let form = RecordForm(query.columns)
         var text = ByteBuffer()
         text.reserveCapacity(3 + page.rowCount * query.columns.count * 32)

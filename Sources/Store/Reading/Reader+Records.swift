@@ -1,4 +1,5 @@
 internal import Replication
+internal import Runtime
 
 /// Reads of records, for clients.
 extension Reader {
@@ -34,9 +35,6 @@ extension Reader {
     func page(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> RecordQuery.Page {
         let keys = query.sortKeys
         let columns = query.columns + keys.map(\.column).filter { !query.columns.contains($0) }
-        let select = "SELECT \(columns.map(\.quoted).joined(separator: ", "))"
-        let order =
-            " ORDER BY " + keys.map { $0.column.quoted + ($0.isDescending ? " DESC" : "") }.joined(separator: ", ")
         return try limited(to: timeLimit) { () throws(StoreError) in
             var (page, last) = (RecordQuery.Page(query), [FieldValue.Content]())
             var ranges = query.ranges[...]
@@ -45,8 +43,7 @@ extension Reader {
                     range = greater
                     ranges.insert(rest, at: ranges.startIndex)
                 }
-                let limit = query.limit - page.rowCount + 1
-                let rows = try prepare(select, query, query.conditions + range, order + " LIMIT ?", limit)
+                let rows = try select(columns, of: query, in: range, limit: query.limit - page.rowCount + 1)
                 defer { rows.statement.reset() }
                 while try rows.statement.step() {
                     guard page.rowCount < query.limit, page.byteCount < query.maxBytes else {
@@ -63,6 +60,51 @@ extension Reader {
             }
             return page
         }
+    }
+
+    /// Hands over all records of one snapshot, in at least one part. Throws `cancelled` when a part takes longer than
+    /// `timeLimit`, or when `goesOn` is false, which is asked about once a millisecond.
+    func eachPart(
+        of query: RecordQuery, timeLimit: Duration, goesOn: @escaping @Sendable () -> Bool,
+        _ take: (RecordQuery.Page) throws(StoreError) -> Void
+    )
+        throws(StoreError)
+    {
+        let deadline: LockedBox<ContinuousClock.Instant> = LockedBox(.now + timeLimit)
+        try limited(by: Cancellation { ContinuousClock.now > deadline.value || !goesOn() }) { () throws(StoreError) in
+            let rows: PreparedQuery = try select(query.columns, of: query, in: [], limit: -1)
+            defer { rows.statement.reset() }
+            var part: RecordQuery.Page = RecordQuery.Page(query)
+            while try rows.statement.step() {
+                if part.rowCount == query.limit || part.byteCount >= query.maxBytes {
+                    guard goesOn() else { throw .cancelled }
+                    try take(part)
+                    (part, deadline.value) = (RecordQuery.Page(query), .now + timeLimit)
+                }
+                part.append(rows.statement)
+            }
+            try take(part)
+        }
+    }
+
+    /// The rows in the query's order; all for a negative `limit`. SQLite sorts only keys and ids, and then fetches each row
+    /// in its turn: whole rows may have megabytes. `CROSS JOIN` keeps the sorted ids in the outer loop.
+    private func select(
+        _ columns: [RecordQuery.Column], of query: RecordQuery, in range: [RecordQuery.Condition], limit: Int
+    )
+        throws(StoreError) -> PreparedQuery
+    {
+        let keys: [RecordQuery.SortKey] = query.sortKeys
+        let select: String = "SELECT \(columns.map(\.quoted).joined(separator: ", "))"
+        let order: String = keys.map { $0.column.quoted + ($0.isDescending ? " DESC" : "") }.joined(separator: ", ")
+        let (conditions, end) = (query.conditions + range, " ORDER BY \(order) LIMIT ?")
+        let isInTableOrder: Bool = keys.count == 1 && query.conditions.isEmpty
+        guard !isInTableOrder, !columns.allSatisfy(keys.map(\.column).contains) else {
+            return try prepare(select, query, conditions, end, limit)
+        }
+        return try prepare(
+            select + " FROM (SELECT id AS _id", query, conditions,
+            end + ") CROSS JOIN \(query.layout.quoted) ON id = _id", limit)
     }
 
     /// An index gives a descending key with descending ids, so SQLite would sort all rows that share the page's last
@@ -94,8 +136,13 @@ extension Reader {
     private func limited<Value>(to limit: Duration, _ body: () throws(StoreError) -> Value) throws(StoreError) -> Value
     {
         let deadline = ContinuousClock.now + limit
-        let cancellation = Cancellation { ContinuousClock.now > deadline }
-        return try snapshot { () throws(StoreError) in
+        return try limited(by: Cancellation { ContinuousClock.now > deadline }, body)
+    }
+
+    private func limited<Value>(by cancellation: Cancellation, _ body: () throws(StoreError) -> Value)
+        throws(StoreError) -> Value
+    {
+        try snapshot { () throws(StoreError) in
             cancellation.watch(connection)
             defer { cancellation.letGo(connection) }
             return try body()

@@ -61,7 +61,9 @@ final class Reader {
         connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
         connection.keepLogOnClose()
         JSONText.register(on: connection)
-        try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = MEMORY")
+        // A sort that outgrows the cache goes on in a file.
+        let sorts: String = vfsName == nil && connection.temporaryDirectory != nil ? "FILE" : "MEMORY"
+        try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = \(sorts)")
         todoByID = try Statement(RowTable.valuesByID, on: connection)
         todoByExternID = try Statement(RowTable.valuesByKey, on: connection)
         all = try Lists(isCompleted: nil, on: connection)

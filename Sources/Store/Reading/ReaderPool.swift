@@ -70,6 +70,19 @@ final class ReaderPool: @unchecked Sendable {
         return try result.get()
     }
 
+    /// Runs `body` among the lists, unless the pool is closed or full.
+    func runLater(_ body: @escaping @Sendable () -> Void) {
+        Task { try? await read(.list) { _ in body() } }
+    }
+
+    /// For a long job that has done a step. Returns `false` if the pool is closed, and waits for the job.
+    func noteProgress() -> Bool {
+        condition.withLock {
+            stall.noteProgress()
+            return !isClosed
+        }
+    }
+
     /// Fails the reads of walks if the long jobs stand still. Call this once in each `StallWatch.interval`.
     func watch() {
         let givenUp = condition.withLock { stall.look(hasWork: longJobs.runningCount + longJobs.count > 0) }

@@ -1,0 +1,45 @@
+package import Store
+
+/// All records of a query, part by part. Each comes once and in its order, whatever is written meanwhile.
+///
+/// An id never changes, so parts in the order of ids are read when they are needed. In any other order a write could move
+/// a record from one part into another. So such a list is read at one moment, and waits in a temporary file.
+package struct RecordParts: Sendable {
+    private enum State {
+        case reading(RecordQuery)
+        case spooled(SpooledList, next: Int)
+        case ended
+    }
+
+    private var state: State
+    private let isWanted: @Sendable () -> Bool
+
+    /// The query's `limit` and `maxBytes` are those of a part. `isWanted` can end the reading of a long list.
+    package init(_ query: RecordQuery, isWanted: @escaping @Sendable () -> Bool = { true }) {
+        (state, self.isWanted) = (.reading(query), isWanted)
+    }
+
+    /// Whether the last part was handed out.
+    package var isAtEnd: Bool { if case .ended = state { true } else { false } }
+
+    /// The first part may be empty. `nil` after the last one.
+    package mutating func next(from node: Node) async throws(NodeError) -> RecordQuery.Page? {
+        switch state {
+        case .reading(var query):
+            let page: RecordQuery.Page = try await node.page(query)
+            guard page.next == nil || query.sortKeys.count == 1 else {
+                state = .spooled(try await node.list(query, isWanted: isWanted), next: 0)
+                return try await next(from: node)
+            }
+            query.cursor = page.next
+            state = page.next == nil ? .ended : .reading(query)
+            return page
+        case .spooled(let list, let index):
+            let page: RecordQuery.Page
+            do { page = try await list.part(index) } catch { throw NodeError(error) }
+            state = index + 1 < list.partCount ? .spooled(list, next: index + 1) : .ended
+            return page
+        case .ended: return nil
+        }
+    }
+}
