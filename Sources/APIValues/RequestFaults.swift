@@ -17,7 +17,8 @@ package struct RequestFault: Sendable, Equatable {
 
 /// The faults of one request, at most `maximumCount`.
 package struct RequestFaults: Sendable {
-    static let maximumCount = 100
+    /// Further faults are dropped.
+    package static let maximumCount = 100
     /// In the order in which they were found.
     package private(set) var list: [RequestFault]
 

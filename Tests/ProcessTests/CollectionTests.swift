@@ -31,7 +31,9 @@ struct CollectionTests {
             "POST", "/api/products", #"{"id": "tea", "name": "Tea", "details": [1], "size": 3}"#)
         #expect(created.status == 201 && created["location"] == "/api/products/tea")
         try await cluster.converged(count: 0, within: .seconds(10))
-        let tag = try #require(created["etag"])
+        let other = try #require(created["etag"])
+        #expect(try await second.get("/api/products/tea", ["If-Match: \(other)"]).status == 412)
+        let tag = try #require(try await second.get("/api/products/tea")["etag"])
         let put = try await second.send(
             "PUT", "/api/products/tea", #"{"name": "Green", "weight": 0.5}"#, fields: ["If-Match: \(tag)"])
         #expect(put.status == 200)

@@ -25,6 +25,8 @@ struct CollectionFile {
     var collection: String?
     /// `nil`: a point, unless the file leaves a doubt.
     var decimalMark: DecimalMark?
+    /// `nil`: all lines are new input.
+    var exported: ExportedLines?
     /// The ids of the records so far.
     private(set) var ids: Set<ByteString> = []
 
@@ -59,24 +61,30 @@ struct CollectionFile {
     /// What was left out or assumed so far, as sentences.
     var notes: [String] {
         let columns = ignored.map(RecordFault.quote).joined(separator: ", ")
+        let others: [String] = (exported?.notes ?? []) + reader.titleNotes + reader.doubts
         return (ignored.isEmpty ? [] : ["Ignored what the collection does not declare: \(columns)."])
             + (hasRecordWithoutID
                 ? ["Records without an id got a new one, so a second import adds them again; see --id."] : [])
             + (skippedCount > 0 ? ["Ignored \(skippedCount.counted("line")) of todos or other collections."] : [])
-            + reader.titleNotes + reader.doubts
+            + others
     }
 
-    /// The next record as JSON, and as the file has it; `nil` at the end.
-    mutating func next() throws -> (json: JSONValue, source: Record)? {
+    /// The next record as JSON, and as the file has it; `nil` at the end. `isRestored`: no rule applies to it.
+    mutating func next() throws -> (json: JSONValue, source: Record, isRestored: Bool)? {
         var next = try reader.next()
         while let record = next, isOfAnother(record) {
             skippedCount += 1
             next = try reader.next()
         }
         guard let record = next else { return nil }
+        if let json = exported?.restored(record, takesID: idColumn == "id") {
+            _ = try checked(id: record["id"], of: record)
+            return (json, record, isRestored: true)
+        }
         let lacking = reader.columns.dropFirst(record.fields.count).map { Record.Field(name: $0, value: .null) }
         var (members, id) = ([(String, JSONValue)](), JSONValue.null)
-        for column in record.fields + lacking where column.name != ColumnNames.collection {
+        let columns: [Record.Field] = (record.fields + lacking).filter { !ColumnNames.isOfExport($0.name) }
+        for column in exported?.renaming(columns, of: record) ?? columns {
             let target = try target(of: column.name, in: record)
             if target.isID { id = column.value }
             if let (name, type) = target.field { members.append((name, try value(of: column, as: type, in: record))) }
@@ -89,7 +97,7 @@ struct CollectionFile {
             members += fields.filter { !given.contains($0.name) }.map { ($0.name, .null) }
         }
         if let id = try checked(id: id, of: record) { members.append(("id", .string(id))) }
-        return (.object(JSONObject(members)), record)
+        return (.object(JSONObject(members)), record, isRestored: false)
     }
 
     /// Whether the record is a line of `rescued list` with a todo, or with a record of another collection.

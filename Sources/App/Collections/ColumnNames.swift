@@ -1,10 +1,13 @@
-internal import NodeREST
+internal import AutoClusterSyncNode
 internal import Replication
 
 /// The names of fields that the columns of a file stand for.
 enum ColumnNames {
     /// Names the collection of a rescued record. It is no field.
     static let collection = UserRecord.collectionMember
+
+    /// Whether a node adds this member to the fields of a line.
+    static func isOfExport(_ name: String) -> Bool { name == collection || name == ExportedRecord.member }
 
     /// The usual letters of Europe, and the ASCII that stands for them.
     private static let latin: [Unicode.Scalar: String] = {

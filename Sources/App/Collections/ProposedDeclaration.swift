@@ -10,11 +10,11 @@ struct ProposedDeclaration {
     /// Reads the whole file. Throws a `RecordFault`, or the error of its source. `progress` gets a line now and then.
     init(_ reader: inout RecordReader, progress: (_ line: Int) -> Void = { _ in }) throws {
         var count = 0
-        for name in reader.columns { _ = try place(of: name, line: 1) }
+        for name in reader.columns where !ColumnNames.isOfExport(name) { _ = try place(of: name, line: 1) }
         while let record = try reader.next() {
             count += 1
             if count.isMultiple(of: 10_000) { progress(record.line) }
-            for field in record.fields {
+            for field in record.fields where !ColumnNames.isOfExport(field.name) {
                 let place = try place(of: field.name, line: record.line)
                 columns[place].guess.note(field.value, isCell: reader.isTable)
             }

@@ -21,6 +21,8 @@ package final class RecordRules: Sendable {
     package let replace: Schema
     /// The body of a patch.
     package let patch: Schema
+    /// A hash of the fields' names and types, which decide what a read shows of a record.
+    private let shape: UInt64
 
     /// Makes the schemas.
     package init(_ declaration: CollectionDeclaration) {
@@ -36,13 +38,22 @@ package final class RecordRules: Sendable {
         let repeated: [Schema.Property] =
             [
                 .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
+                .optional(ExportedRecord.member, .any.noted("Of a line of an export; ignored.").readOnly),
             ] + (declaration.layout.hasExpiry ? [.optional("expires_at", .timestamp.readOnly)] : [])
         create =
             .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
             .locatingMissingMembers
         replace = .closedObject(named: "\(declaration.name).replace", repeated + whole).locatingMissingMembers
         patch = .closedObject(named: "\(declaration.name).patch", repeated + changes)
+        let columns: [String] = declaration.layout.fields.map {
+            "\($0.name) \(String(decoding: $0.storedName, as: UTF8.self)) \($0.type.rawValue),"
+        }
+        shape = UInt64(truncatingIfNeeded: SipHash(key0: 0, key1: 0).hash(Array(columns.sorted().joined().utf8)))
     }
+
+    /// The version for clients, and the text of the record's `ETag`. It differs where other fields are declared: a write
+    /// that rests on a read there would clear the fields that its client has not seen.
+    package func version(of row: EncodedRow) -> String { String(row.version ^ shape, radix: 16) }
 
     /// Throws `notFound` for an id that no record can have.
     package func key(_ id: String) throws(NodeError) -> RowKey {
@@ -100,6 +111,17 @@ package final class RecordRules: Sendable {
         return write
     }
 
+    /// Makes the record what it was at its export. It is no new input, so no rule, default or time to live applies.
+    /// `updates`: as above, but a null clears only what this node shows.
+    package func restored(_ record: ExportedRecord, updates: Bool) -> RecordWrite {
+        var write = RecordWrite(updates ? .sync : .create, record.key, record.values)
+        write.createdAtMilliseconds = record.createdAtMilliseconds
+        guard updates else { return write }
+        let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)
+        write.valuesForRecord = keepingHidden(record.values.filter { $0.value != .null || declared.contains($0.name) })
+        return write
+    }
+
     /// A read shows a value of another type as null. That null must not clear the value when it comes back.
     private func keepingHidden(_ values: [RecordWrite.Value]) -> @Sendable (UserRecord) -> [RecordWrite.Value] {
         { [fields = declaration.layout.fields] record in
@@ -115,7 +137,7 @@ package final class RecordRules: Sendable {
     }
 
     /// `isWhole`: a field that the body lacks gets its default, or null.
-    private func values(in body: JSONObject, isWhole: Bool) -> [RecordWrite.Value] {
+    func values(in body: JSONObject, isWhole: Bool) -> [RecordWrite.Value] {
         var (values, place) = ([RecordWrite.Value](), 0)
         values.reserveCapacity(declaration.fields.count)
         for field in declaration.fields {

@@ -48,10 +48,10 @@ final class CollectionShape: Sendable {
         try body(of: fields.mapValues(RecordCoding.AnyValue.init))
     }
 
-    /// Throws `invalid` with all faults. `id` is `nil` where the body has it.
+    /// Throws `invalid` with all faults. `id` is `nil` where the body has it. A put may break rules, if its record does.
     func write(
         _ action: RecordWrite.Action, id: String?, _ body: JSONObject, expires: Node.Expiry?, ifVersion version: String?
-    ) throws(NodeError) -> RecordWrite {
+    ) throws(NodeError) -> PlannedWrite {
         var faults: RequestFaults = RequestFaults()
         // The type of a record may have `created_at`, also when it is new.
         rules.check(action == .create ? .put : action, id: id, .object(body), &faults)
@@ -60,13 +60,30 @@ final class CollectionShape: Sendable {
             guard !rules.declaration.fields.contains(where: { $0.name == name }) else { continue }
             faults.add("cannot be set; `expires:` gives the expiry", at: "body.\(name)", nil)
         }
-        guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
+        let broken: BrokenRules? =
+            action == .put && (body["id"] ?? .null) != .null
+            ? BrokenRules(faults.list, action, body, by: rules, absentIsNull: true) : nil
+        guard faults.list.isEmpty || broken != nil else { throw NodeError(faults: faults.list) }
         var write: RecordWrite = try rules.write(action, id: id, body, timeToLive: expires?.timeToLive)
         write.keepsExpiry = expires == .unchanged
         // A Swift value replaces a JSON value, and is not merged into it.
         if action == .patch { write.valuesForRecord = nil }
-        if let version { write.condition = { $0?.versionText == version } }
-        return write
+        if action == .put { keepHiddenValues(from: &write, body) }
+        if let version { write.condition = { [rules] in $0.map(rules.version) == version } }
+        broken?.restrict(&write)
+        return PlannedWrite(write: write, broken: broken)
+    }
+
+    /// A value of another type is read as `nil`, which a body leaves out. The field's default must not replace that value.
+    private func keepHiddenValues(from write: inout RecordWrite, _ body: JSONObject) {
+        let absent: [CollectionLayout.Column] =
+            rules.declaration.fields.filter { $0.defaultValue != nil && body[$0.name] == nil }.map(\.column)
+        guard !absent.isEmpty, let all = write.valuesForRecord else { return }
+        write.valuesForRecord = { record in
+            all(record).filter { name, _ in
+                !absent.contains { $0.storedName == name && record[name].isHidden(as: $0.type) }
+            }
+        }
     }
 
     /// Throws `invalid` with all faults.
@@ -83,7 +100,8 @@ final class CollectionShape: Sendable {
     }
 }
 
-extension EncodedRow {
-    /// The version for clients, and the text of the record's `ETag`.
-    package var versionText: String { String(version, radix: 16) }
+/// A write of the library, and the rules that it breaks.
+struct PlannedWrite: Sendable {
+    let write: RecordWrite
+    let broken: BrokenRules?
 }

@@ -7,7 +7,7 @@ extension Node {
     /// Up to 1,000 writes to any collections, for ``Node/write(_:concern:)``. Each call checks its record at once, and
     /// has the parameters of its like in ``RecordCollection``.
     public struct Batch: Sendable {
-        fileprivate var writes: [RecordWrite] = []
+        fileprivate var writes: [PlannedWrite] = []
         fileprivate var concerns: Set<Replication.WriteConcern> = []
 
         /// A batch without writes.
@@ -19,12 +19,12 @@ extension Node {
             _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil
         ) throws(NodeError) -> String {
             let shape: CollectionShape = collection.shape
-            let write: RecordWrite = try collection.plan(.create, record, expires: expires, ifVersion: nil)
-            try add(write, shape)
-            return write.key.id
+            let planned: PlannedWrite = try collection.plan(.create, record, expires: expires, ifVersion: nil)
+            try add(planned, shape)
+            return planned.write.key.id
         }
 
-        /// Adds a put.
+        /// Adds a put. A value that breaks a rule fails the batch when it is written, unless the stored record has it already.
         public mutating func put<Record>(
             _ record: Record, in collection: RecordCollection<Record>, expires: Expiry? = nil,
             ifVersion version: String? = nil
@@ -51,7 +51,7 @@ extension Node {
             try add(shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version), shape)
         }
 
-        private mutating func add(_ write: RecordWrite, _ shape: CollectionShape) throws(NodeError) {
+        private mutating func add(_ write: PlannedWrite, _ shape: CollectionShape) throws(NodeError) {
             guard writes.count < RecordRules.maximumBatchCount else {
                 throw NodeError(.tooLarge, "a batch has at most \(RecordRules.maximumBatchCount) writes")
             }
@@ -71,10 +71,16 @@ extension Node {
     /// Waits for the replicas of the concerns, and then throws the first failure.
     ///
     /// - Parameter isRetried: the caller tries again after a `versionMismatch`, so that one needs no replicas.
-    func commit(_ writes: [RecordWrite], _ concerns: [Replication.WriteConcern], isBatch: Bool, isRetried: Bool = false)
+    func commit(
+        _ planned: [PlannedWrite], _ concerns: [Replication.WriteConcern], isBatch: Bool, isRetried: Bool = false
+    )
         async throws(NodeError) -> [RecordOutcome]
     {
+        let writes: [RecordWrite] = planned.map(\.write)
         let outcomes: [RecordOutcome] = try await write(writes, .atomic)
+        if outcomes.last?.isFailure == true, let error = planned[outcomes.count - 1].broken?.error {
+            throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
+        }
         if isRetried, outcomes.last == .refused { throw .otherVersion }
         await cover(writes, outcomes)
         var end: Wait.End = Wait.End(.met)

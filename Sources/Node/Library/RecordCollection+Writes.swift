@@ -17,6 +17,8 @@ extension RecordCollection {
     }
 
     /// Creates the record, or replaces all its declared fields. A field that the type lacks gets its default, or `nil`.
+    ///
+    /// A value may break a rule of the declaration if the stored record has it already.
     @discardableResult
     public func put(
         _ record: Record, expires: Node.Expiry? = nil, ifVersion version: String? = nil,
@@ -74,7 +76,7 @@ extension RecordCollection {
         async throws(NodeError) -> Bool
     {
         guard RowKey(collection: shape.name, id: id) != nil else { return false }
-        let write: RecordWrite = try shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version)
+        let write: PlannedWrite = try shape.write(.delete, id: id, JSONObject(), expires: nil, ifVersion: version)
         do throws(NodeError) {
             _ = try await node.commit([write], concerns(concern), isBatch: false)
             return true
@@ -90,16 +92,16 @@ extension RecordCollection {
 
     /// The write of a whole record. Throws `invalid` also if the type could not read the record back.
     func plan(_ action: RecordWrite.Action, _ record: Record, expires: Node.Expiry?, ifVersion version: String?)
-        throws(NodeError) -> RecordWrite
+        throws(NodeError) -> PlannedWrite
     {
         let body: JSONObject = try shape.body(of: record)
-        let write: RecordWrite = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
+        let planned: PlannedWrite = try shape.write(action, id: nil, body, expires: expires, ifVersion: version)
         do throws(NodeError) {
-            _ = try decode(shape.preview(of: body, id: write.key.id))
-            return write
+            _ = try decode(shape.preview(of: body, id: planned.write.key.id))
+            return planned
         } catch {
             // The id of the type may be a `UUID`, which Foundation writes in upper case.
-            let id: String = write.key.id.uppercased()
+            let id: String = planned.write.key.id.uppercased()
             guard (body["id"] ?? .null) == .null, (try? decode(shape.preview(of: body, id: id))) != nil else {
                 throw NodeError(.invalid, "nothing is written, since \(error)")
             }
@@ -111,7 +113,7 @@ extension RecordCollection {
         (given?.rule ?? shape.rules.declaration.writeConcern).map { [$0] } ?? []
     }
 
-    private func write(_ write: RecordWrite, _ concern: Node.WriteConcern?, isRetried: Bool = false)
+    private func write(_ write: PlannedWrite, _ concern: Node.WriteConcern?, isRetried: Bool = false)
         async throws(NodeError) -> Record
     {
         switch try await node.commit([write], concerns(concern), isBatch: false, isRetried: isRetried).first {

@@ -38,7 +38,7 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
     public struct Entry: Sendable {
         /// The record.
         public let record: Record
-        /// For `ifVersion`. It is the same on every node that has this version.
+        /// For `ifVersion`. It is the same on every node that has this version, and declares the same fields.
         public let version: String
         /// `nil`: the record does not expire.
         public let expiresAt: Date?
@@ -65,7 +65,7 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
     public func entry(_ id: String) async throws(NodeError) -> Entry? {
         guard let row = try await row(id), let record = row.record else { return nil }
         return Entry(
-            record: try decode(record), version: row.versionText,
+            record: try decode(record), version: shape.rules.version(of: row),
             expiresAt: record.expiresAtMilliseconds.map(Date.init(milliseconds:)))
     }
 
@@ -88,8 +88,8 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
         return Page(records: try page.rows.map(decode), next: page.next.map(RecordSelection.text(ofCursor:)))
     }
 
-    /// All records that meet all conditions. They are read in pages while you iterate, so a list of any length takes
-    /// little memory, and is not of one moment.
+    /// All records that meet all conditions, each once. A list of any length takes little memory. In the order of the ids
+    /// it is read while you iterate. In any other order it is of one moment, and waits in a temporary file.
     public func records(where conditions: [Node.Condition] = [], sortedBy order: [Node.SortKey] = []) -> Records {
         Records(collection: self, conditions: conditions, order: order)
     }

@@ -89,6 +89,8 @@ package struct Operation: Sendable {
     package var queryRule = QueryRule.ignored
     /// A limit for the body above that of the server; `nil`: the server's limit counts.
     package var maximumBodyBytes: Int?
+    /// Whether the endpoint decides on the faults of a request whose only faults are in its body: `Arguments.bodyFaults`.
+    package var judgesBodyFaults: Bool = false
     /// Further successful answers, such as that of a `PUT` that has created something.
     package var otherAnswers: [Answer] = []
     /// Who may use the operation; `nil`: the server's tokens decide.

@@ -17,6 +17,8 @@ package struct Arguments: Sendable {
     package internal(set) var query: [(name: String, value: String)] = []
     /// The JSON body; empty if the operation reads none.
     package internal(set) var body = JSONObject()
+    /// Empty unless the operation has `judgesBodyFaults`.
+    package internal(set) var bodyFaults: [RequestFault] = []
     /// The sender of the request.
     package internal(set) var client = Client()
     /// For an operation with `access`, which may check parts of its data by it.

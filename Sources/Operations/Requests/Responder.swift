@@ -123,6 +123,7 @@ package final class Responder: Sendable {
         } else {
             arguments.query = reader.formItems(for: endpoint.operation, &faults)
         }
+        let passesFaults: Bool = endpoint.operation.judgesBodyFaults && faults.list.isEmpty
         if let schema = endpoint.operation.body {
             let limit = endpoint.operation.bodyLimit(limits)
             try call.request.checkBodyMayBeJSON(maximumBytes: limit)
@@ -150,7 +151,8 @@ package final class Responder: Sendable {
             }
             if case .object(let object) = value { arguments.body = object }
         }
-        guard faults.list.isEmpty else { throw Problem.invalid(faults) }
+        guard faults.list.isEmpty || passesFaults else { throw Problem.invalid(faults) }
+        arguments.bodyFaults = faults.list
         do {
             var response: Response = try await endpoint.run(arguments)
             // These answers are read while they are sent.

@@ -30,6 +30,7 @@ struct RecordBatch {
     private(set) var writes: [RecordWrite] = []
     private var resources: [RecordResource] = []
     private var preconditions: [Preconditions] = []
+    private var brokenRules: [BrokenRules?] = []
     /// The problem of that request. An earlier write may fail first.
     private(set) var problem: Problem?
 
@@ -72,12 +73,14 @@ struct RecordBatch {
         for (name, _) in request.object("headers").pairs where !Self.headers.contains(name.lowercased()) {
             faults.add("unknown header", at: "headers.\(name.prefix(100))", nil)
         }
-        guard faults.list.isEmpty else { throw .invalid(faults) }
+        let broken = try resource.brokenRules(faults.list, method, request.object("body"), for: caller)
         let conditions = try Preconditions(headers: request.object("headers"))
         writes.append(
             try resource.write(
                 method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions, ttl: ttl,
                 for: caller))
+        broken?.restrict(&writes[writes.count - 1])
+        brokenRules.append(broken)
         resources.append(resource)
         preconditions.append(conditions)
     }
@@ -87,7 +90,7 @@ struct RecordBatch {
         var responses: [JSONValue] = []
         for (resource, outcome) in zip(resources, outcomes) {
             let answer: RecordResource.Answer
-            do { answer = try resource.answer(to: outcome, for: caller) } catch {
+            do { answer = try resource.answer(to: outcome, despite: brokenRules[responses.count], for: caller) } catch {
                 throw Self.placed(preconditions[responses.count].explaining(error), at: responses.count)
             }
             responses.append(["status": .integer(answer.status.code), "body": resource.body(of: answer)])

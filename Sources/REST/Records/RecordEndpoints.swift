@@ -143,18 +143,20 @@ struct RecordEndpoints: Sendable {
         guard let row = try await parts.node.row(resource.rules.key(arguments.text("id") ?? "")) else {
             throw Problem.noSuchRecord
         }
-        let tag = EntityTag(row)
+        let tag = resource.tag(of: row)
         return try Preconditions(arguments).answer(for: tag, .json(tag)) ?? response(.ok, row, resource)
     }
 
     private func write(_ method: HTTPRequest.Method, _ resource: RecordResource, _ arguments: Arguments) async throws
         -> Response
     {
-        let write = try resource.write(
+        let broken = try resource.brokenRules(arguments.bodyFaults, method, arguments.body, for: arguments.caller)
+        var write = try resource.write(
             method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments),
             ttl: arguments.text(TimeToLive.parameter.name), for: arguments.caller)
+        broken?.restrict(&write)
         guard let outcome = try await commit([write], .atomic).first else { throw Problem.unexpected }
-        let answer = try resource.answer(to: outcome, for: arguments.caller)
+        let answer = try resource.answer(to: outcome, despite: broken, for: arguments.caller)
         guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }
         return answer.row.map { response(answer.status, $0, resource) } ?? Response(status: answer.status)
     }
@@ -170,7 +172,7 @@ struct RecordEndpoints: Sendable {
     }
 
     private func response(_ status: HTTPResponse.Status, _ row: EncodedRow, _ resource: RecordResource) -> Response {
-        var headers = HTTPFields.json(EntityTag(row))
+        var headers = HTTPFields.json(resource.tag(of: row))
         if status == .created { headers[.location] = resource.location(of: row) }
         return .json(status, resource.text(row), headers)
     }

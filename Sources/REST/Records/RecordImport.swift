@@ -1,6 +1,7 @@
 internal import APIValues
 internal import AutoClusterSyncNode
 internal import HTTPTypes
+internal import NodeConfiguration
 package import Operations
 internal import Replication
 internal import Store
@@ -18,7 +19,16 @@ package struct RecordImport {
     init(_ body: JSONObject, into resource: RecordResource) throws(NodeError) {
         let updates = body.boolean("update") == true
         for (index, record) in body.objects("records").enumerated() {
+            if let exported = ExportedRecord(line: record, of: resource.declaration.name) {
+                writes.append(resource.rules.restored(exported, updates: updates))
+                continue
+            }
             var faults = RequestFaults()
+            if record.object(ExportedRecord.member)["hidden"] != nil {
+                faults.add(
+                    "an edited line cannot keep hidden values; remove this member",
+                    at: "body.records[\(index)].\(ExportedRecord.member)", nil)
+            }
             resource.rules.replace.check(.object(record), at: "body.records[\(index)]", &faults)
             guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
             writes.append(try resource.rules.imported(record, updates: updates))
@@ -56,7 +66,8 @@ extension Operation {
             tag: AdminEndpoints.tag.name,
             summary: "Import records",
             note:
-                "A record whose id exists stays as it is; with `update` the named fields that differ are written.",
+                "A record whose id exists stays as it is; with `update` the named fields that differ are written. "
+                + "An unchanged line of an export becomes the record that it was, whatever the declaration is now.",
             parameters: [.collection],
             body: .closedObject(
                 named: "RecordImport",

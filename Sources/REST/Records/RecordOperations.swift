@@ -92,7 +92,8 @@ extension RecordResource {
     /// The operations of the collection.
     var operations: (list: Operation, get: Operation, writes: [Operation]) {
         let (name, record) = (declaration.name, self.shown)
-        let tag = Operation.Header(name: .eTag, note: "The strong tag of this version, on every node that has it.")
+        let tag = Operation.Header(
+            name: .eTag, note: "The strong tag of this version, on every node with these fields.")
         let location = Operation.Header(name: .location, note: "The path of the new record.")
         let shown = Operation.Answer(status: .ok, note: "The record as it is now.", schema: record, headers: [tag])
         let created = Operation.Answer(
@@ -132,6 +133,7 @@ extension RecordResource {
         let guarded = writes.map { write in
             var write = write.open(to: declaration.writers)
             guard write.method != .delete else { return write }
+            write.judgesBodyFaults = write.method != .post
             if declaration.timeToLive == nil {
                 write.unsupportedParameters = [.init(TimeToLive.parameter.name, advice: RecordRules.timeToLiveAdvice)]
             } else {

@@ -51,7 +51,7 @@ final class RecordResource: Sendable {
         do throws(NodeError) {
             var write = try rules.write(Self.action(of: method), id: id, body, timeToLive: timeToLive)
             write.keepsExpiry = keepsExpiry
-            if !conditions.isEmpty { write.condition = { conditions.allowWrite(over: $0.map { EntityTag($0) }) } }
+            if !conditions.isEmpty { write.condition = { [self] in conditions.allowWrite(over: $0.map(tag)) } }
             return write
         } catch { throw Problem(error) }
     }
@@ -66,6 +66,20 @@ final class RecordResource: Sendable {
         return merges ? "merging an object into a field" : nil
     }
 
+    /// Throws `faults`, unless the record may have the faulty values already. Only a reader may learn whether it has.
+    func brokenRules(_ faults: [RequestFault], _ method: HTTPRequest.Method, _ body: JSONObject, for caller: Caller)
+        throws(Problem) -> BrokenRules?
+    {
+        guard !faults.isEmpty else { return nil }
+        guard caller.refusal(by: declaration.readers) == nil,
+            let broken = BrokenRules(faults, Self.action(of: method), body, by: rules)
+        else { throw .invalid(RequestFaults(list: faults)) }
+        return broken
+    }
+
+    /// The strong tag of a record. It is the same on every node that has this version, and declares the same fields.
+    func tag(of row: EncodedRow) -> EntityTag { EntityTag(isWeak: false, opaque: rules.version(of: row)) }
+
     static func action(of method: HTTPRequest.Method) -> RecordWrite.Action {
         switch method {
         case .post: .create
@@ -75,7 +89,10 @@ final class RecordResource: Sendable {
         }
     }
 
-    func answer(to outcome: RecordOutcome, for caller: Caller = Caller()) throws(Problem) -> Answer {
+    func answer(to outcome: RecordOutcome, despite broken: BrokenRules? = nil, for caller: Caller = Caller())
+        throws(Problem) -> Answer
+    {
+        if outcome.isFailure, let error = broken?.error { throw Problem(error) }
         let isHidden = caller.refusal(by: declaration.readers) != nil
         switch outcome {
         case .created(let row): return Answer(status: .created, row: row)
@@ -112,9 +129,4 @@ final class RecordResource: Sendable {
     func json(_ row: EncodedRow) -> JSONValue {
         row.record.map { .object(JSONObject($0.members(declaration.layout))) } ?? .null
     }
-}
-
-extension EntityTag {
-    /// The strong tag of a record. It is the same on every node that has this version.
-    init(_ row: EncodedRow) { self.init(isWeak: false, opaque: row.versionText) }
 }

@@ -1,6 +1,5 @@
 internal import Glibc
 package import Replication
-internal import Runtime
 package import Transport
 
 /// The state of a database file: pages, schema, stamps and hash tree. The check only reads, and a node may run meanwhile.
@@ -48,11 +47,11 @@ package struct FileCheck: Sendable {
         guard let path = SystemFiles.resolved(name) else { throw .cannotOpen(path: name, reason: systemMessage(errno)) }
         self.path = path
         let connection = try Self.open(path)
-        schema = (Int(try connection.integer("PRAGMA user_version")), [])
+        schema = (Int(try Schema.version(of: connection, path: path) ?? 0), [])
         isBulkLoading = try BulkLoad.isUnderWay(connection)
         if schema.version >= Schema.version { schema.missing = try Self.missingObjects(connection) }
         do throws(StoreError) {
-            integrityFaults = try connection.texts("PRAGMA integrity_check(5)").filter { $0 != "ok" }
+            integrityFaults = try connection.integrityFaults()
             label = try BackupLabel.read(connection)
             let cluster = try ClusterRecord.read(connection)
             let nodeID = NodeID(UInt64(bitPattern: try connection.integer("SELECT node_id FROM node")))
@@ -89,7 +88,7 @@ package struct FileCheck: Sendable {
         try take(todos)
     }
 
-    /// Hands over the records of a collection, some at a time, in the order of their ids. The layout is that of the
+    /// Hands over the records of a collection, expired ones too, in the order of their ids. The layout is that of the
     /// collection's table, if the file has one. Returns `false` if the file has neither a table nor a record.
     package func records(in collection: String, _ take: ([EncodedRow], CollectionLayout?) throws -> Void) throws -> Bool
     {
@@ -98,8 +97,7 @@ package struct FileCheck: Sendable {
         let layout = try connection.layout(of: collection)
         var last: String?
         while true {
-            let rows = try connection.records(
-                in: collection, afterID: last, maxBytes: 64 << 10, at: WallClock.milliseconds())
+            let rows = try connection.records(in: collection, afterID: last, maxBytes: 64 << 10, at: .min)
             guard let next = rows.last else { return last != nil || layout != nil }
             try take(rows, layout)
             last = next.key.id
@@ -116,11 +114,9 @@ package struct FileCheck: Sendable {
         let isInUse = ["-wal", "-journal"].contains { access(path + $0, F_OK) == 0 }
         let connection = try Connection(path: path, mode: .inspection(isImmutable: !isInUse))
         try connection.beginSnapshot()
-        guard try connection.integer("PRAGMA application_id") == Schema.applicationID else {
+        guard let version = try Schema.version(of: connection, path: path) else {
             throw .foreign(path: path, found: "no node has opened it yet")
         }
-        let version = Int32(clamping: try connection.integer("PRAGMA user_version"))
-        try Schema.checkVersion(version, path: path)
         // Earlier versions have no key for the tree.
         guard version >= 3 else {
             throw .cannotOpen(

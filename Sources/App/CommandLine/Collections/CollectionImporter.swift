@@ -82,9 +82,9 @@ struct CollectionImporter {
     private mutating func send(_ file: inout CollectionFile) async throws {
         var (batch, text): (Batch, ByteBuffer) = (Batch(), ByteBuffer())
         defer { begin(batch) }
-        while let (record, source) = try file.next() {
+        while let (record, source, isRestored) = try file.next() {
             var faults = RequestFaults()
-            schema.check(record, at: "", &faults)
+            if !isRestored { schema.check(record, at: "", &faults) }
             if let fault = faults.list.first {
                 let field = fault.location.isEmpty ? nil : String(fault.location.dropFirst())
                 throw RecordFault(source, field: field, fault.message)

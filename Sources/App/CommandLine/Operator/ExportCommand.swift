@@ -5,6 +5,8 @@ internal import Glibc
 internal import NIOCore
 internal import NodeREST
 internal import Operations
+internal import Replication
+internal import Runtime
 internal import Store
 
 /// Writes the todos or the records of a running node, or of a file, as JSON lines.
@@ -78,9 +80,7 @@ struct ExportCommand: AsyncParsableCommand {
             throw CommandFailure("\(from) is damaged: \(check.faults.joined(separator: "; "))")
         }
         if let collection {
-            guard try check.records(in: collection, { try take(ByteBuffer(lines: $0, $1)) }) else {
-                throw CommandFailure("\(from) has no collection \(RecordFault.quote(collection))")
-            }
+            try Self.records(in: collection, of: check, take)
         } else {
             if check.rows?.recordCount ?? 0 > 0 {
                 TerminalProgress.warn("The file also has records: see --collection.")
@@ -88,5 +88,18 @@ struct ExportCommand: AsyncParsableCommand {
             try check.todos { try take(AdminEndpoints.lines($0)) }
         }
         return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
+    }
+
+    private static func records(in collection: String, of check: FileCheck, _ take: (ByteBuffer) throws -> Void) throws
+    {
+        let now: Int64 = WallClock.milliseconds()
+        var expiredCount: Int = 0
+        let isKnown: Bool = try check.records(in: collection) { rows, layout in
+            let living: [EncodedRow] = rows.filter { $0.record?.isAlive(at: now) == true }
+            expiredCount += rows.count - living.count
+            try take(ByteBuffer(lines: living, layout))
+        }
+        guard isKnown else { throw CommandFailure("\(check.path) has no collection \(RecordFault.quote(collection))") }
+        if expiredCount > 0 { TerminalProgress.warn("Left out \(expiredCount.counted("expired record")).") }
     }
 }

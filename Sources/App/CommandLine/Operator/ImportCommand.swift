@@ -13,7 +13,7 @@ struct ImportCommand: AsyncParsableCommand {
         "import", "Creates records or todos from CSV, TSV, JSON or JSON lines.",
         """
         With --collection, each column goes into the declared field of its name, and an empty cell is null. A record \
-        whose id exists is skipped.
+        whose id exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now.
 
         For todos, each row or object needs extern_id and todo, and may have completed and created_at. A table needs a header \
         with these names. The content decides the format and the separator. The output of 'export', \
@@ -87,12 +87,14 @@ struct ImportCommand: AsyncParsableCommand {
         let fields = declaration.layout.fields.map { ($0.name, $0.type) }
         var importer = CollectionImporter(client, into: declaration, updates: updates || replaces)
         do {
-            let names = CollectionFile.names(of: collection, fields: fields.map(\.0), idColumn: id)
+            let stored: [String] = declaration.fields.map { String(decoding: $0.column.storedName, as: UTF8.self) }
+            let names = CollectionFile.names(of: collection, fields: fields.map(\.0) + stored, idColumn: id)
             var records = CollectionFile(
                 try text.reader(of: input, names: names), fields: fields, idColumn: id, dateOrder: dateOrder)
             (records.needsIDs, records.clearsMissingFields) = (id != nil || updates || replaces, replaces)
             (records.collection, records.decimalMark) = (collection, decimalMark)
             records.hasExpiry = declaration.layout.hasExpiry
+            records.exported = ExportedLines(into: declaration, clearsMissingFields: replaces)
             defer { records.notes.forEach(TerminalProgress.warn) }
             try await importer.run(&records)
             // A failed command leaves such a file.

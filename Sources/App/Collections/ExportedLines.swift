@@ -1,0 +1,118 @@
+internal import APIValues
+internal import AutoClusterSyncNode
+internal import NIOCore
+internal import NodeConfiguration
+internal import Replication
+internal import Runtime
+internal import Store
+
+/// The lines of an import that an export has written. One that is unchanged comes back as the record that it was, whatever
+/// the declaration is now. Any other is new input.
+struct ExportedLines {
+    private static let maxNameCount: Int = 20
+
+    private let layout: CollectionLayout
+    private let schema: Schema
+    private let clearsMissingFields: Bool
+    private let now: Int64 = WallClock.milliseconds()
+    private var unshown: [String] = []
+    private var omitted: [String] = []
+    private var expiredCount: Int = 0
+
+    /// See `CollectionFile.clearsMissingFields`.
+    init(into declaration: CollectionDeclaration, clearsMissingFields: Bool) {
+        (layout, schema, self.clearsMissingFields) = (
+            declaration.layout, RecordRules(declaration).replace, clearsMissingFields
+        )
+    }
+
+    /// What a reader of the records would miss, as sentences.
+    var notes: [String] {
+        func list(_ names: [String]) -> String { names.map(RecordFault.quote).joined(separator: ", ") }
+        let notes: [(applies: Bool, text: String)] = [
+            (
+                !unshown.isEmpty,
+                "Kept values that the declaration hides: \(list(unshown)). To convert values to the declared types, "
+                    + "pass the lines through jq -c 'del(.\(ExportedRecord.member))'."
+            ),
+            (
+                !omitted.isEmpty,
+                "Left out the hidden values of lines that were edited, or are of another collection: \(list(omitted))."
+            ),
+            (
+                expiredCount > 0,
+                "Past their expiry, and so not shown: \(expiredCount.counted("record")). Remove expires_at to renew one."
+            ),
+        ]
+        return notes.filter(\.applies).map(\.text)
+    }
+
+    /// The record for the node, if the line is unchanged. `takesID`: the line's `id` is that of the record.
+    mutating func restored(_ record: Record, takesID: Bool) -> JSONValue? {
+        guard case .object(let stored) = record[ExportedRecord.member] else { return nil }
+        let line: JSONObject = JSONObject(record.fields.map { ($0.name, $0.value) })
+        guard takesID, var exported = ExportedRecord(line: line, of: layout.name) else {
+            for member in stored.object("hidden").members { Self.note(member.name, in: &omitted) }
+            return nil
+        }
+        noteUnshown(exported)
+        if stored["hidden"] == nil, let plain = plain(line, exported) { return plain }
+        for field in layout.fields where clearsMissingFields && field != .expiresAt {
+            if !exported.values.contains(where: { $0.name == field.storedName }) {
+                exported.values.append((field.storedName, .null))
+            }
+        }
+        var text: ByteBuffer = ByteBuffer()
+        exported.write(showing: [], to: &text)
+        return try? JSONValue(parsing: text.readableBytesView)
+    }
+
+    /// The columns, where one that has the stored name of a renamed field has that field's name. A column with the new name
+    /// comes first.
+    func renaming(_ columns: [Record.Field], of record: Record) -> [Record.Field] {
+        let names: JSONObject =
+            if case .object(let stored) = record[ExportedRecord.member] { stored.object("names") } else { JSONObject() }
+        var columns: [Record.Field] = columns
+        for field in layout.fields where field != .expiresAt {
+            guard !names.members.isEmpty || !field.storedName.elementsEqual(field.name.utf8) else { continue }
+            let keys: [String] = columns.map { FieldNames.key(ColumnNames.field(for: $0.name)) }
+            guard !keys.contains(FieldNames.key(field.name)),
+                let index = columns.firstIndex(where: {
+                    (names.string($0.name) ?? ColumnNames.field(for: $0.name)).utf8.elementsEqual(field.storedName)
+                }), !layout.columns.contains(where: { FieldNames.key($0.name) == keys[index] })
+            else { continue }
+            columns[index].name = field.name
+        }
+        return columns
+    }
+
+    /// The line as new input, if that makes the same record. This is the usual case, and nodes of 0.3.0 take it too.
+    private func plain(_ line: JSONObject, _ exported: ExportedRecord) -> JSONValue? {
+        let members: ArraySlice<JSONObject.Member> = line.members.dropLast()
+        guard members.map(\.name) == layout.columns.map(\.name),
+            zip(exported.values, layout.fields).allSatisfy({
+                $0.name == $1.storedName && ($0.value.type ?? $1.type) == $1.type
+            })
+        else { return nil }
+        var faults: RequestFaults = RequestFaults()
+        let plain: JSONValue = .object(JSONObject(members.map { ($0.name, $0.value) }))
+        schema.check(plain, at: "", &faults)
+        return faults.list.isEmpty ? plain : nil
+    }
+
+    private mutating func noteUnshown(_ exported: ExportedRecord) {
+        for (name, value) in exported.values where value != .null {
+            guard name != UserRecord.expiryName else {
+                if case .timestamp(let end)? = value.content, end <= now { expiredCount += 1 }
+                continue
+            }
+            let field: CollectionLayout.Column? = layout.fields.first { $0.storedName == name }
+            guard field.map({ value.isHidden(as: $0.type) }) != false else { continue }
+            Self.note(field?.name ?? String(decoding: name, as: UTF8.self), in: &unshown)
+        }
+    }
+
+    private static func note(_ name: String, in names: inout [String]) {
+        if names.count < maxNameCount, !names.contains(name) { names.append(name) }
+    }
+}

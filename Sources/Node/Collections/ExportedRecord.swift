@@ -1,0 +1,150 @@
+package import APIValues
+package import NIOCore
+internal import NodeConfiguration
+package import Replication
+package import Store
+internal import Transport
+
+/// A record in a line of an export. The line shows the record as a declaration does. Its last member has the rest, so that
+/// an import can make the same record under any other declaration:
+///
+///     {"id":"tea","created_at":"…","title":"Tea","added":"2026-01-02T03:04:05.678Z","size":null,
+///      "_stored":{"names":{"title":"name"},"types":{"added":"timestamp"},"hidden":{"size":5},"check":"9f3a…"}}
+///
+/// - `names`: the stored name of each member that has another one.
+/// - `types`: by stored name, each type that JSON does not tell.
+/// - `hidden`: by stored name, the values that the line does not show. One of the type `json` is its text.
+/// - `check`: a hash of the collection's name and of all that comes before. A line that was edited is new input. The hash
+///   has no key, so it guards against mistakes only.
+package struct ExportedRecord: Sendable {
+    /// A member of a line.
+    package typealias Shown = (name: String, storedName: ArraySlice<UInt8>, content: FieldValue.Content)
+
+    /// The name of the last member. No field can have it.
+    package static let member: String = "_stored"
+
+    /// The collection and the id.
+    package let key: RowKey
+    /// Since 1970.
+    package let createdAtMilliseconds: Int64
+    /// The fields that the line names. Their names differ.
+    package var values: [RecordWrite.Value]
+
+    /// `nil` for a tombstone.
+    package init?(_ record: UserRecord) {
+        guard let time = record.createdAtMilliseconds else { return nil }
+        (key, createdAtMilliseconds) = (record.key, time)
+        values = record.fields.filter { $0.value != .null }.map { ($0.name, $0.value) }
+    }
+
+    /// `nil` unless the line is as an export of this collection has written it.
+    package init?(line: JSONObject, of collection: String) {
+        var stored: JSONObject = line.object(Self.member)
+        guard line.members.last?.name == Self.member, let check = stored.members.popLast()?.value else { return nil }
+        var text: ByteBuffer = ByteBuffer()
+        let shown: JSONObject = JSONObject(line.members.dropLast().map { ($0.name, $0.value) })
+        guard check == .string(Self.write(shown, stored, of: collection, to: &text)),
+            let key = line.string("id").flatMap({ RowKey(collection: collection, id: $0) }),
+            case .timestamp(let time)? = line["created_at"].flatMap(FieldType.timestamp.content)
+        else { return nil }
+        (self.key, createdAtMilliseconds, values) = (key, time, [])
+        let (names, types, hidden) = (stored.object("names"), stored.object("types"), stored.object("hidden"))
+        for member in shown.members where !["id", "created_at", UserRecord.collectionMember].contains(member.name) {
+            let name: String = names.string(member.name) ?? member.name
+            guard hidden[name] != nil || add(member.value, as: name, types, isHidden: false) else { return nil }
+        }
+        for member in hidden.members where !add(member.value, as: member.name, types, isHidden: true) { return nil }
+        guard Set(values.map(\.name)).count == values.count,
+            values.count(where: { $0.value != .null }) <= UserRecord.maxFieldCount
+        else { return nil }
+    }
+
+    /// Appends the line, without its end. All values that `shown` lacks are hidden. `first` comes before the id.
+    package func write(showing shown: [Shown], after first: [(String, JSONValue)] = [], to text: inout ByteBuffer) {
+        var line: JSONObject = JSONObject(first)
+        line.append("id", .string(key.id))
+        line.append("created_at", .string(Timestamp.format(createdAtMilliseconds)))
+        var (names, types, hidden) = (JSONObject(), JSONObject(), JSONObject())
+        var whole: Set<ArraySlice<UInt8>> = []
+        for (name, storedName, content) in shown {
+            let (json, stored) = (content.json, String(decoding: storedName, as: UTF8.self))
+            line.append(name, json)
+            if stored != name { names.append(name, .string(stored)) }
+            guard let type = Self.type(of: content, shownAs: json) else { continue }
+            whole.insert(storedName)
+            if type != Self.usualType(of: json) { types.append(stored, .string("\(type)")) }
+        }
+        for (storedName, value) in values where !whole.contains(storedName) {
+            let name: String = String(decoding: storedName, as: UTF8.self)
+            let json: JSONValue =
+                if case .json(let text)? = value.content { .string(text) } else { value.content?.json ?? .null }
+            hidden.append(name, json)
+            guard value != .null, value.content == nil || value.type != Self.usualType(of: json) else { continue }
+            types.append(name, .string((value.content == nil ? nil : value.type).map { "\($0)" } ?? "unknown"))
+        }
+        let parts: [(String, JSONObject)] = [("names", names), ("types", types), ("hidden", hidden)]
+        let stored: JSONObject = JSONObject(parts.filter { !$1.members.isEmpty }.map { ($0, JSONValue.object($1)) })
+        let check: String = Self.write(line, stored, of: key.collection, to: &text)
+        text.writeString("\"check\":\"\(check)\"}}")
+    }
+
+    /// Appends a line up to its `check`, and returns that.
+    private static func write(
+        _ shown: JSONObject, _ stored: JSONObject, of collection: String, to text: inout ByteBuffer
+    )
+        -> String
+    {
+        let start: Int = text.readableBytes
+        text.writeJSON(JSONValue.object(shown))
+        text.moveWriterIndex(to: text.writerIndex - 1)
+        text.writeString(",\"\(member)\":{")
+        for part in stored.members {
+            text.writeJSON(part.name)
+            text.writeStaticString(":")
+            text.writeJSON(part.value)
+            text.writeStaticString(",")
+        }
+        let hasher: SipHash = SipHash(key0: 0, key1: 0)
+        let hash: UInt128 = text.withUnsafeReadableBytes { hasher.hash(UnsafeRawBufferPointer(rebasing: $0[start...])) }
+        return String(UInt64(truncatingIfNeeded: hash ^ hasher.hash(Array(collection.utf8))), radix: 16)
+    }
+
+    /// Returns `false` for what no record can hold.
+    private mutating func add(_ json: JSONValue, as name: String, _ types: JSONObject, isHidden: Bool) -> Bool {
+        let storedName: ArraySlice<UInt8> = ArraySlice(name.utf8)
+        guard RowKey.isFieldName(storedName) || storedName == UserRecord.expiryName else { return false }
+        var type: FieldType? = Self.usualType(of: json)
+        if let given = types.string(name) { type = FieldType.allCases.first { "\($0)" == given } }
+        let content: FieldValue.Content? =
+            if isHidden, type == .json, case .string(let text) = json { .json(text) } else { type?.content(of: json) }
+        guard let value = content.map(FieldValue.init), value.bytes.count <= FieldValue.maxBytes else { return false }
+        values.append((storedName, value))
+        return true
+    }
+
+    /// `nil` for null, and for a text of JSON that a read can only show as a string.
+    private static func type(of content: FieldValue.Content, shownAs json: JSONValue) -> FieldType? {
+        switch (content, json) {
+        case (_, .null): nil
+        case (.json(let text), .string(let shown)) where ByteString(text) == ByteString(shown): nil
+        case (.json, _): .json
+        case (.number, _): .number
+        case (.timestamp, _): .timestamp
+        default: usualType(of: json)
+        }
+    }
+
+    private static func usualType(of json: JSONValue) -> FieldType {
+        switch json {
+        case .boolean: .boolean
+        case .number(let text): Int64(text) == nil ? .number : .integer
+        case .string: .string
+        case .null, .array, .object: .json
+        }
+    }
+}
+
+extension UserRecord {
+    /// Names the collection of a rescued record. It is no field.
+    package static let collectionMember: String = "_collection"
+}
