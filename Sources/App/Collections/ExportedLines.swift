@@ -10,6 +10,8 @@ internal import Store
 /// the declaration is now. Any other is new input.
 struct ExportedLines {
     private static let maxNameCount: Int = 20
+    /// JSON may have 64 levels, and a request puts two around each record. A hidden value is a text.
+    private static let maxDepth: Int = 62
 
     private let layout: CollectionLayout
     private let schema: Schema
@@ -97,7 +99,15 @@ struct ExportedLines {
         var faults: RequestFaults = RequestFaults()
         let plain: JSONValue = .object(JSONObject(members.map { ($0.name, $0.value) }))
         schema.check(plain, at: "", &faults)
-        return faults.list.isEmpty ? plain : nil
+        return faults.list.isEmpty && !Self.isDeeper(plain, than: Self.maxDepth) ? plain : nil
+    }
+
+    private static func isDeeper(_ value: JSONValue, than depth: Int) -> Bool {
+        switch value {
+        case .array(let values): depth == 0 || values.contains { isDeeper($0, than: depth - 1) }
+        case .object(let object): depth == 0 || object.members.contains { isDeeper($0.value, than: depth - 1) }
+        default: false
+        }
     }
 
     private mutating func noteUnshown(_ exported: ExportedRecord) {
