@@ -15,6 +15,9 @@ struct LongListTests {
             INSERT INTO items SELECT 'id' || n, NULL, n, \(values) FROM numbers
             """)
         try await cluster.startAll()
+        try await cluster.eventually("the node has taken the rows over") {
+            try await cluster[0].client.get("/api/items/id\(count)").status == 200
+        }
         return cluster
     }
 
