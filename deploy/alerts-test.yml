@@ -232,6 +232,26 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{peer="bad"}', value: 1 }]
 
+  - name: MajorityUnreachable
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_stalled{instance="bad", work="majority"}', values: 1x9 }
+      - { series: 'acs_replication_stalled{instance="brief", work="majority"}', values: 0x4 1 0x3 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="MajorityUnreachable", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: SweepHeldUp
+    interval: 1m
+    input_series:
+      - { series: 'acs_replication_stalled{instance="bad", work="sweep"}', values: 1x20 }
+      - { series: 'acs_replication_stalled{instance="brief", work="sweep"}', values: 0x16 1 0x3 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="SweepHeldUp", alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
   - name: TodosRescued
     interval: 1m
     input_series:

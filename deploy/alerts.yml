@@ -141,6 +141,22 @@ groups:
           summary: "Tombstones have waited for {{ $labels.peer }} for {{ $value | humanizeDuration }}."
           description: Start the member, or evict it if it is gone for good.
 
+      - alert: MajorityUnreachable
+        expr: acs_replication_stalled{work="majority"} > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reaches no majority, and answers w=majority with 202."
+          description: "`auto-cluster-sync status` names the replicas or seeds. Start them, or evict those that are gone."
+
+      - alert: SweepHeldUp
+        expr: acs_replication_stalled{work="sweep"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} keeps the rows of expired records."
+          description: "`auto-cluster-sync status` names the replicas or seeds. Start them, or evict those that are gone."
+
       - alert: TodosRescued
         expr: acs_store_rescued_todos > 0
         for: 5m

@@ -73,16 +73,12 @@ package struct NodeCore: Sendable {
     package func awaitedSeeds(at moment: Moment) -> [MissingSeed] {
         guard replication.needsProof, !membership.configuration.joining.isBootstrap else { return [] }
         let missing = membership.missingSeeds
-        return founding.dependsOnSeeds(moment.gc.roster, exchangesRosters: replication.exchangesRosters)
-            ? missing : missing.filter { $0.outcome == .otherCluster }
+        return dependsOnSeeds(at: moment) ? missing : missing.filter { $0.outcome == .otherCluster }
     }
 
-    /// The names of the replicas that are not known to carry records, sorted. While there is one, the node must write no
-    /// record: a node of version 2 refuses each walk that has one.
-    package var replicasWithoutRecords: [String] {
-        let peers = (membership.livingMembers + membership.failedMembers).compactMap(\.replicationPeer)
-        let able = Set(peers.filter(\.versions.carriesRecords).map(\.nodeID))
-        return replication.replicasWithoutRecords(able: able).sorted()
+    private func dependsOnSeeds(at moment: Moment) -> Bool {
+        replication.needsProof && !membership.configuration.joining.isBootstrap
+            && founding.dependsOnSeeds(moment.gc.roster, exchangesRosters: replication.exchangesRosters)
     }
 
     /// Most messages of a channel that the core takes now. On replication there are none while the last batch is being
@@ -304,11 +300,17 @@ package struct NodeCore: Sendable {
         replication.setMembers(
             knownMembers.compactMap { member in member.nodeID.map { Roster.Replica(nodeID: $0, name: member.name) } },
             local: Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name))
+        replication.setVersions(of: membership.members.compactMap(\.replicationPeer))
     }
 
     private mutating func tellSurroundings(_ moment: Moment, _ out: inout [Effect]) {
         var surroundings = Surroundings()
-        surroundings.seeds = Surroundings.Seeds(awaitedSeeds(at: moment))
+        let awaited: [MissingSeed] = awaitedSeeds(at: moment)
+        surroundings.seeds = Surroundings.Seeds(awaited)
+        // Only a node that knows its cluster stores a common version. That tells a restarted node without data.
+        let hasKnown: Bool = founding.hasRestartedAsMember && moment.gc.commonVersion > 0
+        surroundings.mayLackReplicas =
+            (dependsOnSeeds(at: moment) && !hasKnown) || awaited.contains { $0.outcome == .otherCluster }
         surroundings.isAsking = replication.needsProof && (peerChanges.deadline != nil || membership.isAsking)
         surroundings.hasLostName = membership.hasLostName
         carryOut(replication.setSurroundings(surroundings, summary: moment.summary, at: moment.time), moment, &out)

@@ -208,7 +208,7 @@ struct ReplicationExchanges: Sendable {
         guard case .walking(var walking, let other, let role)? = talks[id]?.talk else { return [] }
         if case .leading = role {
             engine.walkProgressed(with: other, at: moment.time)
-            if case .collect(.done(let removed)) = answer { engine.noteRemoved(removed, after: other) }
+            if case .collect(.done(let removed)) = answer { engine.noteRemoved(removed, after: other, at: moment.time) }
         }
         let turn = try walking.answered(answer, of: moment.cluster)
         return follow(turn, id, walking, with: other, role, &engine, moment, &out)
@@ -241,9 +241,7 @@ struct ReplicationExchanges: Sendable {
         case .receive: break
         case .ask(let question):
             let admitted: WalkQuestion = engine.admitBulkLoad(question, of: other)
-            let vetted: WalkQuestion = engine.vet(admitted, of: other, at: moment.time)
-            engine.noteAsked(vetted, at: moment.time)
-            step.next = .ask(vetted)
+            step.next = .ask(engine.vet(admitted, of: other, at: moment.time))
         case .finished(let outcome):
             close(id, sending: turn.messages, at: moment.time, &out)
             guard case .following(let since) = role else {

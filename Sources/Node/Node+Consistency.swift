@@ -1,3 +1,4 @@
+internal import Cluster
 internal import struct Foundation.Data
 package import Replication
 internal import Store
@@ -29,7 +30,13 @@ extension Node {
         let token: SyncToken
         do throws(SyncToken.Failure) {
             token = try SyncToken(Data(base64Encoded: text).map { [UInt8]($0) } ?? [], of: store.cluster)
-        } catch { throw NodeError(error) }
+        } catch {
+            // The cluster of the token may turn out to be this node's own.
+            if error == .otherCluster, await driver?.look({ core, _ in core.replication.knowsCluster }) == false {
+                throw .behindToken
+            }
+            throw NodeError(error)
+        }
         guard let driver else {
             guard token.heads.allSatisfy({ $0.stream.origin == store.nodeID }) else { throw .outdatedToken }
             return token
@@ -58,7 +65,7 @@ extension Node {
         guard let store, standsAlone || driver != nil else { throw NodeError(notReady: readiness) }
         guard let driver else {
             token.add(.init(stream: store.stream, head: 1), at: .zero + .nanoseconds(1))
-            let isMet = concerns.allSatisfy { if case .count(let count) = $0 { count <= 1 } else { true } }
+            let isMet = concerns.allSatisfy { $0.isMet(by: 1, of: store.holdupsAlone.count + 1) }
             return concerns.isEmpty ? nil : Wait.End(isMet ? .met : .timedOut)
         }
         // Peers cannot confirm a stream without numbers.

@@ -1,5 +1,5 @@
 package import Replication
-package import Store
+internal import Store
 
 /// Writes that change nothing, such as a repeated create or delete. See DESIGN.md, "Repeated writes".
 extension Node {

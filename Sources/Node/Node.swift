@@ -2,6 +2,7 @@ internal import Cluster
 package import Logging
 internal import Membership
 package import NodeConfiguration
+internal import Replication
 internal import Runtime
 internal import ServiceLifecycle
 package import Store
@@ -71,7 +72,7 @@ public final class Node: Sendable {
     /// store goes by the last answer.
     package func replicasWithoutRecords() async -> [String] {
         guard store?.hasRecords == false, let driver else { return [] }
-        let names = await driver.look { core, _ in core.replicasWithoutRecords }
+        let names = await driver.look { core, _ in core.replication.replicasWithoutRecords }
         admitsRecords.set(names.isEmpty && isServing)
         return names
     }
@@ -120,6 +121,7 @@ public final class Node: Sendable {
             store.committed.finish()
             _ = parts.storeIfNil(Parts(store, nil))
             logger.log(.info, "Node is ready, standing alone", [.path: store.path, .todoCount: store.todoCount])
+            for stall in store.stallsAlone { logger.note(stall) }
             try? await gracefulShutdown()
         }
     }

@@ -9,6 +9,8 @@ extension NodeReadiness {
         case .opening: "the node is reading its database"
         case .closed(.awaitingSeeds): "the node is waiting for its seeds, which may have data; /health/info names them"
         case .closed(.syncing): "the node is still syncing"
+        case .closed(.halfLoaded):
+            "the node has only a part of the data: start a member with the rest, or evict all that are gone for good"
         case .closed(.otherKey): "a seed has another key, or only one side has a key: check cluster.encrypt_key"
         case .closed(.otherTransport): "a seed has another transport: check node.transport.kind"
         case .closed(.nameTaken): "another node has this node's name: change node.name, or stop one of them"

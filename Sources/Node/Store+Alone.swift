@@ -10,4 +10,12 @@ extension Store {
             state.holdup(by: $0, missedSince: Int64(clamping: streamStart))
         }
     }
+
+    /// For a node without a cluster: what waits for the other replicas of its roster.
+    package var stallsAlone: [Stall] {
+        let absent: [String] = holdupsAlone.map(\.replica.name)
+        guard !absent.isEmpty else { return [] }
+        return Stall.all(
+            absent: absent, replicaCount: absent.count + 1, nextExpiry: nextExpiry, wallMilliseconds: wallMilliseconds)
+    }
 }

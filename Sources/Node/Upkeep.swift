@@ -18,6 +18,7 @@ struct Upkeep: Sendable {
     func run() async {
         async let _ = watchDisk()
         async let _ = watchExpiries()
+        async let _ = watchRescued()
         if await SecondTick.next() { await runJobs() }
     }
 
@@ -72,6 +73,22 @@ struct Upkeep: Sendable {
             guard standsAlone, earliest <= now, store.gc.state.roster.replicas.allSatisfy({ $0.nodeID == store.nodeID })
             else { continue }
             try? await store.sweep(upTo: now)
+        }
+    }
+
+    /// Drops rescued records when they expire. They have no index by time, so they are read only after a change of their
+    /// number, and when the next one is due.
+    private func watchRescued() async {
+        var last: (count: Int, nextExpiry: Int64) = (0, .max)
+        var clock: SteadyClock = SteadyClock()
+        while await SecondTick.next() {
+            let ownTime: Int64 = clock.time(wallMilliseconds: store.wallMilliseconds, at: SecondTick.now)
+            guard let now = standsAlone ? ownTime : store.confirmedMilliseconds,
+                store.rescuedCount != last.count || last.nextExpiry <= now
+            else { continue }
+            let began: ContinuousClock.Instant = .now
+            if let next = try? await store.dropRescued(expiredUpTo: now) { last = (store.rescuedCount, next) }
+            try? await Task.sleep(for: (.now - began) * 20)
         }
     }
 

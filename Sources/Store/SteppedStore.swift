@@ -90,7 +90,7 @@ package final class SteppedStore {
         externID: String, text: String, arrival: Int64? = nil,
         then reply: @escaping (Result<CreateOutcome, StoreError>, [Attempt]) -> Void
     ) {
-        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { () throws(StoreError) in
+        submit([RowKey(.todo, ByteString(externID))], arrival, reply) { () throws(StoreError) in
             try .create(externID: externID, text: text)
         }
     }
@@ -100,7 +100,7 @@ package final class SteppedStore {
         externID: String, text: String?, isCompleted: Bool?, if condition: TodoCondition?, arrival: Int64? = nil,
         then reply: @escaping (Result<Todo?, StoreError>, [Attempt]) -> Void
     ) {
-        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { () throws(StoreError) in
+        submit([RowKey(.todo, ByteString(externID))], arrival, reply) { () throws(StoreError) in
             try .update(.externID(externID), text: text, isCompleted: isCompleted, if: condition)
         }
     }
@@ -110,15 +110,15 @@ package final class SteppedStore {
         externID: String, if condition: TodoCondition?, arrival: Int64? = nil,
         then reply: @escaping (Result<Bool, StoreError>, [Attempt]) -> Void
     ) {
-        submit(RowKey(.todo, ByteString(externID)), arrival, reply) { .delete(.externID(externID), if: condition) }
+        submit([RowKey(.todo, ByteString(externID))], arrival, reply) { .delete(.externID(externID), if: condition) }
     }
 
-    /// See `Store.write(_:mode:)`. `reply` also gets the attempts, as for `create`.
+    /// See `Store.write(_:mode:)`. `reply` also gets the attempts, as for `create`: one for each write.
     package func write(
-        _ write: RecordWrite, arrival: Int64? = nil,
+        _ writes: [RecordWrite], arrival: Int64? = nil,
         then reply: @escaping (Result<[RecordOutcome], StoreError>, [Attempt]) -> Void
     ) {
-        submit(write.key, arrival, reply) { .records([write], mode: .atomic) }
+        submit(writes.map(\.key), arrival, reply) { .records(writes, mode: .atomic) }
     }
 
     /// See `Store.merge`.
@@ -175,10 +175,10 @@ package final class SteppedStore {
             })
     }
 
-    /// Submits the write, and notes the row before and after it. The attempts of failed transactions are reported too:
+    /// Submits the write, and notes the rows before and after it. The attempts of failed transactions are reported too:
     /// after an `ioError` their writes may be in the file.
     private func submit<Value: Sendable>(
-        _ key: RowKey, _ arrival: Int64?, _ reply: @escaping (Result<Value, StoreError>, [Attempt]) -> Void,
+        _ keys: [RowKey], _ arrival: Int64?, _ reply: @escaping (Result<Value, StoreError>, [Attempt]) -> Void,
         _ make: () throws(StoreError) -> TodoWrite<Value>
     ) {
         let write: TodoWrite<Value>
@@ -186,11 +186,13 @@ package final class SteppedStore {
         var attempts: [Attempt] = []
         let request = LocalWrite(bytes: write.bytes, arrival: arrival ?? .max, reply: { reply($0, attempts) }) {
             (core: WriterCore) throws(StoreError) -> Value in
-            let before = try core.rows.row(key)
+            let before: [EncodedRow?] = try keys.map { (key) throws(StoreError) in try core.rows.row(key) }
             let count = core.rows.changes.local.count
             let value = try write.body(core)
-            let hasWritten = core.rows.changes.local.count > count
-            attempts.append(Attempt(before: before, after: hasWritten ? core.rows.changes.local.last : nil))
+            for (key, before) in zip(keys, before) {
+                attempts.append(
+                    Attempt(before: before, after: core.rows.changes.local[count...].last { $0.key == key }))
+            }
             return value
         }
         opened.queue.submit(request)

@@ -29,6 +29,25 @@ extension Store {
         }
     }
 
+    /// The wall time, if the clocks of other nodes confirm it.
+    package var confirmedMilliseconds: Int64? {
+        let wall: WallReading = wallClock()
+        return wall.isConfirmed ? wall.milliseconds : nil
+    }
+
+    /// Discards the rescued records that expired up to `now`. Returns the earliest expiry of the others; `.max`: there is
+    /// none.
+    package func dropRescued(expiredUpTo now: Int64) async throws(StoreError) -> Int64 {
+        var (next, last): (Int64, RowKey?) = (.max, nil)
+        while true {
+            let page: [UserRecord] = try await rescuedRecords(after: last, maxBytes: 64 << 10).compactMap(\.record)
+            guard let end = page.last else { return next }
+            let expired: [RowKey] = page.filter { !$0.isAlive(at: now) }.map(\.key)
+            if !expired.isEmpty { _ = try await releaseRescuedRecords(expired, restores: false) }
+            (next, last) = (page.compactMap(\.expiresAtMilliseconds).filter { $0 > now }.reduce(next, min), end.key)
+        }
+    }
+
     /// The query without the records that have expired.
     func hidingExpired(_ query: RecordQuery) -> RecordQuery {
         var query = query

@@ -126,8 +126,9 @@ struct RecordTests {
         var engine = ReplicationEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)
         let replicas = (1...3).map { Roster.Replica(nodeID: NodeID($0), name: "node-\($0)") }
         engine.setMembers(Array(replicas[1...]), local: replicas[0])
-        #expect(engine.replicasWithoutRecords(able: [NodeID(2)]) == ["node-3"])
+        engine.setVersions(of: [ReplicationPeer(nodeID: NodeID(2), address: address(2))])
+        #expect(engine.replicasWithoutRecords == ["node-3"])
         _ = engine.noteRecords()
-        #expect(engine.replicasWithoutRecords(able: []) == [])
+        #expect(engine.replicasWithoutRecords == [])
     }
 }

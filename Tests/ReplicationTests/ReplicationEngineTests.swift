@@ -75,7 +75,8 @@ struct ReplicationEngineTests {
         for isFilled in [false, true] {
             var engine = readyEngine(node: 2, peers: [1])
             engine.summary = TreeSummary(root: 5, count: 1)
-            _ = engine.receive([heartbeat(from: 1, head: 0, root: 7)], at: .zero)
+            // The first heartbeat is the one comparison that each start of a peer needs.
+            _ = engine.receive([5, 7].map { heartbeat(from: 1, head: 0, root: $0) }, at: .zero)
             for sequence in [1, 3] as [UInt64] {
                 let arrival = Arrival(
                     message: changes(from: 1, sequence: sequence, rows: [row("k\(sequence)")]), sender: address(1),
@@ -108,6 +109,7 @@ struct ReplicationEngineTests {
         for (node, other, expected) in [(1, 2, 1), (2, 1, 0)] as [(UInt64, UInt64, Int)] {
             var engine = readyEngine(node: node, peers: [other])
             engine.summary = TreeSummary(root: 5, count: 1)
+            _ = engine.receive([heartbeat(from: other, head: 0, root: 5)], at: .zero)
             var walks = 0
             for second in 0..<3 {
                 _ = engine.receive([heartbeat(from: other, head: 0, root: 9)], at: milliseconds(second * 1_000))

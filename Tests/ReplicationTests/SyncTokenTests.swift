@@ -87,7 +87,7 @@ struct SyncTokenTests {
                 var outcome = MergeOutcome(isNews: [!isRefused])
                 if isRefused { outcome.refused = rows.map(\.header) }
                 _ = receiver.merged(merge, outcome, at: .zero)
-                if isGivenUp { receiver.engine.noteAsked(.collect(.forget(rows)), at: .zero) }
+                if isGivenUp { receiver.engine.noteGivenUp(at: .zero) }
             }
         }
         _ = receiver.engine.begin(.token(token(nodes: 1...1)), id: 1, at: .zero)
@@ -103,10 +103,27 @@ struct SyncTokenTests {
         node.knows([2])
         _ = node.committed([row("a")], at: .zero)
         _ = node.engine.begin(.replicas([.all], upTo: 1), id: 1, at: .zero)
-        if isGivenUp { node.engine.noteAsked(.collect(.forget([EncodedRow(row("a"))])), at: .zero) }
+        if isGivenUp { node.engine.noteGivenUp(at: .zero) }
         node.engine.receive(
             answer: .init(sender: StreamID(origin: NodeID(2), start: 1), heads: [node.ownHead]), at: .zero)
         let end = isGivenUp ? Wait.End(.timedOut) : Wait.End(.met, replicaCount: 2)
+        #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
+    }
+
+    @Test("a confirmation ends when the id of its node has another address, as after a copy", arguments: [true, false])
+    func moved(hasMoved: Bool) {
+        var node = engine(node: 1, peers: [2, 3])
+        node.knows([2, 3])
+        _ = node.committed([row("a")], at: .zero)
+        _ = node.engine.begin(.replicas([.all], upTo: 1), id: 1, at: .zero)
+        for peer in [2, 3] as [UInt64] {
+            let sender = StreamID(origin: NodeID(peer), start: 1)
+            node.engine.receive(answer: .init(sender: sender, heads: [node.ownHead]), at: .zero)
+            var peers = node.peers
+            if hasMoved { peers[0] = ReplicationPeer(nodeID: NodeID(2), address: address(2)) }
+            _ = node.setPeers(peers, at: .zero)
+        }
+        let end = hasMoved ? Wait.End(.timedOut, replicaCount: 2) : Wait.End(.met, replicaCount: 3)
         #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
     }
 

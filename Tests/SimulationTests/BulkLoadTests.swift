@@ -35,16 +35,17 @@ struct BulkLoadTests {
         #expect(world.violations == [])
     }
 
-    @Test("a node whose donors are gone builds its indexes before it opens", arguments: StoreKind.allCases)
+    @Test("a node whose donors are evicted builds its indexes before it opens", arguments: StoreKind.allCases)
     func alone(store: StoreKind) {
         let world = world(store)
         world.start(2)
         world.awaitLoad(of: 100)
         for index in 0..<3 { world.kill(index) }
         world.start(2)
-        #expect(world.nodes[2].replica.isBulkLoading)
-        #expect(world.reach(within: .seconds(40)) { $0.isServing(2) })
-        #expect(!world.nodes[2].replica.isBulkLoading && !world.isSynced(2) && world.violations == [])
+        #expect(world.holds(seconds: 40) { $0.nodes[2].replica.isBulkLoading && !$0.isServing(2) })
+        world.evictDonors()
+        #expect(world.reach(within: .seconds(5)) { $0.isServing(2) })
+        #expect(!world.nodes[2].replica.isBulkLoading && world.violations == [])
     }
 
     @Test("after a power cut of all nodes, the loading one waits for a donor")
@@ -58,6 +59,21 @@ struct BulkLoadTests {
         #expect(!world.isServing(2) && world.nodes[2].replica.isBulkLoading)
         for index in 0..<2 { world.start(index) }
         #expect(world.reach(within: .seconds(10)) { $0.isSynced(2) && $0.areEqual } && world.violations == [])
+    }
+
+    @Test("a node that has opened empty ends no load")
+    func emptyDonor() {
+        let world = world(.memory)
+        world.start(2)
+        world.awaitLoad(of: 100)
+        for index in 0..<3 { world.kill(index) }
+        world.discardDatabase(of: 1, for: nil)
+        world.start(1)
+        #expect(world.reach(within: .seconds(20)) { $0.write(.create(text: "x"), key: "new", on: 1) })
+        world.start(2)
+        #expect(world.holds(seconds: 40) { !$0.isServing(2) })
+        world.start(0)
+        #expect(world.reach(within: .seconds(20)) { $0.areSynced && $0.areEqual } && world.violations == [])
     }
 
     @Test("a load goes on by buckets with donors of version 2")
@@ -79,6 +95,7 @@ struct BulkLoadTests {
         world.awaitLoad(of: 300)
         for index in 0..<2 { world.kill(index) }
         world.run(seconds: 1)
+        world.evictDonors()
         world.nodes[2].fillDisk(true)
         #expect(world.reach(within: .seconds(40)) { $0.isServing(2) } && world.nodes[2].replica.isBulkLoading)
         world.nodes[2].fillDisk(false)
@@ -101,6 +118,13 @@ extension World {
         removedSeeds = [2]
         found(0..<2, hasTodo: false)
         fill(count)
+    }
+
+    fileprivate func evictDonors() {
+        for index in 0..<2 {
+            evict(nodes[index].nodeID, on: 2)
+            run(seconds: 0.02)
+        }
     }
 
     /// Runs until node 2 has this many rows of its bulk load.

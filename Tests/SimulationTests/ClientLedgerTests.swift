@@ -1,3 +1,4 @@
+import Foundation
 import Replication
 @testable import Simulation
 import Testing
@@ -94,12 +95,19 @@ struct ClientLedgerTests {
         var ledger = ClientLedger()
         ledger.committed(created(1), isAcknowledged: true)
         var kept = ledger
-        kept.exempt(replica(created(1)), survivors: [replica(created(1))])
-        #expect(kept.exemptedCount == 0 && faults(kept, replica()) == [.lostWrite])
-        ledger.exempt(replica(), survivors: [replica()])
-        #expect(ledger.exemptedCount == 0, "it was lost before")
-        ledger.exempt(replica(created(1)), survivors: [replica()])
-        #expect(ledger.exemptedCount == 3 && faults(ledger, replica()).isEmpty)
+        var exempted = kept.exempt(replica(created(1)), survivors: [replica(created(1))])
+        #expect(exempted.isEmpty && faults(kept, replica()) == [.lostWrite])
+        exempted = ledger.exempt(replica(), survivors: [replica()])
+        #expect(exempted.isEmpty, "it was lost before")
+        exempted = ledger.exempt(replica(created(1)), survivors: [replica()])
+        #expect(exempted.count == 1 && faults(ledger, replica()).isEmpty)
+    }
+
+    @Test("Each excuse quotes the manual", arguments: Excuse.allCases)
+    func quotes(_ excuse: Excuse) throws {
+        let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("../..")
+        let page = try String(contentsOf: root.appendingPathComponent(excuse.limit.page), encoding: .utf8)
+        #expect(page.split(whereSeparator: \.isWhitespace).joined(separator: " ").contains(excuse.limit.words))
     }
 
     private func span(_ asked: Int, _ answered: Int, isTimely: Bool = true) -> ClientLedger.Span {

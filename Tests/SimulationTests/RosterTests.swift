@@ -32,6 +32,27 @@ struct RosterTests {
         scene.ends(with: ["kept"], rescued: 1)
     }
 
+    @Test("a minority evicts no members that have said farewell, and says what waits", arguments: GCScene.kinds)
+    func farewells(kind: Kind) throws {
+        let scene = try GCScene(kind, retention: .seconds(5))
+        let world = scene.world
+        for node in world.nodes { node.files?.declaration.next = .whole }
+        try scene.until { $0.areFounded }
+        world.write(.create(text: "x"), keys: ["things/lease"], on: 0, timeToLive: .milliseconds(10_000))
+        try scene.until { $0.haveAll("things/lease") }
+        for index in 1...2 { world.leave(index) }
+        scene.run(seconds: 2)
+        world.cut([0])
+        for index in 1...2 { world.start(index) }
+        try scene.until { $0.isServing(1) }
+        world.write(.update(text: "y", completed: nil), keys: ["things/lease"], on: 1, timeToLive: .never)
+        scene.run(seconds: 30)
+        #expect(scene.roster(0).count == 3 && world.stalls(of: 0) == [.majority, .sweep] && world.stalls(of: 1) == [])
+        world.mend([0])
+        scene.ends(with: ["deleted", "kept", "things/lease"])
+        #expect(world.stalls(of: 0) == [])
+    }
+
     @Test(
         "two parts that have evicted each other keep the deletes and the creates of both",
         arguments: GCScene.kinds)

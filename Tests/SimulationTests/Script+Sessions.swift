@@ -49,7 +49,7 @@ extension Script {
             world.leaseRecord()
             world.cut([2])
             world.write(
-                .update(text: "y", completed: nil), key: "things/lease", on: 2, timeToLive: .milliseconds(600_000))
+                .update(text: "y", completed: nil), keys: ["things/lease"], on: 2, timeToLive: .milliseconds(600_000))
             world.run(seconds: 40)
             world.mend([2])
             world.require("equal replicas") { $0.isWhole && $0.areEqual }
@@ -65,14 +65,14 @@ extension Script {
 
 extension World {
     /// A cluster in which each node has the record `things/lease`.
-    fileprivate func leaseRecord(milliseconds: Int64 = 3_000) {
+    func leaseRecord(milliseconds: Int64 = 3_000) {
         for node in nodes { node.files?.declaration.next = .whole }
         found(0..<3)
-        write(.create(text: "x"), key: "things/lease", on: 0, timeToLive: .milliseconds(milliseconds))
+        write(.create(text: "x"), keys: ["things/lease"], on: 0, timeToLive: .milliseconds(milliseconds))
         require("the record") { $0.haveAll("things/lease") }
     }
 
-    fileprivate func token(afterWriteOn index: Int, adding earlier: SyncToken = SyncToken()) -> SyncToken {
+    func token(afterWriteOn index: Int, adding earlier: SyncToken = SyncToken()) -> SyncToken {
         writeCount += 1
         write(.create(text: "x"), key: "written-\(writeCount)", on: index)
         run(seconds: 0.1)
@@ -81,7 +81,7 @@ extension World {
         return token
     }
 
-    fileprivate func end(of wait: Wait, on index: Int) -> Wait.End? {
+    func end(of wait: Wait, on index: Int) -> Wait.End? {
         var end: Wait.End?
         self.wait(for: wait, on: index) { end = $1 }
         _ = reach(within: .seconds(6)) { _ in end != nil }

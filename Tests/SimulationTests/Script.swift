@@ -33,7 +33,8 @@ struct Script: Sendable, CustomStringConvertible {
         return World(options, seed: seed)
     }
 
-    static let all: [Script] = bridges + duplicates + foundings + oldFiles + outsideWrites + records + sessions
+    static let all: [Script] =
+        bridges + duplicates + foundings + oldFiles + outsideWrites + records + sessions + deployments
 
     private static let records: [Script] = [
         Script(.recordGate, nodes: 3, "a replica of an old release stays synced until its upgrade") { world in
@@ -66,7 +67,7 @@ struct Script: Sendable, CustomStringConvertible {
             let (key, text) = (RowKey(.record, "things/large"), String(repeating: "x", count: FieldValue.maxBytes))
             var file = MemoryReplica(nodeID: world.nodes[0].nodeID, cluster: world.nodes[0].replica.cluster)
             let values = (0..<32).map { (ArraySlice("f\($0)".utf8), FieldValue(.string(text))) }
-            let row = file.write(key, .created(atMilliseconds: 0), values, at: world.reading(world.nodes[0]))
+            let row = file.write([RecordWrite(.create, key, values)], at: world.reading(world.nodes[0])).first?.new
             world.nodes[0].replica = MemoryDatabase(file)
             for index in 0..<2 { world.start(index) }
             return world.reach(within: .seconds(20)) { $0.nodes[1].replica.rows[key.text] == row }

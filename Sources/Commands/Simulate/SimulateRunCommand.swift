@@ -151,7 +151,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
         let stats = result.stats
         let counts: [(count: Int, noun: String)] = [
             (result.violations.count, "violations"), (result.acknowledgedCount, "acknowledged"),
-            (result.exemptedCount, "exempt"), (stats.faults, "faults"), (stats.crashes, "crashes"),
+            (result.exemptions.values.reduce(0, +), "exempt"), (stats.faults, "faults"), (stats.crashes, "crashes"),
             (stats.packets, "packets"), (stats.walks, "walks"), (stats.rounds, "rounds"), (stats.entries, "entries"),
             (stats.rescued, "rescued"), (stats.disputes, "disputes"),
         ]
@@ -175,10 +175,12 @@ struct SimulateRunCommand: AsyncParsableCommand {
         var acknowledged = 0
         var slowest: Duration?
         var checkers: [String: Int] = [:]
+        var exemptions: [Excuse: Int] = [:]
 
         mutating func note(_ result: Run.Result) {
             count += 1
             acknowledged += result.acknowledgedCount
+            exemptions.merge(result.exemptions, uniquingKeysWith: +)
             if !result.violations.isEmpty { failed.append(result.seed) }
             for checker in Set(result.violations.map(\.checker.rawValue)) { checkers[checker, default: 0] += 1 }
             if let healed = result.healedAfter { slowest = max(slowest ?? healed, healed) }
@@ -186,8 +188,11 @@ struct SimulateRunCommand: AsyncParsableCommand {
 
         var text: String {
             let noticed = checkers.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", ")
-            return
-                "\(count) seed\(count == 1 ? "" : "s"), \(failed.count) failed\(noticed.isEmpty ? "" : " (\(noticed))"), "
+            let exempt: [String] = Excuse.allCases.compactMap { excuse in
+                exemptions[excuse].map { "\(excuse.rawValue) \($0)" }
+            }
+            return (exempt.isEmpty ? "" : "exempt writes: \(exempt.joined(separator: ", "))\n")
+                + "\(count) seed\(count == 1 ? "" : "s"), \(failed.count) failed\(noticed.isEmpty ? "" : " (\(noticed))"), "
                 + "\(acknowledged) acknowledged writes, slowest healing \(slowest.map { "\($0.inSeconds.short) s" } ?? "never")"
         }
     }

@@ -2,7 +2,7 @@ package import APIValues
 package import NIOCore
 internal import NodeConfiguration
 package import Replication
-package import Store
+internal import Store
 internal import Transport
 
 /// A record in a line of an export. The line shows the record as a declaration does. Its last member has the rest, so that

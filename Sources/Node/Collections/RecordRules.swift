@@ -2,7 +2,7 @@ package import APIValues
 internal import Foundation
 package import NodeConfiguration
 package import Replication
-package import Store
+internal import Store
 internal import Transport
 
 /// Judges the writes to one collection by its declaration. The REST API and the library both write through these rules.

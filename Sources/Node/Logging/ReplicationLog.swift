@@ -93,6 +93,9 @@ struct ReplicationLog {
                     .peerName: holdup.replica.name, .cause: holdup.cause.rawValue,
                     .since: Timestamp.format(holdup.sinceMilliseconds),
                 ])
+        case .stalled(let stall): logger.note(stall)
+        case .resumed(.majority): logger.info("A majority of the replicas is in reach again")
+        case .resumed(.sweep): logger.info("Expired records are swept again")
         case .cannotEnter(let peer):
             logger.log(
                 .error, "A peer is too old to learn of collected deletes, and may serve deleted todos: upgrade it",
@@ -136,7 +139,7 @@ struct ReplicationLog {
             )
         case .otherKey, .otherTransport:
             logger.error("A seed has another key or transport, and this node has no data: it serves no todos meanwhile")
-        case .awaitingSeeds, .syncing: break
+        case .awaitingSeeds, .syncing, .halfLoaded: break
         case .retiring: logger.info("Leaving for good: this node serves no more todos, and hands its data over")
         case .copy:
             logger.error(
@@ -170,6 +173,10 @@ struct ReplicationLog {
         logger.log(
             .error, "The database fails while replicating; trying again", [.reason: "\(error)", .repeats: repeats])
     }
+}
+
+extension Logger {
+    func note(_ stall: Stall) { log(.warning, "Work waits for other replicas", [.reason: stall.description]) }
 }
 
 extension WalkError {

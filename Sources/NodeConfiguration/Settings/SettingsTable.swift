@@ -139,12 +139,13 @@ package struct SettingsTable: Sendable {
             ) { $0.cluster.joinTimeout = $1 },
             Setting(
                 "cluster.sync_timeout", .seconds, default: "30",
-                "Seconds that the first sync may stand still. Then the node opens, and says that it is not synced."
+                "Seconds that the first sync may stand still. Then the node opens, and says that it is not synced. A new node with a part "
+                    + "of the data stays closed."
             ) { $0.cluster.syncTimeout = $1 },
             Setting(
                 "cluster.member_retention", .longSeconds, default: "null",
                 "Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 7d is a week. The running "
-                    + "members must outnumber the failed ones. null: only the command evict does that."
+                    + "members must outnumber the failed ones, and be at least half of all. null: only the command evict does that."
             ) { $0.cluster.memberRetention = $1 },
             Setting(
                 "cluster.max_staleness", .seconds, default: "null",

@@ -74,6 +74,10 @@ extension Schema {
                     "waits_for",
                     array(of: string().example("the seed 10.0.0.2:7946, which does not answer"))
                         .noted("What the node needs to become synced.")),
+                .optional(
+                    "stalls",
+                    array(of: string().example("the sweep of expired records: start node-3"))
+                        .noted("An unreachable majority or a late sweep, each with its remedy.")),
                 .required("cluster_mode", boolean.example(.boolean(true))),
                 .optional("transport", transport.map { kind.example(.string($0)) } ?? kind),
                 .required("member_count", integer(0...Int64.max).example(.number("1"))),

@@ -54,6 +54,8 @@ struct NodeStatus: Sendable, Equatable {
     var heldBackCount: Int?
     /// What the node needs to become synced, one sentence for each.
     var syncWaits: [String] = []
+    /// See `Stall`, one sentence for each.
+    var stalls: [String] = []
     /// Why the disk takes no writes.
     var diskFault: String?
     var recordCount = 0
@@ -75,6 +77,7 @@ extension NodeStatus {
             "unreachable": unreachableAddress.map(JSONValue.string),
             "synced": .boolean(isSynced),
             "waits_for": syncWaits.isEmpty ? nil : .array(syncWaits.map(JSONValue.string)),
+            "stalls": stalls.isEmpty ? nil : .array(stalls.map(JSONValue.string)),
             "cluster_mode": .boolean(isClusterMode),
             "transport": transport.map(JSONValue.string),
             "member_count": .integer(members.count),

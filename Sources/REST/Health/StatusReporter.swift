@@ -17,6 +17,7 @@ struct StatusReporter: Sendable {
         var members: [NodeStatus.Member]
         var isSynced: Bool
         var syncWaits: [String]
+        var stalls: [Stall]
         var holdups: [Holdup]
         var summary: TreeSummary
     }
@@ -27,9 +28,11 @@ struct StatusReporter: Sendable {
             View(
                 members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
                 syncWaits: core.syncWaits(at: moment),
+                stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
         }
         let waitsAlone = settings.cluster == nil ? store?.syncWaitsAlone : nil
+        let stalls: [Stall] = settings.cluster == nil ? store?.stallsAlone ?? [] : view?.stalls ?? []
         let fingerprint = (view?.summary ?? store?.summary)?.fingerprint
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
@@ -39,6 +42,7 @@ struct StatusReporter: Sendable {
             members: view?.members ?? [alone(fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
             gc: store.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
             heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
+            stalls: stalls.map(\.description),
             diskFault: store?.diskFault?.description, recordCount: store?.recordCount ?? 0,
             mistypedCounts: store?.mistypedCounts ?? [:], asideTables: store?.asideTables ?? [],
             dropped: store?.outsideChanges.dropped ?? [])
@@ -66,7 +70,7 @@ struct StatusReporter: Sendable {
             shown.differsSinceMilliseconds = core.replication.difference(
                 of: peer.nodeID, from: moment.summary, at: moment.time
             ).map(ago)
-            shown.obstacle = peer.obstacle?.description
+            shown.obstacle = peer.obstacleText
             return shown
         }
     }

@@ -31,7 +31,8 @@ extension NodeDriver {
                 openGaps: core.replication.openGapCount, traffic: core.traffic,
                 peers: core.replication.peerStatus(wallMilliseconds: moment.wallMilliseconds, at: moment.time),
                 clock: core.clockState, obstacles: core.replication.obstacles,
-                holdups: core.replication.holdups(at: moment.time))
+                holdups: core.replication.holdups(at: moment.time),
+                stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds))
         }
     }
 }
@@ -68,4 +69,5 @@ struct ReplicationFigures: Sendable {
     /// Peers that this node cannot sync with, by cause.
     var obstacles: [Obstacle: Int] = [:]
     var holdups: [Holdup] = []
+    var stalls: [Stall] = []
 }

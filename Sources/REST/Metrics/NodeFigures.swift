@@ -58,6 +58,7 @@ extension NodeFigures {
                 rescued: store.rescuedCount, isFounded: store.cluster.isFounded, diskFault: store.diskFault)
         }
         figures.replication.holdups = store?.holdupsAlone ?? []
+        figures.replication.stalls = node.standsAlone ? store?.stallsAlone ?? [] : []
         figures.isReady = parts.isServing
         figures.isSynced = store?.syncWaitsAlone == []
         if let transport = node.transport {

@@ -118,6 +118,12 @@ extension NodeMetrics {
             "acs_replication_obstacles", by: "cause",
             "Peers that this node has been unable to sync with for 10 s, by cause. While there is one, this node is not synced."
         ) { figures in Obstacle.allCases.map { ($0.rawValue, figures.replication.obstacles[$0] ?? 0) } },
+        .gauges(
+            "acs_replication_stalled", by: "work",
+            "1 while this node reaches no majority of the replicas (majority), or keeps records that expired over 15 s ago (sweep). status tells the remedy."
+        ) { figures in
+            Stall.Work.allCases.map { work in (work.rawValue, figures.replication.stalls.count { $0.work == work }) }
+        },
         .metric(
             "acs_replication_lag_seconds", .gauge, by: ["peer"],
             "Age of the oldest change of the peer that is missing here; 0 when none is missing, as far as the peer's heartbeats and message numbers show. After 10 s without a heartbeat (with up to 30 peers), the time since the last one. No value before the peer's first heartbeat, and for a peer that is gone."

@@ -33,6 +33,9 @@ extension UserRecord {
         !isDeleted && expiresAtMilliseconds.map { $0 > milliseconds() } != false
     }
 
+    /// Whether the last copy of this record is worth keeping. One wrong clock must not end it.
+    package func mayBeAlive(at wall: WallReading) -> Bool { isAlive(at: wall.isConfirmed ? wall.milliseconds : .min) }
+
     /// The tombstone of an expired record. It has the least stamp that ends the record, so it ends no later create.
     package func swept(by node: NodeID) -> UserRecord {
         UserRecord(key: key, presence: Register(.deleted, Stamp(time: latestStamp.time.successor, origin: node)))

@@ -13,15 +13,31 @@ struct HeldHeads: Sendable {
     private var offers: [NodeID: [StreamID: (head: UInt64, at: EngineInstant)]] = [:]
     /// The start of each node that has made its offers.
     private var starts: [NodeID: UInt64] = [:]
+    /// For each node, the start that was compared. Its database had all writes of its earlier starts.
+    private var compared: [NodeID: UInt64] = [:]
 
-    var count: Int { held.count }
+    var count: Int { max(held.count, compared.count) }
 
-    subscript(stream: StreamID) -> UInt64 { held[stream] ?? 0 }
+    subscript(stream: StreamID) -> UInt64 {
+        stream.broadcasts.start < compared[stream.origin] ?? 0 ? .max : held[stream] ?? 0
+    }
+
+    func holdsStarts(before stream: StreamID) -> Bool { compared[stream.origin] == stream.start }
+
+    mutating func holdStarts(before stream: StreamID) {
+        if compared.count >= Self.limit, compared[stream.origin] == nil { compared = [:] }
+        compared[stream.origin] = stream.start
+    }
+
+    /// A start that still runs is no earlier one: the compared node was a copy of its database.
+    mutating func noteRunning(_ stream: StreamID) {
+        if stream.start < compared[stream.origin] ?? 0 { compared[stream.origin] = nil }
+    }
 
     /// A full table begins anew. Its heads are then asked for again.
     mutating func hold(_ head: UInt64, of stream: StreamID) {
         if held.count >= Self.limit, held[stream] == nil { held = [:] }
-        held[stream] = max(self[stream], head)
+        held[stream] = max(held[stream] ?? 0, head)
     }
 
     /// An offer beyond `held` stays until its walk, since a walk that is under way counts only for earlier offers.

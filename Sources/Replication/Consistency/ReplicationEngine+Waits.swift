@@ -26,6 +26,7 @@ extension ReplicationEngine {
         var effects = payDebts(holding)
         guard !waits.entries.isEmpty else { return effects }
         let replicas = otherReplicas.map(\.nodeID)
+        let replicaCount: Int? = knowsCluster ? replicas.count + 1 : nil
         let confirmedHeads: [UInt64] = replicas.map { uses(.confirmations) ? waits.confirmed[$0] ?? 0 : .max }
         var lacking: [StreamID: UInt64] = [:]
         var unconfirmed: UInt64 = 0
@@ -44,7 +45,7 @@ extension ReplicationEngine {
                 // The head is 0 if the first request of a start changes nothing.
                 let confirmed = confirmedHeads.count { $0 >= max(head, 1) }
                 let count = 1 + (entry.isGivenUp ? 0 : confirmed)
-                let isMet = concerns.allSatisfy { count >= $0.needed(of: replicas.count + 1) }
+                let isMet = concerns.allSatisfy { $0.isMet(by: count, of: replicaCount) }
                 end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
                 if end == nil { unconfirmed = max(unconfirmed, head) }
             }
@@ -64,6 +65,7 @@ extension ReplicationEngine {
     /// A peer asks how far this node holds some streams.
     mutating func receive(question: ReplicationMessage.Heads, at now: EngineInstant) -> [Effect] {
         guard let peer = table[question.sender.origin] else { return [] }
+        heldHeads.noteRunning(question.sender)
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         var answer: [Head] = []
         for wanted in question.heads {
@@ -91,6 +93,18 @@ extension ReplicationEngine {
         }
     }
 
+    /// A heartbeat has come. One comparison with each start of a peer keeps the tokens of its earlier starts valid when
+    /// the peer fails. Under steady writes no root is equal, and that takes a walk.
+    mutating func noteStart(of heartbeat: ReplicationMessage.Heartbeat, isEqual: Bool, at now: EngineInstant) {
+        heldHeads.noteRunning(heartbeat.stream)
+        guard uses(.earlierStarts), !heldHeads.holdsStarts(before: heartbeat.stream) else { return }
+        if isEqual {
+            heldHeads.holdStarts(before: heartbeat.stream)
+        } else if heartbeat.isReady, !isLarge {
+            wantWalk(.comparison, with: heartbeat.stream.origin, at: now)
+        }
+    }
+
     /// A later start of the origin is about to replace its stream. Tokens may still name the earlier one.
     mutating func keepHead(before id: StreamID) {
         guard isReady, streams[id.origin].map({ $0.start < id.start }) == true,
@@ -100,10 +114,9 @@ extension ReplicationEngine {
         heldHeads.hold(stored.head, of: stored.stream)
     }
 
-    /// The store gets this question in a walk. If it gives todos up for it, the heads that this node holds prove nothing.
-    package mutating func noteAsked(_ question: WalkQuestion, at now: EngineInstant) {
-        guard isReady, case .collect(.forget(let rows)) = question, rows.contains(where: { !$0.header.isDeleted })
-        else { return }
+    /// The store has given todos up in a walk, so the heads that this node holds prove nothing.
+    mutating func noteGivenUp(at now: EngineInstant) {
+        guard isReady else { return }
         for index in waits.entries.indices { waits.entries[index].isGivenUp = true }
         heldHeads = HeldHeads()
         streams.noteAllLost()

@@ -3,11 +3,12 @@ package enum WriteConcern: Hashable, Sendable {
     case count(Int)
     case majority, all
 
-    func needed(of replicaCount: Int) -> Int {
+    /// Whether `count` copies are enough. `replicaCount` is `nil` on a node that does not know its cluster.
+    package func isMet(by count: Int, of replicaCount: Int?) -> Bool {
         switch self {
-        case .count(let count): count
-        case .majority: replicaCount / 2 + 1
-        case .all: replicaCount
+        case .count(let needed): count >= needed
+        case .majority: replicaCount.map { count * 2 > $0 } ?? false
+        case .all: replicaCount.map { count >= $0 } ?? false
         }
     }
 }

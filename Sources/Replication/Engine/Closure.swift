@@ -4,6 +4,8 @@ package enum Closure: Hashable, Sendable, CaseIterable {
     case awaitingSeeds
     /// The node starts, and gets the data of a peer.
     case syncing
+    /// The node has a part of the data, and reaches no node with the rest.
+    case halfLoaded
     /// The node has no data, and a seed has another key.
     case otherKey
     /// The node has no data, and a seed has another transport.

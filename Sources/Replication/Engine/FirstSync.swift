@@ -112,6 +112,12 @@ struct FirstSync: Hashable, Sendable {
 
     mutating func walkFailed(with node: NodeID) { if donor == node { donor = nil } }
 
+    /// Whether a peer is left that may have rows which this node lacks.
+    func hasDonor(_ table: PeerTable) -> Bool { !untried(table).isEmpty }
+
+    /// Each peer may be chosen again.
+    mutating func forgetDonors() { unsyncedDonors = [] }
+
     /// A donor that was not synced is synced now. It may be chosen again, since a walk with it ends the first sync.
     mutating func donorRecovered(_ node: NodeID) { unsyncedDonors.remove(node) }
 

@@ -26,6 +26,8 @@ struct PeerStanding: Hashable, Sendable {
     private var hasStoreFailed = false
     /// When a peer went whose data this node's store kept out.
     private var inheritedAt: EngineInstant?
+    /// In its last walk with the peer, this node has kept todos against the peer's floor.
+    var keepsTodos: Bool = false
     /// The obstacle at the last call of `look`.
     private(set) var obstacle: Obstacle?
 
@@ -42,7 +44,7 @@ struct PeerStanding: Hashable, Sendable {
     /// All data that the peer had at `instant` is here.
     mutating func noteCovered(until instant: EngineInstant) {
         coveredUntil = max(coveredUntil ?? instant, instant)
-        (failures, hasStoreFailed) = (0, false)
+        (failures, hasStoreFailed, keepsTodos) = (0, false, false)
     }
 
     /// A witness had all data that this peer had at `instant`, and it is here.

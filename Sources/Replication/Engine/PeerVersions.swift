@@ -1,4 +1,4 @@
-package import Transport
+internal import Transport
 
 /// The version of the replication channel that is spoken now, the peers that do not speak it, and the unknown versions
 /// that came. Each of them is reported once.
@@ -10,6 +10,8 @@ struct PeerVersions: Sendable {
     private var leftOut: Set<NodeID> = []
     /// Present peers that cannot carry the records here. They alone lack data because of it.
     private(set) var tooOld: Set<NodeID> = []
+    /// The highest version of each member that membership remembers, running or not.
+    var highest: [NodeID: UInt8] = [:]
     /// Versions of received messages that this node does not know.
     private var unknown: Set<UInt8> = []
 
@@ -55,9 +57,26 @@ extension ReplicationEngine {
     /// The store has held a record. Returns whether `versions` has changed; tell the members, and set the peers anew then.
     package mutating func noteRecords() -> Bool { table.versions.noteRecords() }
 
-    /// The names of the replicas that keep this node from writing the cluster's first record. `able`: the members whose
-    /// tags name a version with records.
-    package func replicasWithoutRecords(able: Set<NodeID>) -> [String] {
-        table.versions.hasRecords ? [] : otherReplicas.filter { !able.contains($0.nodeID) }.map(\.name)
+    /// Sets the members whose tags are known, also those that have failed or left.
+    package mutating func setVersions(of members: [ReplicationPeer]) {
+        table.versions.highest = Dictionary(members.map { ($0.nodeID, $0.versions.upperBound) }, uniquingKeysWith: min)
+    }
+
+    /// The names of the replicas that are not known to carry records, sorted. While there is one, the node must not write
+    /// the cluster's first record: a node of version 2 refuses each walk that has one.
+    package var replicasWithoutRecords: [String] {
+        guard !table.versions.hasRecords else { return [] }
+        let common: UInt8 = commonVersion
+        return otherReplicas.filter { table.versions.highest[$0.nodeID] ?? common < ReplicationMessage.recordsVersion }
+            .map(\.name).sorted()
+    }
+
+    /// What `GCState.commonVersion` should be. The word of a peer counts for replicas that this node has never met.
+    var commonVersion: UInt8 {
+        guard uses(.commonVersion) else { return 0 }
+        guard isReady, knowsCluster else { return gc.state.commonVersion }
+        let told: Bool = peers.contains { table.state($0.nodeID).report.allCarryRecords }
+        let earlier: UInt8 = max(gc.state.commonVersion, told ? ReplicationMessage.recordsVersion : 0)
+        return otherReplicas.reduce(versions.upperBound) { min($0, table.versions.highest[$1.nodeID] ?? earlier) }
     }
 }

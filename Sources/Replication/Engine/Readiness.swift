@@ -10,6 +10,10 @@ struct Readiness: Sendable {
     }
 
     var bulkLoad: BulkLoad?
+    /// The database began empty, and has a part of a donor's rows.
+    var isHalfLoaded: Bool = false
+    /// The donor of the first rows, unless they came before this start.
+    var firstDonor: NodeID?
     /// The first sync, while it lasts.
     var sync: FirstSync?
     private(set) var isReady = false
@@ -25,5 +29,5 @@ struct Readiness: Sendable {
 
     mutating func noteStart(isEmpty: Bool, at now: EngineInstant) { (beganEmpty, beganAt) = (isEmpty, now) }
 
-    mutating func open() { (sync, isReady) = (nil, true) }
+    mutating func open() { (sync, isReady, isHalfLoaded) = (nil, true, false) }
 }

@@ -79,6 +79,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package enum Switch: String, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, confirmations, sweep, sweepProof, sweepClock
+        case knownCluster, wholeLoad, earlierStarts, commonVersion
     }
 
     /// The defaults.

@@ -61,10 +61,10 @@ extension ReplicationEngine {
     }
 
     /// The store has removed these rows in a walk that this node leads.
-    package mutating func noteRemoved(_ rows: [RowHeader], after donor: NodeID) {
-        if walks.isWalking(donor), rows.contains(where: { !$0.isDeleted }) {
-            gc.admission.noteRefusal(by: donor)
-        }
+    package mutating func noteRemoved(_ rows: [RowHeader], after donor: NodeID, at now: EngineInstant) {
+        guard walks.isWalking(donor), rows.contains(where: { !$0.isDeleted }) else { return }
+        gc.admission.noteRefusal(by: donor)
+        noteGivenUp(at: now)
     }
 
     /// A node with this node's id may run at this address.

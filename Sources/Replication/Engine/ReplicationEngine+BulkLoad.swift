@@ -6,8 +6,29 @@ extension ReplicationEngine {
     package mutating func admitBulkLoad(_ question: WalkQuestion, of peer: NodeID) -> WalkQuestion {
         guard case .bulkLoad(let rows, let floor) = question else { return question }
         guard readiness.sync?.isAsking(peer) == true, uses(.bulkLoad) else { return .merge(rows, from: floor) }
-        readiness.bulkLoad = .loading
+        if !readiness.isHalfLoaded {
+            readiness.firstDonor = peer
+            readiness.sync?.forgetDonors()
+        }
+        (readiness.bulkLoad, readiness.isHalfLoaded) = (.loading, true)
         return question
+    }
+
+    /// Whether this node stays closed, however long that takes. It would tell clients that the records which it lacks do
+    /// not exist. The operator ends the wait by evicting the replicas that may have them.
+    var awaitsRestOfLoad: Bool {
+        guard readiness.isHalfLoaded, uses(.wholeLoad) else { return false }
+        let missesSeeds: Bool = surroundings.seeds != .met && !gc.state.roster.hasFormerReplicas
+        return missesSeeds || !missingReplicas.isEmpty || surroundings.isAsking
+            || readiness.sync?.hasDonor(table) ?? !table.isEmpty
+    }
+
+    /// Whether a whole walk with this donor has brought the rest. An unsynced donor that misses a node may have opened
+    /// without any data.
+    func endsLoad(_ donor: NodeID, isSynced: Bool) -> Bool {
+        let report: PeerReport = table.state(donor).report
+        return isSynced
+            || (!report.isBlank && (donor == readiness.firstDonor || (report.isHeard && !report.missesNodes)))
     }
 
     /// The store has answered `.endBulkLoad`. The node opens after a failure too, since its lists are then only slow.

@@ -81,7 +81,7 @@ extension ReplicationEngine {
             gc.admission.noteAgreement()
         }
         let amendment = gc.keeper.amendment(
-            of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent,
+            of: gc.state, table, isSynced: mayLead, hasCompared: lacksOnlyAbsent, commonVersion: commonVersion,
             wallMilliseconds: gc.wallMilliseconds, at: now)
         return (amendment.map { [.collect($0)] } ?? []) + reportHoldups(at: now) + advanceRound(at: now)
     }
@@ -106,15 +106,15 @@ extension ReplicationEngine {
         }
     }
 
-    /// A node that may lack rows of a replica must not raise the floor over them. A missing seed is no replica, and the
-    /// tombstones of a node that waits for one must not pile up.
+    /// A node that may lack rows of a replica must not raise the floor over them.
     private var mayLead: Bool {
         gc.admission.outSince == nil && (isSynced || (lacksOnlyAbsent && missingReplicas.isEmpty))
     }
 
-    /// Whether the proof waits for absent nodes alone.
+    /// Whether the proof waits only for absent replicas, of this node or of its peers.
     private var lacksOnlyAbsent: Bool {
-        !proof.holds && isReady && closure == nil && !isLeaving && !surroundings.isAsking && hasComparedWithPeers
+        !proof.holds && knowsCluster && isReady && closure == nil && !isLeaving && !surroundings.isAsking
+            && hasComparedWithPeers
     }
 
     /// A peer of version 1 counts even if it was evicted. It cannot return to the roster, and takes writes all the same.

@@ -32,6 +32,7 @@ extension ReplicationEngine {
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
             isSynced: isSynced, isBlank: readiness.isBlank,
             missesNodes: !proof.holds && versions.hasGC && missesNodes,
+            allCarryRecords: gc.state.commonVersion >= ReplicationMessage.recordsVersion,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others,
             mark: gc.state.mark)
     }
@@ -62,6 +63,7 @@ extension ReplicationEngine {
                 effects.append(self.heartbeat(for: peer, summary, at: now))
             }
         }
+        noteStart(of: heartbeat, isEqual: heartbeat.summary == summary, at: now)
         guard follow(heartbeat, summary, at: now) else { return effects }
         note(heartbeat.others, at: now)
         // With equal roots, all data of the peer is here, even if changes were lost on the way.

@@ -5,14 +5,15 @@ extension ReplicationEngine {
     /// `own`: what the database held at this start, before any data came from other nodes. `isBulkLoading`: the last
     /// process has ended during a bulk load.
     package mutating func begin(_ own: TreeSummary, isBulkLoading: Bool = false, at now: EngineInstant) {
-        if isBulkLoading { readiness.bulkLoad = .loading }
+        if isBulkLoading { (readiness.bulkLoad, readiness.isHalfLoaded) = (.loading, true) }
         readiness.noteStart(isEmpty: isEmpty(own) || isBulkLoading, at: now)
         gc.admission.begin(isNewcomer: !isEmpty(own) && !gc.state.roster.knows(self.own.id.origin))
     }
 
     /// Opens without a first sync, since no other node is there. Only the first call of this or `beginFirstSync` counts.
     package mutating func open(summary: TreeSummary, at now: EngineInstant) -> [Effect] {
-        readiness.isUndecided ? becomeReady(summary, at: now) : []
+        if awaitsRestOfLoad { return beginFirstSync(summary: summary, at: now) }
+        return readiness.isUndecided ? becomeReady(summary, at: now) : []
     }
 
     /// Members are known: syncs from one of them, then opens. Only the first call of this or `open` counts.
@@ -25,7 +26,7 @@ extension ReplicationEngine {
     /// Why the node has not opened yet.
     package func startClosure(_ summary: TreeSummary) -> Closure {
         if readiness.sync?.isIdle(table, configuration) == false || readiness.bulkLoad == .ending { return .syncing }
-        return mismatch(summary) ?? .awaitingSeeds
+        return mismatch(summary) ?? (awaitsRestOfLoad ? .halfLoaded : .awaitingSeeds)
     }
 
     /// The walk has merged or skipped rows, so it makes progress.
@@ -62,14 +63,20 @@ extension ReplicationEngine {
         at now: EngineInstant
     ) -> [Effect] {
         let isDonorSynced = outcome.isPeerSynced && trustsWord(summary)
+        if readiness.sync?.isAsking(node) == true, outcome.isWhole, endsLoad(node, isSynced: isDonorSynced) {
+            readiness.isHalfLoaded = false
+        }
         let end = readiness.sync?.walkFinished(with: node, outcome, isDonorSynced: isDonorSynced, at: now)
         let counts = isDonorSynced && outcome.isComplete && (end == nil || end == .open)
         let effects = counts ? takeWord(since: began, summary) : []
         switch end {
         case nil: return effects + judgeProof()
         case .nothing: return []
-        case .goesOn: return advanceSync(summary, at: now)
-        case .open: return becomeReady(summary, at: now)
+        case .open where !readiness.isHalfLoaded: return becomeReady(summary, at: now)
+        case .open, .goesOn:
+            // A blank donor may have all rows later.
+            if readiness.isHalfLoaded, table.state(node).report.isBlank { readiness.sync?.forgetDonors() }
+            return advanceSync(summary, at: now)
         }
     }
 
@@ -78,7 +85,7 @@ extension ReplicationEngine {
     /// does one in a bulk load.
     private func endOfWait(_ summary: TreeSummary, at now: EngineInstant) -> EngineInstant {
         // This wait has no end. Each heartbeat of this node moves it on.
-        if mismatch(summary) != nil { return now + configuration.heartbeatInterval * 2 }
+        if mismatch(summary) != nil || awaitsRestOfLoad { return now + configuration.heartbeatInterval * 2 }
         let end = surroundings.isAsking ? table.since.map { $0 + configuration.hearsayWait } ?? .zero : .zero
         // In a large cluster the last heartbeat of a peer may be old.
         guard isEmpty(summary) || readiness.bulkLoad != nil,

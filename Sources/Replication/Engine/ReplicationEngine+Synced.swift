@@ -5,6 +5,12 @@ extension ReplicationEngine {
     /// Whether this node has the cluster's data: a comparison has proved it, and the data of all peers keeps coming.
     package var isSynced: Bool { isReady && proof.holds && !hasObstacle && closure == nil && !isLeaving }
 
+    /// Whether the roster names the cluster's replicas. If not, this node confirms no majority and evicts nobody, since the
+    /// nodes that it knows may be a few of many.
+    package var knowsCluster: Bool {
+        proof.holds || !surroundings.mayLackReplicas || !uses(.knownCluster)
+    }
+
     /// What the proof waits for, besides seeds; empty while it holds.
     package var awaited: [Awaited] {
         guard !proof.holds else { return [] }

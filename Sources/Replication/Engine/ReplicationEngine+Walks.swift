@@ -56,7 +56,10 @@ extension ReplicationEngine {
         noteCompared(outcome, with: node, since: walk.began, at: now)
         var effects = lookAgain(at: node, at: now)
         count(outcome)
-        table.update(node) { $0.report.walkEnded(isComplete: outcome.isWhole) }
+        table.update(node) {
+            $0.report.walkEnded(isComplete: outcome.isWhole)
+            $0.standing.keepsTodos = outcome.keptCount > 0
+        }
         if let peer = table[node] { effects.append(.emit(.walkFinished(peer, outcome))) }
         if outcome.aheadCount > 0, let furthest = outcome.furthestAhead {
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
@@ -66,6 +69,7 @@ extension ReplicationEngine {
         noteGap(node, at: now)
         if outcome.isComplete, let start, start.origin == node {
             heldHeads.noteWalk(with: start, since: walk.began)
+            if uses(.earlierStarts) { heldHeads.holdStarts(before: start) }
             noteSweepWalk(with: node, since: walk.began)
         }
         return effects + gcWalkEnded(with: node, outcome, began: walk.began, at: now) + advanceSweep(at: now)

@@ -61,6 +61,7 @@ package struct ReplicationEngine: Sendable {
     var waits = Waits()
     var heldHeads = HeldHeads()
     var sweep = Sweep()
+    var stalled: [Stall.Work: (since: EngineInstant, isReported: Bool)] = [:]
 
     /// `start` must be greater at each start of this node; the store gives it. `seed`: for all random choices.
     package init(configuration: ReplicationConfiguration, nodeID: NodeID, start: UInt64, seed: UInt64) {
@@ -123,7 +124,7 @@ package struct ReplicationEngine: Sendable {
             effects += lookForObstacles(at: now)
             effects.append(heartbeat(summary, at: now))
             effects += tellFirstPeer(summary, at: now) + advanceGC(at: now) + askCopy(at: now)
-            effects += advanceSweep(at: now)
+            effects += advanceSweep(at: now) + reportStalls(at: now)
         }
         effects += advanceSync(summary, at: now) + judgeProof()
         effects += advanceGaps(summary, at: now) + advanceQueue(summary, at: now)
@@ -140,7 +141,10 @@ package struct ReplicationEngine: Sendable {
     ) -> [Effect] {
         if heardAt == .zero, !newPeers.isEmpty { heardAt = now }
         let uncompared = proof.holds ? [] : peers.filter { !proof.covers(table.state($0.nodeID).standing) }
+        let confirming: [ReplicationPeer] = peers.filter { waits.confirmed[$0.nodeID] != nil }
         let change = table.replace(with: newPeers, own: own.id.origin, at: now)
+        // Another disk may have that id at the new address, if a database was copied.
+        for peer in confirming where table[peer.nodeID]?.address != peer.address { waits.confirmed[peer.nodeID] = nil }
         table.isInRush = isInRush
         var effects: [Effect] = change.copies.map { .emit(.sameNode($0)) }
         for copy in change.copies where copy.nodeID == own.id.origin { copies.suspect(copy.address) }
@@ -198,7 +202,8 @@ package struct ReplicationEngine: Sendable {
                 nodeID: peer.nodeID, lag: lag(of: peer.nodeID, at: now),
                 clockOffsetMilliseconds: clocks.offset(
                     of: peer.nodeID, wallMilliseconds: wallMilliseconds, at: now),
-                summary: table.state(peer.nodeID).report.summary, obstacle: table.state(peer.nodeID).standing.obstacle)
+                summary: table.state(peer.nodeID).report.summary, obstacle: table.state(peer.nodeID).standing.obstacle,
+                keepsTodos: table.state(peer.nodeID).standing.keepsTodos)
         }
     }
 

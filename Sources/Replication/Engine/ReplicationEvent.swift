@@ -24,6 +24,10 @@ package enum ReplicationEvent: Hashable, Sendable {
     case closed(Closure?)
     /// Tombstones have waited for this replica for three rounds. Reported once, until it is over.
     case heldUp(Holdup)
+    /// Work has waited for some seconds. Reported once, until it is over.
+    case stalled(Stall)
+    /// That stall is over.
+    case resumed(Stall.Work)
     /// The cluster has had so many node ids that tombstones are no longer collected.
     case rosterFull
     /// This node has collected tombstones, and the program of a new peer is too old to enter as a guest.

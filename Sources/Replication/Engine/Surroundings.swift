@@ -14,6 +14,8 @@ package struct Surroundings: Hashable, Sendable {
 
     /// The worst state of any seed.
     package var seeds = Seeds.met
+    /// The roster may lack nodes of this cluster. It matters only until the node has its proof.
+    package var mayLackReplicas: Bool = false
     /// A further peer may come at any moment.
     package var isAsking = false
     /// The other members have another node under this node's name.

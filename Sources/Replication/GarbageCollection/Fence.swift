@@ -7,7 +7,8 @@ package protocol FencedRows {
     /// Hands over tombstones without a stamp after `time`, until `take` returns `false`.
     func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) throws(Failure)
 
-    /// Removes and returns the row with this key if it meets the condition. A todo goes to the rescued ones.
+    /// Removes and returns the row with this key if it meets the condition. A todo goes to the rescued ones, and so
+    /// does a record that has not expired.
     mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(Failure) -> RowHeader?
 }
 
@@ -72,6 +73,15 @@ package struct Fence: Sendable {
         return stored.isDeleted && !row.isDeleted && stored.presenceStamp < row.presenceStamp
     }
 
+    /// Whether the store keeps a rescued copy of `stored`, which a merge turns into `merged`. No sweep has waited for an
+    /// evicted node, so the tombstone may end a renewal that the sweep has not seen.
+    package func rescues(_ stored: UserRecord, endedBy merged: UserRecord, on node: NodeID, at wall: WallReading)
+        -> Bool
+    {
+        merged.isDeleted && state.roster.isOut(node) && stored.mayBeAlive(at: wall)
+            && merged.fields.contains { $0.name == UserRecord.expiryName && stored[$0.name] == $0.value }
+    }
+
     /// Notes a merge of `row` that has changed `stored`.
     package mutating func noteMerge(of row: RowHeader, over stored: RowHeader?, _ trust: Trust, at wall: WallReading) {
         if let stored {
@@ -112,8 +122,9 @@ package struct Fence: Sendable {
         _ request: GCRequest, on rows: inout Rows, at wall: WallReading
     ) throws(Rows.Failure) -> GCAnswer {
         switch request {
-        case .amend(let roster, let absences):
+        case .amend(let roster, let absences, let commonVersion):
             state.roster.join(roster)
+            state.commonVersion = commonVersion ?? state.commonVersion
             state.absences = absences ?? state.absences
         case .meet(let peer):
             // The retention of a replica that this node has never met counts from the peer's time.
@@ -133,17 +144,16 @@ package struct Fence: Sendable {
             let isWrong = wall.isConfirmed && wall.isAhead(state.proposed)
             state.proposed = max(isWrong ? .zero : state.proposed, proposal.floor.time)
         case .collect(let proposal, let ticket): return try collect(proposal, since: ticket, &rows)
-        case .forget(let named): return try forget(named, &rows)
-        case .dispute(let named): return try dispute(named, &rows)
+        case .forget(let named): return try forget(named, &rows, at: wall)
+        case .dispute(let named): return try dispute(named, &rows, at: wall)
         case .enter(let floor, let earlier):
             if !state.floor.includes(floor) {
                 guard earlier.arrivals == ticket.arrivals, awaited.includes(floor) else { return .outdated }
                 raise(to: floor)
             }
             defer { refused = [:] }
-            return try remove(refused.values.sorted { $0.key < $1.key }, &rows) {
-                $0.bytes == $1.bytes && floor.covers($0.header)
-            }
+            let named: [EncodedRow] = refused.values.sorted { $0.key < $1.key }
+            return .done(removed: try remove(named, &rows) { $0.bytes == $1.bytes && floor.covers($0.header) })
         }
         return .done(removed: [])
     }
@@ -171,49 +181,53 @@ package struct Fence: Sendable {
     ) throws(Rows.Failure) -> GCAnswer {
         guard earlier.removals == ticket.removals else { return .outdated }
         raise(to: proposal.floor)
-        return try remove(proposal.tombstones, &rows) { $0.header.isDeleted && $0.bytes == $1.bytes }
+        return .done(removed: try remove(proposal.tombstones, &rows) { $0.header.isDeleted && $0.bytes == $1.bytes })
     }
 
     /// A member lacks one round at most. A node with more tombstones than two rounds have gives up the others at once.
-    private mutating func forget<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows) throws(Rows.Failure)
-        -> GCAnswer
+    /// An expired record is reported as deleted, since clients lose nothing with it.
+    private mutating func forget<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows, at wall: WallReading)
+        throws(Rows.Failure) -> GCAnswer
     {
         var kept = refused
+        var expired: Set<RowKey> = []
         defer { refused = kept }
-        return try remove(named, &rows) { [awaited] stored, named in
+        let removed: [RowHeader] = try remove(named, &rows) { [awaited] stored, named in
             let header = stored.header
             guard header.presenceStamp == named.header.presenceStamp, awaited.covers(header) else { return false }
+            if !header.isDeleted, !stored.mayBeAlive(at: wall) { expired.insert(header.key) }
             guard header.isDeleted, kept.count < 2 * Selection.maxCount, stored.bytes.count <= 1_024 else {
                 return true
             }
             kept[stored.key] = stored
             return false
         }
+        return .done(removed: removed.map { expired.contains($0.key) ? EncodedRow(naming: $0).header : $0 })
     }
 
-    /// A damaged row has lost its stamps, and is no reason for a dispute.
-    private mutating func dispute<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows) throws(Rows.Failure)
-        -> GCAnswer
+    /// A damaged row has lost its stamps, and is no reason for a dispute. Neither is an expired record.
+    private mutating func dispute<Rows: FencedRows>(_ named: [EncodedRow], _ rows: inout Rows, at wall: WallReading)
+        throws(Rows.Failure) -> GCAnswer
     {
         var count = 0
         for each in named where each.header.presenceStamp != .least {
             _ = try rows.remove(each.key) { stored in
-                if !stored.header.isDeleted, stored.header.presenceStamp == each.header.presenceStamp { count += 1 }
+                if stored.mayBeAlive(at: wall), stored.header.presenceStamp == each.header.presenceStamp { count += 1 }
                 return false
             }
         }
-        return count > 0 ? .kept(count) : try forget(named, &rows)
+        return count > 0 ? .kept(count) : try forget(named, &rows, at: wall)
     }
 
     private mutating func remove<Rows: FencedRows>(
         _ named: [EncodedRow], _ rows: inout Rows, where isMeant: (_ stored: EncodedRow, _ named: EncodedRow) -> Bool
-    ) throws(Rows.Failure) -> GCAnswer {
+    ) throws(Rows.Failure) -> [RowHeader] {
         ticket.removals += 1
         var removed: [RowHeader] = []
         for each in named {
             if let row = try rows.remove(each.key, where: { isMeant($0, each) }) { removed.append(row) }
         }
-        return .done(removed: removed)
+        return removed
     }
 
     private mutating func raise(to floor: Floor) {
@@ -228,5 +242,11 @@ package struct Fence: Sendable {
         guard !awaited.includes(floor) else { return }
         awaited.join(floor)
         ticket.arrivals += 1
+    }
+}
+
+extension EncodedRow {
+    fileprivate func mayBeAlive(at wall: WallReading) -> Bool {
+        record?.mayBeAlive(at: wall) ?? !header.isDeleted
     }
 }

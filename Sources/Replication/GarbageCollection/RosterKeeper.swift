@@ -45,10 +45,10 @@ struct RosterKeeper: Sendable {
     }
 
     /// What the store should note, at most once a second; `nil`: nothing. Only a synced node renames, or evicts a replaced
-    /// replica. `hasCompared`: the data of all peers is here.
+    /// replica. `hasCompared`: the node knows its cluster, and the data of all peers is here.
     mutating func amendment(
-        of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, wallMilliseconds: Int64,
-        at now: EngineInstant
+        of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, commonVersion: UInt8,
+        wallMilliseconds: Int64, at now: EngineInstant
     ) -> GCRequest? {
         guard let local, now >= notBefore else { return nil }
         notBefore = now + Self.interval / 2
@@ -66,10 +66,11 @@ struct RosterKeeper: Sendable {
         let replicas = roster.replicas
         let absent = replicas.filter { $0.nodeID != local.nodeID && !table.has($0.nodeID) }
         missedSince = Dictionary(uniqueKeysWithValues: absent.map { ($0.nodeID, missedSince[$0.nodeID] ?? now) })
-        // Only a majority evicts. A part that is cut off may lack rows, and its floor would cover them. For a synced
-        // node, replicas that have said farewell, or were gone before it came, are no sign of a cut.
-        let lost = absent.count { !isSynced || name(of: $0.nodeID) != nil }
-        let mayExpire = (isSynced || hasCompared) && replicas.count - absent.count > lost
+        // A minority evicts nobody: the others may run behind a cut, even after a farewell, and confirm writes there. Half
+        // of the replicas leave no majority to the others. That is enough for a synced node, as after a deployment with new
+        // names, if some of the absent ones have said farewell or were gone before it came.
+        let (running, lost) = (replicas.count - absent.count, absent.count { !isSynced || name(of: $0.nodeID) != nil })
+        let mayExpire = (isSynced || hasCompared) && running > lost && running >= absent.count
         var absences = VersionVector()
         for replica in absent {
             let wall = HybridTime(milliseconds: wallMilliseconds)
@@ -83,7 +84,10 @@ struct RosterKeeper: Sendable {
                 absences.raise(to: Stamp(time: since, origin: replica.nodeID))
             }
         }
-        return roster == state.roster && absences == state.absences ? nil : .amend(roster, absences: absences)
+        guard roster != state.roster || absences != state.absences || commonVersion != state.commonVersion else {
+            return nil
+        }
+        return .amend(roster, absences: absences, commonVersion: commonVersion)
     }
 
     private func isExpired(_ node: NodeID, after absence: Duration, at now: EngineInstant) -> Bool {

@@ -54,6 +54,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var isBlank = false
         /// The sender is not synced, and knows of a node that it has not met. Release 0.2.0 neither sets nor reads this.
         package var missesNodes = false
+        /// See `GCState.commonVersion`. Releases up to 0.3.0 neither set nor read this.
+        package var allCarryRecords: Bool = false
         /// The members for which the sender is a witness: all data that each of them had a few seconds ago is at the
         /// sender, by their own messages. The value is the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.

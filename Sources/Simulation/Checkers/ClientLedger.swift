@@ -40,9 +40,6 @@ package struct ClientLedger: Sendable {
     private(set) var todos: [ByteString: Todo] = [:]
     /// Writes that clients were told are done.
     package private(set) var acknowledgedCount = 0
-    /// Acknowledged writes that are no longer expected, since a fault destroyed the only database that had them, for
-    /// example when an old backup replaced it. Counted by register: a create counts three times.
-    package private(set) var exemptedCount = 0
 
     /// A bit was flipped on some disk. The store gives damaged registers the least stamp, so that those are no invented
     /// writes.
@@ -92,8 +89,9 @@ package struct ClientLedger: Sendable {
     }
 
     /// A database is thrown away. Writes that it held and that none of `survivors` has are no longer expected,
-    /// whichever node acknowledged them.
-    mutating func exempt(_ discarded: any Replica, survivors: [any Replica]) {
+    /// whichever node acknowledged them. Returns those writes.
+    mutating func exempt(_ discarded: any Replica, survivors: [any Replica]) -> Set<ExcuseLedger.Write> {
+        var exempted: Set<ExcuseLedger.Write> = []
         let survivors = survivors.map(\.rows)
         for (key, discarded) in discarded.rows {
             guard var todo = todos[key] else { continue }
@@ -103,7 +101,7 @@ package struct ClientLedger: Sendable {
                     guard stamp(discarded.todo) >= version.stamp, !held.contains(where: { stamp($0) >= version.stamp })
                     else { continue }
                     versions[index].isAcknowledged = false
-                    exemptedCount += 1
+                    exempted.insert(.init(key: key, stamp: version.stamp))
                 }
             }
             exempt(&todo.presence) { $0.presence.stamp }
@@ -111,6 +109,7 @@ package struct ClientLedger: Sendable {
             exempt(&todo.completed) { $0.completed?.stamp ?? $0.presence.stamp }
             todos[key] = todo
         }
+        return exempted
     }
 }
 
@@ -140,6 +139,21 @@ extension ClientLedger {
             if let fault = invention(row.todo) { report(.inventedWrite, "\(row.key): \(fault)") }
         }
         return faults
+    }
+
+    /// The last acknowledged write of each contested todo that the replica lacks.
+    func contestedLosses(in replica: any Replica, _ graveyard: Graveyard) -> [(ExcuseLedger.Write, Excuse)] {
+        let rows: [ByteString: EncodedRow] = replica.rows
+        return graveyard.contested.compactMap { key, contest in
+            guard let todo = todos[key], case let presence = Self.latest(todo.presence)?.stamp ?? .least,
+                graveyard.isContested(key, presence),
+                rows[key]?.todo.isDeleted == false || !graveyard.hasEnded(key, presence),
+                Self.loss(todo, rows[key]?.todo) != nil
+            else { return nil }
+            let last: Stamp = max(
+                presence, Self.latest(todo.text)?.stamp ?? .least, Self.latest(todo.completed)?.stamp ?? .least)
+            return (.init(key: key, stamp: last), contest.excuse)
+        }
     }
 
     private static func loss(_ todo: Todo, _ row: Row?) -> Violation.Checker? {

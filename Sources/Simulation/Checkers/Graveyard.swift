@@ -9,8 +9,6 @@ struct Graveyard {
         let stamp: Stamp
     }
 
-    /// Some node was put back to a snapshot.
-    var hasSnapshot: Bool = false
     /// By key the collected tombstone with the latest delete, and the floor of its round.
     private(set) var graves: [ByteString: (tombstone: Row, floor: Floor)] = [:]
     /// Creates that a replica of a round had stored, and that the round's tombstones ended: the floor of that round.
@@ -18,7 +16,7 @@ struct Graveyard {
     /// Todos for which the greatest stamp need not stand. A stranger made them before a collected delete, or a guest
     /// rescued a write to them, or the only floor over them was thrown away. They still have to be equal everywhere.
     /// A create or a delete after the stamp ends the contest.
-    private(set) var contested: [ByteString: Stamp] = [:]
+    private(set) var contested: [ByteString: (upTo: Stamp, excuse: Excuse)] = [:]
     /// Each round: its floor, the keys of its tombstones, and the databases that took part and have not been damaged or
     /// replaced since.
     var rounds: [(floor: Floor, keys: Set<ByteString>, databases: Set<NodeID>)] = []
@@ -43,11 +41,17 @@ struct Graveyard {
     }
 
     /// The contest reaches up to the stamp, and up to the collected delete.
-    mutating func contest(_ key: ByteString, upTo stamp: Stamp) {
-        contested[key] = max(stamp, contested[key] ?? stamp, graves[key]?.tombstone.latestStamp ?? stamp)
+    mutating func contest(_ key: ByteString, upTo stamp: Stamp, _ excuse: Excuse) {
+        let end: Stamp = max(stamp, contested[key]?.upTo ?? stamp, graves[key]?.tombstone.latestStamp ?? stamp)
+        contested[key] = (end, contested[key]?.excuse ?? excuse)
     }
 
-    func isContested(_ key: ByteString, _ presence: Stamp) -> Bool { contested[key].map { presence <= $0 } ?? false }
+    func isContested(_ key: ByteString, _ presence: Stamp) -> Bool {
+        contested[key].map { presence <= $0.upTo } ?? false
+    }
+
+    /// Why the row is contested; `nil`: it is not.
+    func excuse(for row: Row) -> Excuse? { isContested(row.key, row.presence.stamp) ? contested[row.key]?.excuse : nil }
 
     /// Whether a replica may lack the row with this stamp of presence.
     func excuses(_ key: ByteString, _ presence: Stamp) -> Bool { hasEnded(key, presence) || isContested(key, presence) }

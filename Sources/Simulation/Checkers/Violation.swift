@@ -54,6 +54,10 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case concern = "write concern"
         /// A sweep has ended a record that was renewed in time, or that has not expired by the true time.
         case expiry
+        /// A node has evicted a member by itself, beside fewer than half of the members.
+        case eviction
+        /// The records of batches end with a part of one batch.
+        case batch
         /// A queue holds more than its limit.
         case queueBound = "queue bound"
         /// A table of a core holds more than its limit.

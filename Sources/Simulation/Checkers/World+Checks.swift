@@ -36,15 +36,16 @@ extension World {
     }
 
     /// A write has a later stamp than the row that it changes, and than all earlier writes of its node. A stamp that
-    /// had to follow a row ahead of the wall time does not count for the second rule.
-    func check(_ row: Row, after before: Row?, on node: SimulatedNode, _ wall: WallReading) {
+    /// had to follow a row ahead of the wall time does not count for the second rule. The writes of a batch share a stamp.
+    func check(_ row: Row, after before: Row?, isInBatch: Bool, on node: SimulatedNode, _ wall: WallReading) {
         let stamp = row.latestStamp
         if let before, row != before, stamp.time <= before.latestStamp.time {
             violate(.clock, "\(node.name) wrote \(row.key) at \(stamp.time) over \(before.latestStamp.time)")
         }
         guard stamp.origin == node.nodeID else { return }
         guard !(before.map { wall.isAhead($0.latestStamp.time) } ?? false) else { return }
-        guard !wall.isAhead(stamp.time) || !isFloorAhead(of: wall, on: node) else { return }
+        guard !wall.isAhead(stamp.time) || !(isInBatch || isFloorAhead(of: wall, on: node)) else { return }
+        guard !isInBatch || lastTimes[node.index] != stamp else { return }
         if let last = lastTimes[node.index], last.origin == stamp.origin, stamp.time <= last.time {
             violate(.clock, "\(node.name) went from \(last.time) to \(stamp.time)")
         }
@@ -77,8 +78,6 @@ extension World {
         guard abs(error) > Self.longestError, hearsMost(node) else { return }
         violate(.clock, "\(node.name) stamps \(error) ms off, though most clocks are right")
     }
-
-    private var trueMilliseconds: Int64 { NodeClock().milliseconds(at: now) }
 
     private func error(of row: Row) -> Int64 { row.latestStamp.time.milliseconds - trueMilliseconds }
 
@@ -120,6 +119,10 @@ extension World {
     func checkData() {
         for disorder in ledger.disorders { violate(.disorder, disorder) }
         for overtaking in ledger.overtakings { violate(.hangingDisk, overtaking) }
+        for (write, excuse) in ledger.contestedLosses(in: present[0].replica, graveyard) {
+            excuses.exempt(write, excuse)
+        }
+        for check in sessions.endings { check(self) }
         for node in present {
             for fault in ledger.faults(of: node.replica, graveyard) {
                 violate(fault.checker, "\(node.name): \(fault.detail)")
@@ -166,17 +169,20 @@ extension World {
     /// other databases together.
     func checkHandOver(of node: SimulatedNode) {
         let others = present.filter { $0.index != node.index }
-        // A peer's word may be all that is left of a database that was lost a moment ago.
-        let peers = node.process?.core.replication.peerStatus(wallMilliseconds: 0, at: now) ?? []
-        let heirs = peers.filter { $0.summary == node.replica.summary }
-        guard !node.isCopy, heirs.allSatisfy({ heir in others.contains { $0.nodeID == heir.nodeID } }) else { return }
+        guard !node.isCopy else { return }
         for row in node.replica.sortedRows {
             // The row that the others will agree on once they have exchanged theirs.
             let theirs = others.compactMap { $0.replica.rows[row.key.text]?.todo }
             let joined = theirs.dropFirst().reduce(theirs.first) { $0?.merged(with: $1) }
-            if ledger.isLacking(row.todo, in: joined), !graveyard.excuses(row.todo) {
-                return violate(.leaving, "\(node.name) leaves, and nobody has its \(row.key)")
+            guard ledger.isLacking(row.todo, in: joined), !graveyard.hasEnded(row.key.text, row.header.presenceStamp)
+            else {
+                continue
             }
+            // A peer's word may be all that is left of a database that was lost a moment ago.
+            let excuse: Excuse? =
+                excuses.lastCopies.contains(row.latestWrite) ? .lostDisk : graveyard.excuse(for: row.todo)
+            violate(.leaving, "\(node.name) leaves, and nobody has its \(row.key)", of: row, unless: excuse)
+            if excuse == nil { return }
         }
     }
 
@@ -270,8 +276,10 @@ extension World {
             }
             let hasLostPeer =
                 node.process?.core.membership.failedMembers.contains { $0.statusChangedAt > since } == true
+            // The manual lets a node with a part of the data wait for a synced donor.
             let donor = nodes.first { donor in
                 donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
+                    && (!node.replica.isBulkLoading || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && (reachesPeers && !hasLostPeer || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && !(node.isOld && donor.replica.hasRecords) && !(donor.isOld && node.replica.hasRecords)
                     && donor.process?.openSince.map { $0 <= since } == true

@@ -34,4 +34,37 @@ extension World {
         guard let holder else { return }
         violate(.staleStart, "\(node.name) is synced without any todo of \(holder.name), which it was told of")
     }
+
+    /// The other databases that may be donors of a first sync.
+    private func donors(of node: SimulatedNode) -> [SimulatedNode] {
+        present.filter { $0 !== node && $0.loadingKeys == nil && $0.replica.summary.count > 0 }
+    }
+
+    /// A first sync turns to a donor.
+    func noteSyncStart(of node: SimulatedNode) {
+        guard node.replica.summary.count == 0 else { return }
+        let all: [[ByteString: EncodedRow]] = donors(of: node).map(\.replica.rows)
+        node.process?.offeredKeys = Set(
+            (all.first ?? [:]).keys.filter { key in all.allSatisfy { $0[key]?.header.isDeleted == false } })
+    }
+
+    /// A bulk load has brought rows.
+    func noteLoad(on node: SimulatedNode) {
+        guard let process = node.process, process.openSince == nil else { return }
+        node.loadingKeys = node.loadingKeys ?? process.offeredKeys
+    }
+
+    /// A node opens. It has not stopped halfway through its load while a member has the rest.
+    func checkLoad(of node: SimulatedNode) {
+        guard let keys = node.loadingKeys.take(), !node.disk.isDamaged else { return }
+        let (donors, rows): ([SimulatedNode], [ByteString: EncodedRow]) = (donors(of: node), node.replica.rows)
+        guard donors.contains(where: \.isMember) else { return }
+        let all: [[ByteString: EncodedRow]] = donors.map(\.replica.rows)
+        let lacking: Set<ByteString> = keys.filter { key in
+            rows[key] == nil
+                && all.allSatisfy { $0[key].map { !$0.header.isDeleted && !graveyard.excuses($0.todo) } == true }
+        }
+        guard let key = lacking.min() else { return }
+        violate(.staleStart, "\(node.name) opens during its load, without \(lacking.count) todos, such as \(key)")
+    }
 }

@@ -23,7 +23,8 @@ extension World {
             // The commit may have reached the disk. Its rows are among the rescued ones then.
             if graveyard.expectsGuests || hasShortRetention {
                 for row in refused {
-                    graveyard.contest(row.key.text, upTo: (node.replica.rows[row.key.text] ?? row).todo.latestStamp)
+                    graveyard.contest(
+                        row.key.text, upTo: (node.replica.rows[row.key.text] ?? row).todo.latestStamp, .rescued)
                 }
             }
         case (.collect(.enter, _), .collected(.done(let removed))):
@@ -36,10 +37,11 @@ extension World {
     }
 
     /// A node that joins a founded cluster gives up its own floor, and with it the deletes that no other floor has.
+    /// Only an old file or an eviction can have let it collect them apart.
     private func noteAdoption(on node: SimulatedNode) {
         guard !node.replica.gc.state.floor.includes(node.floorBeforeCommit) else { return }
         node.floorBeforeCommit = Floor()
-        noteLoss(of: node)
+        if excuses.isRewound(node.nodeID) || dismissed.contains(node.nodeID) { noteLoss(of: node) }
     }
 
     private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
@@ -51,9 +53,11 @@ extension World {
         if nodes.contains(where: \.hadNoRoster), nodes.contains(where: { !roster.contains($0.nodeID) }) {
             graveyard.expectsGuests = true
         }
+        // The round stands for all members, whether or not it has waited for them. An old file may not know them.
+        let awaited: Set<NodeID> = roster.union(excuses.isRewound(leader.nodeID) ? [] : members.map(\.nodeID))
         let replicas = nodes.filter { node in
             node === leader
-                || (roster.contains(node.nodeID) && !nodes.contains { $0.isCopy && $0.nodeID == node.nodeID })
+                || (awaited.contains(node.nodeID) && !nodes.contains { $0.isCopy && $0.nodeID == node.nodeID })
         }
         let whole = replicas.filter {
             !$0.disk.isDamaged && !$0.isCopy && $0.discardedAt ?? .zero < leader.roundBeganAt
@@ -99,7 +103,7 @@ extension World {
                 violate(.resurrection, "\(node.name) takes \(row.key) back")
             }
         } else {
-            graveyard.contest(row.key, upTo: row.latestStamp)
+            graveyard.contest(row.key, upTo: row.latestStamp, .unknownCreate)
         }
     }
 
@@ -121,11 +125,13 @@ extension World {
                 round.databases.contains(node.nodeID)
                     || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key.text)))
             }
-        let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted
+        let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted && !node.isOverruled
         if wasAwaited || isRobbed || !(graveyard.expectsGuests || hasShortRetention) {
             violate(.guest, "\(node.name) gives up \(row.key.text)")
         }
-        if !graveyard.hasEnded(row.key.text, row.latestStamp) { graveyard.contest(row.key.text, upTo: row.latestStamp) }
+        if !graveyard.hasEnded(row.key.text, row.latestStamp) {
+            graveyard.contest(row.key.text, upTo: row.latestStamp, .rescued)
+        }
     }
 
     /// The node's database, or a part of it, is thrown away. Deletes are lost with it if no other floor stands for them.
@@ -135,7 +141,7 @@ extension World {
         for index in graveyard.rounds.indices { graveyard.rounds[index].databases.remove(lost.nodeID) }
         let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.gc.state.floor)
         for (key, grave) in graveyard.graves where !floors.contains(where: { $0.includes(grave.floor) }) {
-            graveyard.contest(key, upTo: .least)
+            graveyard.contest(key, upTo: .least, .lostDisk)
         }
     }
 

@@ -7,9 +7,9 @@ struct SessionLedger {
     /// Sessions draw from a generator of their own, so that their rate changes no other random choice.
     var generator: SeededGenerator
     var waits: [UInt64: (World, Wait.End) -> Void] = [:]
-    var writes: [UInt64: (World, EncodedRow) -> Void] = [:]
-    /// The ids of databases that were put back to an earlier state, or copied. They vouch for writes that they lack.
-    var rewound: Set<NodeID> = []
+    var answers: [UInt64: (World, DatabaseResult.Outcome) -> Void] = [:]
+    /// The checks of `Stories`, for the time after the healing.
+    var endings: [(World) -> Void] = []
     /// The true time of each write with a time to live.
     var renewals: [Stamp: Int64] = [:]
     /// The tombstones that sweeps have made.
@@ -26,40 +26,49 @@ struct SessionLedger {
     mutating func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &generator) }
 }
 
-/// The promises of docs/consistency.md. None of them holds after damage to a disk.
+/// The promises of docs/consistency.md.
 extension World {
-    private var trueMilliseconds: Int64 { NodeClock.epochMilliseconds + now.wholeMilliseconds }
-
     /// The node serves a request with the token of this chain now.
     func checkToken(of chain: Sessions.Chain, on node: SimulatedNode) {
-        guard !ledger.allowsDamage, sessions.rewound.isDisjoint(with: chain.writers.union([node.nodeID])) else {
-            return
-        }
         for row in chain.rows {
             guard let found = node.replica.read(row.key.text), !has(row, found.row) else { continue }
-            return violate(.token, "\(node.name) takes a token, and lacks its write of \(row.key)")
+            let excuse: Excuse? =
+                excuses.unreliable[row.header.latestStamp.origin] ?? excuses.forgottenKeys[row.key.text]
+                ?? (node.disk.isDamaged ? .damage : node.isCopy ? .oldFile : graveyard.excuse(for: row.todo))
+            violate(.token, "\(node.name) takes a token, and lacks its write of \(row.key)", of: row, unless: excuse)
         }
     }
 
-    /// A write that has waited for a majority gets its answer. The ledger shows that a write survives while one database
+    /// A write that has waited for replicas gets its answer. The ledger shows that a write survives while one database
     /// has it.
-    func checkConcern(_ end: Wait.End, of row: EncodedRow, since began: EngineInstant, on node: SimulatedNode) {
-        guard !ledger.allowsDamage else { return }
-        let holders = nodes.count { $0.discardedAt ?? .zero >= began || has(row, $0.replica.rows[row.key.text]) }
+    func checkConcern(
+        _ concern: WriteConcern, _ end: Wait.End, of row: EncodedRow, since began: EngineInstant, on node: SimulatedNode
+    ) {
+        func holds(_ other: SimulatedNode) -> Bool {
+            other.discardedAt ?? .zero >= began || has(row, other.replica.rows[row.key.text])
+        }
+        let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds), members)
+        let excuse: Excuse? = excuses.unreliable[node.nodeID] ?? graveyard.excuse(for: row.todo)
         if holders < end.replicaCount {
-            violate(.concern, "\(node.name) says that \(end.replicaCount) have \(row.key), and \(holders) have it")
+            let isDamaged: Bool = nodes.count { holds($0) || $0.disk.isDamaged } >= end.replicaCount
+            let detail: String = "\(node.name) says that \(end.replicaCount) have \(row.key), and \(holders) have it"
+            violate(.concern, detail, of: row, unless: isDamaged ? .damage : excuse)
         }
-        if end.cause == .met, end.replicaCount * 2 <= node.replica.gc.state.roster.replicas.count {
-            violate(.concern, "\(node.name) takes \(end.replicaCount) for a majority")
-        }
+        guard end.cause == .met,
+            concern == .all ? end.replicaCount < members.count : end.replicaCount * 2 <= members.count
+        else { return }
+        let detail: String = "\(node.name) takes \(end.replicaCount) of \(members.count) members for \(concern)"
+        violate(.concern, detail, of: row, unless: excuses.isRewound(node.nodeID) ? .oldFile : nil)
     }
 
     private func has(_ written: EncodedRow, _ found: EncodedRow?) -> Bool {
-        found.map { $0.todo.merged(with: written.todo) == $0.todo } == true || graveyard.excuses(written.todo)
+        found?.includes(written) == true || graveyard.hasEnded(written.key.text, written.header.presenceStamp)
     }
 
     func noteRenewal(_ row: EncodedRow) {
-        if row.record?.expiresAtMilliseconds != nil { sessions.renewals[row.header.latestStamp] = trueMilliseconds }
+        if row.record?.renewalStamp == row.header.latestStamp {
+            sessions.renewals[row.header.latestStamp] = trueMilliseconds
+        }
     }
 
     /// The tombstones of a sweep are no invention, and no client was told of them.
@@ -77,17 +86,35 @@ extension World {
     /// The node has replaced this record by a tombstone.
     func checkSweep(of record: UserRecord, on node: SimulatedNode) {
         say("\(node.name) sweeps \(record.key)")
-        guard let expiry = record.expiresAtMilliseconds, !ledger.allowsDamage else { return }
-        let roster = Set(node.replica.gc.state.roster.replicas.map(\.nodeID))
+        guard let expiry = record.expiresAtMilliseconds else { return }
+        func fail(_ detail: String, of ended: UserRecord, unless excuse: Excuse?) {
+            excuses.sweptKeys[record.key.text] = excuse
+            violate(.expiry, "\(node.name) sweeps \(record.key)\(detail)", of: EncodedRow(ended), unless: excuse)
+        }
         // A node without other replicas has only its own clock, and two wrong clocks may agree.
-        guard roster.count > 1, astray.count < 2 || astray.count * 2 < roster.count else { return }
-        if expiry > trueMilliseconds { violate(.expiry, "\(node.name) sweeps \(record.key) before its time") }
-        for other in nodes where roster.contains(other.nodeID) && !sessions.rewound.contains(other.nodeID) {
+        let count: Int = members.count
+        let isOutvoted: Bool =
+            astray.count * 2 >= count && (astray.count > 1 || (count < 2 && astray.contains(node.index)))
+        if expiry > trueMilliseconds {
+            return fail(" before its time", of: record, unless: isOutvoted ? .wrongClock : nil)
+        }
+        for other in present {
             guard let theirs = other.replica.rows[record.key.text]?.record, theirs.presence == record.presence,
                 case let merged = record.merged(with: theirs), merged.isAlive(at: trueMilliseconds),
-                sessions.renewals[merged.latestStamp] ?? .max < expiry
+                merged.renewalStamp.flatMap({ sessions.renewals[$0] }) ?? .max < expiry
             else { continue }
-            violate(.expiry, "\(node.name) sweeps \(record.key), which \(other.name) has renewed")
+            let isOld: Bool = other.isCopy || [node, other].contains { excuses.isRewound($0.nodeID) }
+            let excuse: Excuse? =
+                dismissed.contains(other.nodeID)
+                ? .evictedRenewal
+                : isOutvoted
+                    ? .wrongClock : isOld ? .oldFile : [node, other].contains(where: \.disk.isDamaged) ? .damage : nil
+            fail(", which \(other.name) has renewed", of: merged, unless: excuse)
         }
     }
+}
+
+extension UserRecord {
+    /// The stamp of the write that has set the record's end.
+    fileprivate var renewalStamp: Stamp? { fields.first { $0.name == Self.expiryName }?.stamp }
 }

@@ -92,10 +92,10 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
-        let results = batch.map { work in
-            DatabaseResult(
-                work: work, outcome: faults.isFull ? .failed(.diskFull(path: "")) : apply(work, wall),
-                isLate: stall.isStalled && Self.isGivenUpWhenBegun(work))
+        let results = batch.flatMap { work in
+            (faults.isFull ? [.failed(.diskFull(path: ""))] : applyAll(work, wall)).map {
+                DatabaseResult(work: work, outcome: $0, isLate: stall.isStalled && Self.isGivenUpWhenBegun(work))
+            }
         }
         (batch, stall) = ([], StallWatch())
         if faults.isFull { return results }
@@ -117,11 +117,20 @@ final class MemoryDatabase: NodeDatabase {
 
     func copy(seed: UInt64) -> any NodeDatabase { MemoryDatabase(replica) }
 
+    /// A batch has an outcome for each of its records.
+    private func applyAll(_ work: DatabaseWork, _ wall: WallReading) -> [DatabaseResult.Outcome] {
+        guard case .write(let write) = work, Things.key(write.key).kind == .record else { return [apply(work, wall)] }
+        let rows = replica.write(write.recordWrites, at: wall.forWrite(arrivedAt: write.arrival))
+        return rows.isEmpty ? [.refused(replica.rows[write.key])] : rows.map { .written($0.new, before: $0.old?.todo) }
+    }
+
     private func apply(_ work: DatabaseWork, _ wall: WallReading) -> DatabaseResult.Outcome {
         switch work {
         case .write(let write):
             let before = replica.rows[write.key]?.todo
-            guard let row = apply(write, wall.forWrite(arrivedAt: write.arrival)) else { return .refused }
+            guard let row = apply(write, wall.forWrite(arrivedAt: write.arrival)) else {
+                return .refused(replica.rows[write.key])
+            }
             return .written(row, before: before)
         case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, isBulk: false):
             return .merged(replica.merge(rows, from: floor, at: wall))
@@ -140,17 +149,7 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     private func apply(_ write: ClientWrite, _ wall: WallReading) -> EncodedRow? {
-        let key = Things.key(write.key)
-        guard key.kind == .todo else {
-            let presence: Presence? =
-                switch write.kind {
-                case .create: .created(atMilliseconds: wall.shownMilliseconds)
-                case .update: nil
-                case .delete: .deleted
-                }
-            return replica.write(key, presence, Things.values(of: write), write.timeToLive, at: wall)
-        }
-        return switch write.kind {
+        switch write.kind {
         case .create(let text): replica.create(write.key, text: ByteString(text), at: wall)
         case .update(let text, let completed):
             replica.update(write.key, text: text.map { ByteString($0) }, completed: completed, at: wall)

@@ -116,8 +116,8 @@ struct DatabaseResult {
     enum Outcome {
         /// The row after the write, and the row before it.
         case written(EncodedRow, before: Row?)
-        /// There was nothing to write, or the condition of the write did not hold.
-        case refused
+        /// There was nothing to write, or the condition of the write did not hold. With the row that the write has met.
+        case refused(EncodedRow?)
         case merged(MergeOutcome)
         case collected(GCAnswer)
         case saved
@@ -178,8 +178,25 @@ struct ClientWrite: Sendable {
     var clearsUnknownFields = false
     /// For a record.
     var timeToLive: TimeToLive?
+    /// All keys of a batch that begins with `key`; empty for a single write. Each of its records gets a result.
+    var batch: [ByteString] = []
     /// The number under which a session awaits the answer.
     var request: UInt64?
+
+    /// The writes of records, as the REST API would give them to the store.
+    var recordWrites: [RecordWrite] {
+        let action: RecordWrite.Action =
+            switch kind {
+            case .create: .create
+            case .update: .patch
+            case .delete: .delete
+            }
+        return (batch.isEmpty ? [key] : batch).map { key in
+            var write = RecordWrite(action, Things.key(key), Things.values(of: self))
+            write.timeToLive = timeToLive
+            return write
+        }
+    }
 }
 
 /// The kinds of writes that clients ask for.

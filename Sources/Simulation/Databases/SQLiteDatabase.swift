@@ -326,16 +326,9 @@ final class SQLiteDatabase: NodeDatabase {
     private func submit(_ write: ClientWrite, as request: Request, to store: SteppedStore) {
         let (externID, arrival) = (write.key.string, write.arrival)
         guard Things.key(write.key).kind == .todo else {
-            let action: RecordWrite.Action =
-                switch write.kind {
-                case .create: .create
-                case .update: .patch
-                case .delete: .delete
-                }
-            var record = RecordWrite(action, Things.key(write.key), Things.values(of: write))
-            record.timeToLive = write.timeToLive
-            return store.write(record, arrival: arrival) {
-                [unowned self] in note(request, write.key, $0.map { _ in }, $1)
+            return store.write(write.recordWrites, arrival: arrival) { [unowned self] result, attempts in
+                for key in write.batch { contents.noteChange(of: key) }
+                note(request, write.key, result.map { _ in }, attempts)
             }
         }
         switch write.kind {
@@ -377,9 +370,18 @@ final class SQLiteDatabase: NodeDatabase {
         contents.noteChange(of: key)
         switch result {
         case .success:
-            guard let last = attempts.last, let after = last.after else { return note(request, .refused) }
-            note(request, .written(after, before: last.before?.todo), attempts.dropLast())
-        case .failure(.refused): note(request, .refused, attempts)
+            // The last attempts are those of the transaction that was committed, one for each row.
+            let count: Int = if case .write(let write) = request.work { max(write.batch.count, 1) } else { 1 }
+            let (wasAnswered, written) = (request.isAnswered, attempts.suffix(count).filter { $0.after != nil })
+            guard !written.isEmpty else {
+                return note(request, .refused(attempts.suffix(count).first?.before), attempts)
+            }
+            for (index, attempt) in written.enumerated() {
+                request.isAnswered = wasAnswered
+                guard let after = attempt.after else { continue }
+                note(request, .written(after, before: attempt.before?.todo), index == 0 ? attempts.dropLast(count) : [])
+            }
+        case .failure(.refused): note(request, .refused(nil), attempts)
         case .failure(let error): note(request, .failed(error), attempts)
         }
     }

@@ -91,7 +91,9 @@ extension Chaos {
         world.discardDatabase(of: target, for: nil)
         world.nodes[target].replica = world.nodes[source].replica.copy(seed: world.diskGenerator.next())
         world.nodes[target].isCopy = true
-        world.sessions.rewound.insert(world.nodes[source].nodeID)
+        // The copy takes the place of the machine's database, and is no further replica.
+        world.nodes[target].isMember = false
+        world.excuses.unreliable[world.nodes[source].nodeID] = .oldFile
         world.start(target)
         world.perform(in: world.generator.duration(in: faults.downTime)) { world in
             if world.nodes[target].isCopy { world.replaceCopy(target) }

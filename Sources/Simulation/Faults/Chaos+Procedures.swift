@@ -17,10 +17,10 @@ extension Chaos {
             let alone = world.membershipConfiguration.joining.joinTimeout + .milliseconds(500)
             cut([index], for: alone + .seconds(6), in: world)
             world.discardDatabase(of: index, for: snapshot)
-            (node.isReverted, world.graveyard.hasSnapshot) = (true, true)
+            node.isReverted = true
             // Its next rounds may pass for those that it has forgotten, and bring their deleted todos back.
             for row in snapshot.sortedRows where world.graveyard.hasEnded(row.key.text, row.todo.presence.stamp) {
-                world.graveyard.contest(row.key.text, upTo: row.todo.latestStamp)
+                world.graveyard.contest(row.key.text, upTo: row.todo.latestStamp, .snapshot)
             }
             world.start(index)
             world.perform(in: alone) { world in

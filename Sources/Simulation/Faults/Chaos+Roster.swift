@@ -41,6 +41,8 @@ extension World {
         guard let name = listed?.name ?? owner?.name else { return }
         say("\(nodes[index].name) evicts \(name)")
         graveyard.expectsGuests = true
+        let named: [NodeID] = nodes[index].replica.gc.state.roster.replicas.filter { $0.name == name }.map(\.nodeID)
+        for id in [node] + named where id != nodes[index].nodeID { dismiss(id) }
         order(.evict(name, isForced: owner != nil), on: index)
     }
 
@@ -48,6 +50,7 @@ extension World {
     func retire(_ index: Int) {
         say("\(nodes[index].name) retires")
         graveyard.expectsGuests = true
+        dismiss(nodes[index].nodeID)
         order(.retire, on: index)
     }
 

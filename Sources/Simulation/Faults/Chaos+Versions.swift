@@ -87,7 +87,11 @@ extension World {
     func restart(_ index: Int, speaking versions: ClosedRange<UInt8>) {
         kill(index)
         if nodes[index].isOld { nodes[index].upgradedAt = now }
-        if !nodes[index].versions.hasGC { nodes[index].hadNoRoster = true }
+        if !nodes[index].versions.hasGC {
+            nodes[index].hadNoRoster = true
+            // Version 1 keeps no roster, so the members have to meet anew.
+            for node in nodes { node.isMember = false }
+        }
         nodes[index].versions = versions
         say("\(nodes[index].name) speaks versions \(VersionChoice.tag(of: versions)) from now on")
         start(index)

@@ -310,7 +310,8 @@ extension World {
         if isExempt { exempt(node.replica, of: index, replacement: replacement) }
         // A damaged file may lack rows that its process still had.
         if let lost = node.disk.lastContents { exempt(lost, of: index, replacement: replacement) }
-        if let replacement { sessions.rewound.insert(replacement.nodeID) }
+        if let replacement { excuses.unreliable[replacement.nodeID] = .oldFile }
+        if !node.isCopy, replacement?.nodeID != node.nodeID { node.formerIDs.append(node.nodeID) }
         node.replica = replacement ?? makeDatabase(NodeID(generator.next() | 1), for: node.clusterName)
         (lastTimes[index], lastStarts[index]) = (nil, nil)
         node.disk = SimulatedDisk()

@@ -142,4 +142,18 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case sweepProof
     /// A sweep goes by the time that most clocks agree on.
     case sweepClock
+    /// A node that may not know all replicas confirms no majority, and evicts nobody.
+    case knownCluster
+    /// A node with a part of a donor's rows stays closed.
+    case wholeLoad
+    /// A comparison with one start of a node proves the tokens of all its earlier starts.
+    case earlierStarts
+    /// The nodes remember that all replicas can carry records.
+    case commonVersion
+    /// All writes of a batch get one stamp.
+    case batchStamp
+    /// `ttl=never` is written even where the record has no end, with `StoreKind.memory`.
+    case neverStamp
+    /// A delete of an expired record writes a tombstone, with `StoreKind.memory`.
+    case hiddenDelete
 }

@@ -3,14 +3,14 @@ internal import Membership
 internal import Replication
 internal import Transport
 
-/// What the operator does when a node says that it waits for a decision.
+/// What the operator does when the status of a node says that it waits for a decision.
 extension World {
     /// The time between two looks at the status of the nodes, once all faults have ended.
     static let operatorPatience: Duration = .seconds(8)
 
     /// Evicts the replicas that are gone for good, and takes them out of the seeds, where a node waits for them.
     func followStatus() {
-        endLastingDispute()
+        decideDispute()
         let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
         for node in present {
             guard let core = node.process?.core, core.isReady, core.replication.needsProof else { continue }
@@ -29,39 +29,29 @@ extension World {
         }
     }
 
-    /// A node keeps todos that `donor` takes for deleted. If it still does some seconds later, the operator decides.
-    func noteDispute(of index: Int, with donor: NodeID) {
-        guard hasOperator else { return }
-        let (node, id) = (nodes[index], nodes[index].nodeID)
-        perform(in: .seconds(4)) { world in
-            guard node.nodeID == id, node.process != nil,
-                let other = world.present.first(where: { $0.nodeID == donor && $0.process != nil }),
-                !node.replica.gc.state.floor.includes(other.replica.gc.state.floor)
-            else { return }
-            world.decideDispute(of: node, with: other)
+    /// No status tells which side of `disputed_floor` is right. So the operator takes the remedy that destroys no file: the
+    /// nodes that keep todos are evicted by force, and rescue them. If none keeps any, the nodes that refuse some are.
+    private func decideDispute() {
+        let disputes: [(node: SimulatedNode, peer: SimulatedNode, keeps: Bool)] = present.flatMap { node in
+            (node.process?.core.replication.peerStatus(wallMilliseconds: 0, at: now) ?? []).compactMap { status in
+                guard status.obstacle == .disputedFloor else { return nil }
+                return present.first { $0.nodeID == status.nodeID }.map { (node, $0, status.keepsTodos) }
+            }
         }
-    }
-
-    /// A node refuses todos that a snapshot has brought back, although the floors are equal. Only its status shows that.
-    private func endLastingDispute() {
-        guard hasOperator, graveyard.hasSnapshot else { return }
-        let running: [SimulatedNode] = present.filter { $0.process != nil }
-        func disputes(_ node: SimulatedNode) -> Bool { node.process?.core.replication.obstacles[.disputedFloor] != nil }
-        guard let node = running.first(where: disputes) else { return }
-        let others: [SimulatedNode] = running.filter {
-            !disputes($0) && $0.replica.gc.state.floor == node.replica.gc.state.floor
+        let shown = disputes.contains(where: \.keeps) ? disputes.filter(\.keeps) : disputes
+        guard
+            let host = shown.map(\.peer).max(by: { one, other in
+                shown.count { $0.peer === one } < shown.count { $0.peer === other }
+            })
+        else { return }
+        for (node, peer, _) in shown where peer === host {
+            stats.disputes += 1
+            // The manual knows these causes: an old file, an eviction, and a node that the roster has never had.
+            if !excuses.unreliable.values.contains(.oldFile), dismissed.isEmpty, node.isMember {
+                violate(.guest, "\(node.name) disputes the floor of \(host.name) without a cause")
+            }
+            node.isOverruled = true
+            evict(node.nodeID, on: host.index)
         }
-        guard let other = others.first(where: \.isReverted) ?? others.first else { return }
-        decideDispute(of: node, with: other)
-    }
-
-    private func decideDispute(of node: SimulatedNode, with other: SimulatedNode) {
-        stats.disputes += 1
-        guard other.isReverted, !node.isReverted, hasSeed(besides: [other.index]) else {
-            return evict(node.nodeID, on: other.index)
-        }
-        say("the operator starts \(other.name) empty")
-        discardDatabase(of: other.index, for: nil)
-        start(other.index)
     }
 }

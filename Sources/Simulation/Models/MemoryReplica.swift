@@ -100,23 +100,27 @@ package struct MemoryReplica: Replica, Sendable {
         return put(EncodedRow(row.deleted(at: nextStamp(after: row, at: wall))))
     }
 
-    /// Writes fields of a record, and gives its row. `presence`: that of a create or a delete; `nil` for an update. Gives
-    /// `nil` where a create meets a record, or another write meets none.
-    mutating func write(
-        _ key: RowKey, _ presence: Presence?, _ values: [RecordWrite.Value], _ timeToLive: TimeToLive? = nil,
-        at wall: WallReading
-    )
-        -> EncodedRow?
-    {
-        let (old, isCreate) = (self[key]?.record, presence != nil && presence != .deleted)
-        guard isCreate != (old?.isAlive(at: wall.milliseconds) ?? false) else { return nil }
-        let floor = isCreate ? max(fence.timeBeforeCreate(by: nodeID, at: wall), old?.timeBeforeCreate ?? .zero) : .zero
-        let values = values + (timeToLive.flatMap { presence == .deleted ? nil : [$0.field(at: wall, clock)] } ?? [])
-        let stamp = Stamp(time: clock.next(wall, after: max(old?.latestStamp.time ?? .zero, floor)), origin: nodeID)
-        let fields = values.map { UserRecord.Field(name: $0.name, value: $0.value, stamp: stamp) }
-        guard let presence else { return old.map { put(EncodedRow($0.writing(fields))) } }
-        if let old { fence.bury(old.header, at: wall) }
-        return put(EncodedRow(UserRecord(key: key, presence: Register(presence, stamp), fields: fields)))
+    /// Carries out the writes as one batch, and gives the rows that have changed.
+    mutating func write(_ writes: [RecordWrite], at wall: WallReading) -> [(old: EncodedRow?, new: EncodedRow)] {
+        let writer = Planner(self, wall)
+        let mode: RecordWrite.Mode = without.contains(.batchStamp) ? .separate : .atomic
+        let planned = (try? writer.plan(writes.compactMap { mutated($0, at: wall) }, mode: mode))?.rows ?? []
+        (clock, writer.rows) = (writer.clock, [:])
+        for (old, new) in planned {
+            if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
+            put(new)
+        }
+        return planned
+    }
+
+    /// The write without the stamps of the mechanisms that are off.
+    private func mutated(_ write: RecordWrite, at wall: WallReading) -> RecordWrite? {
+        guard !without.isEmpty, let old = self[write.key]?.record else { return write }
+        if without.contains(.hiddenDelete), write.action == .delete, !old.isAlive(at: wall.milliseconds) { return nil }
+        var write: RecordWrite = write
+        write.keepsExpiry =
+            without.contains(.neverStamp) && write.timeToLive == .never && old.expiresAtMilliseconds == nil
+        return write
     }
 
     /// Replaces the records that expired up to `time` by tombstones, and gives them.
@@ -314,6 +318,34 @@ package struct MemoryReplica: Replica, Sendable {
         }
         return RowPage(rows: page, isLast: page.count == later.count)
     }
+}
+
+/// The replica as the rules for writes of records see it.
+private final class Planner: RecordWriter {
+    let wallReading: WallReading
+    private(set) var clock: HybridClock
+    var rows: [ByteString: EncodedRow]
+    private let node: NodeID
+    private let timeBeforeCreate: HybridTime
+
+    init(_ replica: MemoryReplica, _ wall: WallReading) {
+        (wallReading, clock, rows, node) = (wall, replica.clock, replica.rows, replica.nodeID)
+        timeBeforeCreate = replica.fence.timeBeforeCreate(by: replica.nodeID, at: wall)
+    }
+
+    func record(_ key: RowKey) throws(StoreError) -> (stored: EncodedRow, row: EncodedRow)? {
+        rows[key.text].map { ($0, $0) }
+    }
+
+    func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
+        Stamp(time: clock.next(wallReading, after: earlier), origin: node)
+    }
+
+    func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
+        (atMilliseconds ?? wallReading.shownMilliseconds, try stamp(after: max(earlier ?? .zero, timeBeforeCreate)))
+    }
+
+    func tooLarge(bytes: Int, limit: Int) -> StoreError { .tooLarge(bytes: bytes, limit: limit) }
 }
 
 extension MemoryReplica: FencedRows {

@@ -48,6 +48,8 @@ extension ReplicationEvent {
         case .sameNode(let peer): "\(peer.address) has an id that is taken"
         case .closed(let closure): closure.map { "closed: \($0)" } ?? "no longer closed"
         case .heldUp(let holdup): "collection waits for \(holdup.replica.name): \(holdup.cause)"
+        case .stalled(let stall): "waiting: \(stall.description)"
+        case .resumed(let work): "no longer waiting: \(work)"
         case .cannotEnter(let peer): "\(peer.nodeID) is too old to enter"
         case .rosterFull: "the roster is full"
         case .leftRoster(let replica): "\(replica.name) is out of the roster"

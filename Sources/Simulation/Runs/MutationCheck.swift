@@ -117,6 +117,12 @@ package struct MutationCheck: Sendable {
         Scene(.keyWatch, "none", .udp, nodes: 9, seconds: 240, writes: 1, rates: ["key-rotations": 3, "leaves": 20]),
         Scene(.tokenWait, "sessions", .udp, nodes: 3, writes: 2),
         Scene(.confirmations, "sessions", .zmq, nodes: 3, writes: 2),
+        Scene(
+            .knownCluster, "sessions", .udp, nodes: 3, seconds: 60, writes: 2,
+            rates: ["silent-seeds": 20, "crashes": 0]),
+        Scene(.batchStamp, "none", .udp, nodes: 3, writes: 2, rates: ["sessions": 1_200]),
+        Scene(.neverStamp, "cuts", .udp, nodes: 3, seconds: 60, writes: 2, rates: ["sessions": 1_200, "splits": 8]),
+        Scene(.hiddenDelete, "cuts", .udp, nodes: 3, seconds: 60, writes: 2, rates: ["sessions": 1_200, "splits": 8]),
         Scene(.unknownFields, "none", .udp, nodes: 3, rates: ["records": 1, "crashes": 10]),
         Scene(
             .tableEdits, "none", .udp, nodes: 3, seconds: 10, writes: 5, store: .sqlite,

@@ -33,8 +33,8 @@ package struct Run {
         package var stats: WorldStats
         /// Writes that clients were told are done.
         package var acknowledgedCount: Int
-        /// See `ClientLedger.exemptedCount`. Each contested todo of the `Graveyard` counts too.
-        package var exemptedCount: Int
+        /// Those of them that the checkers have let go, by the limit that allows it.
+        package var exemptions: [Excuse: Int]
         /// Time from the end of all faults until everything was whole and equal; `nil` where that did not happen.
         package var healedAfter: Duration?
         /// Equal for equal runs.
@@ -56,7 +56,6 @@ package struct Run {
         self.plan = plan
         self.seed = seed
         world = World(plan.options, seed: seed, watch: watch)
-        world.hasOperator = true
         if plan.options.faults.onlyTouchPackets { world.spread = Spread(nodeCount: plan.options.nodeCount) }
     }
 
@@ -70,7 +69,9 @@ package struct Run {
         Chaos(faults: plan.options.faults, end: end).begin(in: world)
         Workload(plan: plan, end: end).schedule(in: world)
         Sessions(end: end).schedule(in: world)
+        Stories(end: end).schedule(in: world)
         while world.now < end {
+            world.admitMembers()
             world.run(until: min(end, world.now + .seconds(1)))
             world.checkBounds()
             world.checkStarts()
@@ -91,7 +92,7 @@ package struct Run {
         return Result(
             seed: seed, violations: world.violations, stats: world.stats,
             acknowledgedCount: world.ledger.acknowledgedCount,
-            exemptedCount: world.ledger.exemptedCount + world.graveyard.contested.count, healedAfter: healedAfter,
+            exemptions: world.excuses.counts, healedAfter: healedAfter,
             fingerprint: world.fingerprint, spread: world.spread)
     }
 

@@ -9,7 +9,6 @@ struct Sessions {
         var token: SyncToken = SyncToken()
         /// The latest writes.
         var rows: [EncodedRow] = []
-        var writers: Set<NodeID> = []
     }
 
     private final class Client { var chain: Chain = Chain() }
@@ -31,8 +30,6 @@ struct Sessions {
     }
 
     private func request(of client: Client, on index: Int, _ world: World) {
-        // The checkers promise nothing for such a chain.
-        if !client.chain.writers.isDisjoint(with: world.sessions.rewound) { client.chain = Chain() }
         let chain = client.chain
         world.wait(for: .token(chain.token), on: index) { world, end in
             guard end.cause == .met else {
@@ -48,24 +45,28 @@ struct Sessions {
         let (began, number) = (world.now, world.sessions.nextRequest())
         let isLease = world.sessions.pick(2) == 0
         let key = isLease ? "\(Things.name)/lease-\(world.sessions.pick(12))" : "session-\(number)"
-        let kind: WriteKind =
-            isLease && world.sessions.pick(3) > 0
-            ? .update(text: "s\(number)", completed: nil) : .create(text: "s\(number)")
-        let timeToLive = isLease ? TimeToLive.milliseconds(Int64(500 + world.sessions.pick(8_000))) : nil
-        world.sessions.writes[number] = { world, row in
+        let update = WriteKind.update(text: "s\(number)", completed: nil)
+        let kinds: [WriteKind] = [
+            .create(text: "s\(number)"), .create(text: "s\(number)"), update, update, update, .delete,
+        ]
+        let kind: WriteKind = kinds[isLease ? world.sessions.pick(kinds.count) : 0]
+        let life = TimeToLive.milliseconds(Int64(500 + world.sessions.pick(8_000)))
+        let timeToLive: TimeToLive? = isLease ? (world.sessions.pick(8) == 0 ? .never : life) : nil
+        world.sessions.answers[number] = { world, outcome in
+            guard case .written(let row, _) = outcome else { return }
             world.awaitNumber(on: index) { world, head in
                 var chain = chain
                 chain.token.add(head, at: world.now)
                 chain.rows = chain.rows.suffix(15) + [row]
-                chain.writers.insert(head.stream.origin)
                 client.chain = chain
                 guard world.sessions.pick(2) == 0 else { return }
-                world.wait(for: .replicas([.majority], upTo: head.head), on: index) { world, end in
-                    world.checkConcern(end, of: row, since: began, on: world.nodes[index])
+                let concern: WriteConcern = world.sessions.pick(3) == 0 ? .all : .majority
+                world.wait(for: .replicas([concern], upTo: head.head), on: index) { world, end in
+                    world.checkConcern(concern, end, of: row, since: began, on: world.nodes[index])
                 }
             }
         }
-        world.write(kind, key: key, on: index, timeToLive: timeToLive, request: number)
+        world.write(kind, keys: [key], on: index, timeToLive: timeToLive, request: number)
     }
 }
 

@@ -27,8 +27,17 @@ final class SimulatedNode {
     var replica: any NodeDatabase {
         didSet {
             (view, heldCreates, floorBeforeCommit, rescuedCount, isReverted) = (NodeView(), [], Floor(), 0, false)
+            (loadingKeys, isOverruled) = (nil, false)
         }
     }
+    /// See `World.members`.
+    var isMember: Bool = false
+    /// The ids of the machine's earlier databases, as long as some member may know it by one of them.
+    var formerIDs: [NodeID] = []
+    /// From the first rows of a bulk load until the node opens: its `offeredKeys`.
+    var loadingKeys: Set<ByteString>?
+    /// The operator has decided a dispute against this database.
+    var isOverruled: Bool = false
     /// The rescued todos that the operator has not dropped.
     var rescuedCount = 0
     /// The database is from a snapshot of the machine, and has gone its own way since.
@@ -104,6 +113,8 @@ final class SimulatedNode {
         swap(&names, &other.names)
         swap(&clusterName, &other.clusterName)
         swap(&replica, &other.replica)
+        swap(&isMember, &other.isMember)
+        swap(&formerIDs, &other.formerIDs)
         swap(&discardedAt, &other.discardedAt)
         swap(&disk, &other.disk)
         swap(&keys, &other.keys)
@@ -214,6 +225,8 @@ final class SimulatedProcess {
     var joinTimes: [String: EngineInstant] = [:]
     /// Set where it started without a row: the seeds, running or not, that had rows at that moment.
     var fullSeeds: [Int] = []
+    /// The keys that all possible donors had when this process last began a first sync without a row.
+    var offeredKeys: Set<ByteString> = []
     /// What all open nodes had when this process started.
     var promised: [ByteString: PromisedRow] = [:]
     /// The open nodes that `promised` was taken from.

@@ -108,7 +108,9 @@ extension World {
         case .farewellSaid: perform(in: NodeCore.farewell, whileRunning: index) { $0.end(index, .closed) }
         case .holdClock(let hold): node.process?.clockHold = hold
         case .merge(let token, let rows): commit(.merge(token, rows, from: trusted(Floor(), by: node)), on: index)
-        case .collect(let request): commit(.collect(mutated(request), for: nil), on: index)
+        case .collect(let request):
+            if case .amend(let roster, _?, _) = request { checkAmendment(roster, by: node) }
+            commit(.collect(mutated(request), for: nil), on: index)
         case .eviction(let answer):
             if case .success(let roster) = answer { commit(.collect(.amend(roster), for: nil), on: index) }
         case .resolve(let seed): resolve(seed, for: index)
@@ -152,6 +154,7 @@ extension World {
             checkStart(of: nodes[index])
             checkEmptiness(of: nodes[index])
         }
+        checkLoad(of: nodes[index])
         lowerPromises(to: nodes[index])
     }
 
@@ -203,9 +206,7 @@ extension World {
     private func note(_ event: ReplicationEvent, of index: Int) {
         say("\(nodes[index].name): \(event.summary)")
         switch event {
-        case .walkFinished(let peer, let outcome):
-            stats.walks += 1
-            if outcome.keptCount > 0 { noteDispute(of: index, with: peer.nodeID) }
+        case .walkFinished: stats.walks += 1
         case .becameSynced: checkEmptiness(of: nodes[index])
         case .retirementEnded(.done):
             checkHandOver(of: nodes[index])
@@ -217,6 +218,7 @@ extension World {
             stats.walks += 1
             stats.failedWalks += 1
         case .syncStarted(let donor):
+            noteSyncStart(of: nodes[index])
             guard !isMended, chance(options.faults.donorDeaths), let victim = SimulatedNode.index(donor.address),
                 victim < nodes.count
             else { return }

@@ -9,12 +9,15 @@ extension World {
     /// A client writes. `false` when the node does not take the write.
     @discardableResult
     package func write(_ kind: WriteKind, key: String, on index: Int) -> Bool {
-        write(kind, key: key, on: index, timeToLive: nil)
+        write(kind, keys: [key], on: index, timeToLive: nil)
     }
 
-    /// `request`: see `ClientWrite.request`.
+    /// Several keys are those of records, and make a batch. `request`: see `ClientWrite.request`.
     @discardableResult
-    func write(_ kind: WriteKind, key: String, on index: Int, timeToLive: TimeToLive?, request: UInt64? = nil) -> Bool {
+    func write(_ kind: WriteKind, keys: [String], on index: Int, timeToLive: TimeToLive?, request: UInt64? = nil)
+        -> Bool
+    {
+        guard let key = keys.first else { return false }
         guard isServing(index), Things.key(ByteString(key)).kind == .todo || takesRecord(kind, on: nodes[index]) else {
             return false
         }
@@ -26,7 +29,7 @@ extension World {
             key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now,
             arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]),
             declaration: nodes[index].declaration, clearsUnknownFields: options.without.contains(.unknownFields),
-            timeToLive: timeToLive, request: request)
+            timeToLive: timeToLive, batch: keys.count > 1 ? keys.map { ByteString($0) } : [], request: request)
         return commit(.write(write), on: index)
     }
 
@@ -35,7 +38,7 @@ extension World {
         if case .update(_, completed: _?) = kind, !node.declaration.hasCompleted { return false }
         return node.declaration != .none && node.versions.carriesRecords
             && (node.replica.hasRecords || options.without.contains(.recordGate)
-                || node.process?.core.replicasWithoutRecords == [])
+                || node.process?.core.replication.replicasWithoutRecords == [])
     }
 
     /// `false` when the database refuses the work at once.
@@ -105,12 +108,13 @@ extension World {
     /// Checks a result that is durable now, before anyone is told.
     private func noteCommit(_ result: DatabaseResult, on node: SimulatedNode) {
         if case .write = result.work { noteWrite(under: reading(node), on: node) }
+        if case (.walkMerge(_, _, _, isBulk: true), .merged) = (result.work, result.outcome) { noteLoad(on: node) }
         switch (result.work, result.outcome) {
-        case (_, .written(let encoded, let before)):
+        case (.write(let write), .written(let encoded, let before)):
             let wall = reading(node)
-            check(encoded.todo, after: before, on: node, wall)
+            check(encoded.todo, after: before, isInBatch: !write.batch.isEmpty, on: node, wall)
             check(wall, of: node)
-            if case .write(let write) = result.work { checkUnnamedFields(of: write, before, encoded.todo, on: node) }
+            checkUnnamedFields(of: write, before, encoded.todo, on: node)
             ledger.noteTime(encoded.todo.latestStamp.time.milliseconds)
             spread?.committed(encoded.key.text, at: now)
             noteRenewal(encoded)
@@ -147,10 +151,12 @@ extension World {
         if !options.hasCheckers, case .write = result.work { return }
         note(result, isAcknowledged: !result.isLate, on: nodes[index])
         guard !result.isLate else { return }
-        if case .write(let write) = result.work { checkAnswerTime(of: write, on: nodes[index]) }
+        if case .write(let write) = result.work {
+            checkAnswerTime(of: write, on: nodes[index])
+            write.request.flatMap { sessions.answers.removeValue(forKey: $0) }?(self, result.outcome)
+        }
         switch (result.work, result.outcome) {
-        case (.write(let write), .written(let encoded, _)):
-            write.request.flatMap { sessions.writes.removeValue(forKey: $0) }?(self, encoded)
+        case (.write, .written(let encoded, _)):
             checkWritten(encoded, on: nodes[index])
             expectSoon([encoded], from: index)
         case (.merge(let token, _, _), .merged(let merge)): feed(.merged(token, merge), to: index)
@@ -183,7 +189,10 @@ extension World {
         }
         for attempt in result.attempts { note(attempt, false, false) }
         if case .written(let encoded, let before) = result.outcome {
-            note(encoded.todo, isTimely(encoded.todo, after: before, on: node), isAcknowledged)
+            // The stamp of a batch may follow another of its rows.
+            note(
+                encoded.todo, isTimely(encoded.todo, after: write.batch.isEmpty ? before : encoded.todo, on: node),
+                isAcknowledged)
         }
     }
 
@@ -194,9 +203,10 @@ extension World {
         let node = nodes[index]
         guard !node.isCopy, !node.hasOutsideWrites else { return }
         exempt(node.replica, of: index)
+        let keys: [ByteString] = Array(node.replica.rows.keys)
         guard node.files?.flipBit() == true else { return }
         node.disk.needsRestart = true
-        noteDamage(of: node)
+        noteDamage(of: node, to: keys)
     }
 
     /// Like `flipBit`, but in the text of a todo, which SQLite's integrity check cannot notice.
@@ -206,21 +216,15 @@ extension World {
         guard !node.isCopy, !node.hasOutsideWrites, !rows.isEmpty else { return }
         exempt(node.replica, of: index)
         let key = rows[diskPick(0..<rows.count)].key
-        if node.files?.flipBit(ofText: key.text) == true { noteDamage(of: node) }
+        if node.files?.flipBit(ofText: key.text) == true { noteDamage(of: node, to: [key.text]) }
     }
 
-    private func noteDamage(of node: SimulatedNode) {
+    /// `keys`: those that the damage may have hit.
+    private func noteDamage(of node: SimulatedNode, to keys: [ByteString]) {
         node.disk.isDamaged = true
         ledger.allowsDamage = true
-    }
-
-    /// Exempts the writes that only the database `lost` holds: the checkers no longer expect them.
-    func exempt(_ lost: any Replica, of index: Int, replacement: (any Replica)? = nil) {
-        nodes[index].discardedAt = now
-        let others = nodes.filter { $0.index != index && !$0.isLost }.map { $0.replica as any Replica }
-        noteLoss(of: nodes[index])
-        ledger.exempt(lost, survivors: others + [replacement].compactMap { $0 })
-        (lastTimes[index], lastStarts[index]) = (nil, nil)
+        excuses.unreliable[node.nodeID] = excuses.unreliable[node.nodeID] ?? .damage
+        for key in keys { excuses.forgottenKeys[key] = .damage }
     }
 
     /// Reports a store error that no fault of the disk explains. For a damaged database the operator brings an empty

@@ -76,6 +76,8 @@ package final class World {
     package internal(set) var ledger = ClientLedger()
     /// What was collected, for the checkers of data.
     var graveyard = Graveyard()
+    /// What the checkers let pass, and why.
+    var excuses: ExcuseLedger = ExcuseLedger()
     /// The requests of clients with tokens, and what the checkers know of them.
     var sessions: SessionLedger
     /// How fast writes spread; `nil` where that is not measured.
@@ -99,8 +101,8 @@ package final class World {
     package internal(set) var detections: [Int: Detection] = [:]
     /// Nodes that are gone, and that the operator has taken out of the seeds.
     var removedSeeds: Set<Int> = []
-    /// Whether disputes about a floor get a decision. A test that plays the operator itself leaves this off.
-    var hasOperator = false
+    /// Databases that were evicted, or have left for good.
+    var dismissed: Set<NodeID> = []
     /// All faults have ended.
     var isMended = false
     /// Nodes whose wall clocks may be wrong: fewer than half, unless `Faults.anyClock` allows more.
@@ -144,6 +146,7 @@ package final class World {
             nodes.append(node)
         }
         hasHostName = chance(options.faults.hostNames)
+        for node in nodes { node.isMember = isSeed(node.index) }
         chooseAstray()
         hasShortMemory = chance(options.faults.shortMemory)
         hasQuickGC = chance(options.faults.quickGC)
@@ -180,6 +183,9 @@ package final class World {
         let fraction = String(milliseconds % 1_000 + 1_000).dropFirst()
         watch("\(milliseconds / 1_000).\(fraction) \(text())")
     }
+
+    /// What a right clock shows.
+    var trueMilliseconds: Int64 { NodeClock().milliseconds(at: now) }
 
     /// A digest of everything that has happened so far.
     package var fingerprint: UInt64 { trace.value }

@@ -137,11 +137,8 @@ final class RecordTable {
         try (row.space.isDeleted ? deleted : living).delete.run(row.id)
     }
 
-    /// Moves a living record to `acs_rescued`, in place of an earlier one with its key.
-    func rescue(_ row: RowReference) throws(StoreError) {
-        try putRescued.run(row.id)
-        try remove(row)
-    }
+    /// Copies a living record to `acs_rescued`, in place of an earlier one with its key.
+    func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
 
     /// A repair has changed records without their tables. `CollectionTables` then fills these anew.
     func noteRepair() throws(StoreError) { try markStale.run() }

@@ -21,7 +21,7 @@ enum GCRecord {
         _ state: GCState, over stored: GCState, _ connection: borrowing Connection
     ) throws(StoreError) {
         for part in GCState.Part.allCases where state.differs(from: stored, in: part) {
-            let bytes = state.encoded(part)
+            let bytes = state.stored(part)
             let replace = try Statement("REPLACE INTO collection VALUES (?1, ?2, ?3)", on: connection)
             try replace.bind(blob: bytes, at: 2)
             try replace.bind(RowChecksum.of(bytes), at: 3)

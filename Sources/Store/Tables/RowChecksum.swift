@@ -1,4 +1,4 @@
-internal import Replication
+package import Replication
 internal import Transport
 
 /// Eight bytes beside the stamps of a row, which show whether the row is still as this program wrote it.
@@ -46,4 +46,9 @@ struct RowClaim {
         guard let written = self.checksum, written != checksum else { return .asWritten }
         return edits.isEmpty ? .damaged : .edited(edits)
     }
+}
+
+extension EncodedRow {
+    /// Differs between versions of a row, and is the same on every node.
+    package var version: UInt64 { UInt64(bitPattern: RowChecksum.of(self)) }
 }

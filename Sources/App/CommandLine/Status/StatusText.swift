@@ -80,7 +80,7 @@ struct StatusText {
 
     private var waiting: [String] {
         var lines = info.string("disk_fault").map { ["all writes, for the disk: \($0)"] } ?? []
-        lines += info.strings("waits_for").map { "being synced, for \($0)" }
+        lines += info.strings("waits_for").map { "being synced, for \($0)" } + info.strings("stalls")
         for member in members {
             guard let lag = member.number("lag"), lag >= Self.notableSeconds else { continue }
             let cause = member.string("obstacle").map { ": \($0)" } ?? ""

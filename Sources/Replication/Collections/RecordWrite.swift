@@ -1,4 +1,4 @@
-package import Replication
+internal import Transport
 
 /// A write of one record, as a client asks for it. The caller has judged the values by the declaration.
 package struct RecordWrite: Sendable {
@@ -17,7 +17,7 @@ package struct RecordWrite: Sendable {
 
     /// How the writes of one transaction depend on each other.
     package enum Mode: Sendable {
-        /// The outcomes end at the first failure, and nothing is written then.
+        /// The outcomes end at the first failure, and nothing that readers see is written then. All writes get one stamp.
         case atomic
         /// The same outcomes, and nothing is written in any case.
         case dryRun
@@ -34,7 +34,8 @@ package struct RecordWrite: Sendable {
 
     /// The record.
     package let key: RowKey
-    let action: Action
+    /// What the write does.
+    package let action: Action
     /// Their names differ. Fields that are not named stay as they are.
     let values: [Value]
     /// The `created_at` of a new record; `nil`: now.
@@ -53,7 +54,8 @@ package struct RecordWrite: Sendable {
         (self.action, self.key, self.values) = (action, key, values)
     }
 
-    var bytes: Int { values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count } }
+    /// The size of the key and the values.
+    package var bytes: Int { values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count } }
 }
 
 /// The result of a `RecordWrite`.
@@ -76,9 +78,4 @@ package enum RecordOutcome: Hashable, Sendable {
         case .exists, .missing, .refused: true
         }
     }
-}
-
-extension EncodedRow {
-    /// Differs between versions of a row, and is the same on every node.
-    package var version: UInt64 { UInt64(bitPattern: RowChecksum.of(self)) }
 }

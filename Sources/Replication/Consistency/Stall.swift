@@ -1,0 +1,80 @@
+internal import Transport
+
+/// Work that an open node cannot do until replicas return or the operator acts.
+package struct Stall: Hashable, Sendable {
+    /// What waits.
+    package enum Work: String, Sendable, CaseIterable {
+        /// Writes with the concern `majority`.
+        case majority
+        /// The removal of expired records.
+        case sweep
+    }
+
+    /// A sweep that is later than this has missed its turn.
+    private static let sweepPatienceMilliseconds: Int64 = 15_000
+
+    /// What waits.
+    package let work: Work
+    /// The cause and its remedy.
+    private let cause: String
+
+    /// One sentence for the operator.
+    package var description: String {
+        switch work {
+        case .majority: "writes with w=majority, since no majority is in reach: \(cause)"
+        case .sweep: "the sweep of expired records: \(cause)"
+        }
+    }
+
+    /// The stalls of a node.
+    ///
+    /// - Parameters:
+    ///   - absent: the names of the replicas that it does not reach.
+    ///   - replicaCount: all replicas, the node included; `nil`: it does not know its cluster.
+    ///   - nextExpiry: see `Moment.nextExpiry`.
+    package static func all(absent: [String], replicaCount: Int?, nextExpiry: Int64?, wallMilliseconds: Int64) -> [Self]
+    {
+        let hasMajority: Bool = WriteConcern.majority.isMet(by: (replicaCount ?? 0) - absent.count, of: replicaCount)
+        let isSweepLate: Bool = nextExpiry.map { $0 < wallMilliseconds - sweepPatienceMilliseconds } ?? false
+        let works: [Work] = (hasMajority ? [] : [.majority]) + (isSweepLate ? [.sweep] : [])
+        return works.map { Self(work: $0, cause: cause(absent, knowsCluster: replicaCount != nil)) }
+    }
+
+    private static func cause(_ absent: [String], knowsCluster: Bool) -> String {
+        guard knowsCluster else {
+            return
+                "this node does not know its cluster yet; start the seeds, or take those that are gone out of cluster.seeds"
+        }
+        guard !absent.isEmpty else { return "every replica has to be synced, and most clocks have to agree" }
+        let names: String = absent.sorted().prefix(10).joined(separator: ", ") + (absent.count > 10 ? " and more" : "")
+        return "start \(names), or run 'auto-cluster-sync evict' for each that is gone for good"
+    }
+}
+
+extension ReplicationEngine {
+    /// Restarts and short cuts cause stalls that are not worth an event.
+    private static let stallPatience: Duration = .seconds(5)
+
+    /// What this node cannot do now. `wallMilliseconds`: the reading of its wall clock.
+    package func stalls(wallMilliseconds: Int64) -> [Stall] {
+        guard isReady, !isLeaving else { return [] }
+        let replicas: [Roster.Replica] = otherReplicas
+        return Stall.all(
+            absent: replicas.filter { !table.has($0.nodeID) }.map(\.name),
+            replicaCount: knowsCluster ? replicas.count + 1 : nil, nextExpiry: sweep.nextExpiry,
+            wallMilliseconds: wallMilliseconds)
+    }
+
+    /// Runs with each regular heartbeat. Reports a lasting stall once, and its end.
+    mutating func reportStalls(at now: EngineInstant) -> [Effect] {
+        let stalls: [Stall] = stalls(wallMilliseconds: gc.wallMilliseconds)
+        return Stall.Work.allCases.compactMap { work in
+            guard let stall = stalls.first(where: { $0.work == work }) else {
+                return stalled.removeValue(forKey: work)?.isReported == true && !isLeaving ? .emit(.resumed(work)) : nil
+            }
+            let (since, isReported): (EngineInstant, Bool) = stalled[work] ?? (now, false)
+            stalled[work] = (since, now - since >= Self.stallPatience)
+            return !isReported && now - since >= Self.stallPatience ? .emit(.stalled(stall)) : nil
+        }
+    }
+}
