@@ -144,11 +144,12 @@ cluster:
   # Seconds that a node waits at its start for seeds that do not answer.
   join_timeout: 10
 
-  # Seconds that the first sync may stand still. Then the node opens, and says that it is not synced.
+  # Seconds that the first sync may stand still. Then the node opens, and says that it is not synced. A new node with a
+  # part of the data stays closed.
   sync_timeout: 30
 
   # Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 7d is a week. The
-  # running members must outnumber the failed ones. null: only the command evict does that.
+  # running members must outnumber the failed ones, and be at least half of all. null: only the command evict does that.
   member_retention: null
 
   # Seconds without a word from any other member after which the node says that it is not ready, so that balancers avoid
