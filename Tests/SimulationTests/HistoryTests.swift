@@ -155,7 +155,7 @@ struct HistoryTests {
         #expect(scene.world.stats.entries == 1 && scene.world.stats.rounds == 1)
     }
 
-    @Test("H10: two clusters meet that have both collected", arguments: GCScene.kinds)
+    @Test("H10: two parts meet, of which only the one with the seeds has collected", arguments: GCScene.kinds)
     func h10TwoClusters(kind: Kind) throws {
         let scene = try GCScene(kind, nodeCount: 5)
         // The other two nodes find each other by a member list, since all their seeds are silent.
@@ -166,9 +166,10 @@ struct HistoryTests {
         scene.world.crash(3, downTime: .zero)
         scene.world.start(4)
         for key in ["deleted", "theirs", "their deleted"] { try scene.write(.create(text: "x"), key, on: 3) }
-        try scene.deleteAndCollect("their deleted", on: [3, 4])
+        try scene.write(.delete, "their deleted", on: 3)
+        scene.run(seconds: 20)
         try scene.deleteAndCollect(on: [0, 1, 2])
-        #expect(!scene.floor(0).includes(scene.floor(3)) && !scene.floor(3).includes(scene.floor(0)))
+        #expect(scene.floor(3).isEmpty && scene.keys(4).contains("their deleted"))
         scene.world.mend([3, 4])
         scene.ends(with: ["deleted", "kept", "theirs"])
     }

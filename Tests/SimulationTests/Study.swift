@@ -60,12 +60,12 @@ struct Study: Sendable, CustomStringConvertible {
             world.removedSeeds = [2]
             for index in 0..<2 { world.start(index) }
             _ = world.reach(within: .seconds(40)) { $0.isSynced(1) }
-            for number in 0..<1_000 {
+            // The node's later walks are no part of its first sync.
+            for number in 0..<20_000 where !world.isServing(2) {
                 if number == 500 { world.start(2) }
                 world.write(.create(text: "x"), key: "key-\(number)", on: number % 2)
                 world.run(until: world.now + .microseconds(500))
             }
-            _ = world.reach(within: .seconds(10)) { $0.isSynced(2) }
             return Double(world.nodes[2].process?.core.replication.stats.walkRoundTrips ?? 0)
         },
         Study(mechanism: .bulkLoad, cost: "kB that a first sync writes", nodes: 3, store: .sqlite, hasSmallPages: true)

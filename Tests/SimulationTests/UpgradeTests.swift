@@ -70,6 +70,9 @@ struct UpgradeTests {
         try write(.delete, "deleted", on: 0, in: world)
         world.run(until: world.now + .seconds(15))
         world.evict(world.nodes[2].nodeID, on: 0)
+        world.run(until: world.now + .seconds(2))
+        // The cluster was never founded, so its nodes wait for the dead seed until their next start.
+        for index in 0..<2 { world.restart(index, speaking: present) }
         try #require(
             world.reach(within: .seconds(60)) { world in (0..<2).allSatisfy { keys($0, in: world) == ["kept"] } })
 

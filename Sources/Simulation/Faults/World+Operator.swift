@@ -13,7 +13,9 @@ extension World {
         decideDispute()
         let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
         for node in present {
-            guard let core = node.process?.core, core.isReady, core.replication.needsProof else { continue }
+            guard let core = node.process?.core, core.isReady || core.closure(at: moment(node)) == .halfLoaded,
+                core.replication.needsProof
+            else { continue }
             // Version 1 cannot evict.
             if !node.versions.hasGC,
                 gone.contains(where: { core.replication.awaited.contains(.replica(nodes[$0].name)) })

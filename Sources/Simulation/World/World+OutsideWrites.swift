@@ -77,7 +77,13 @@ extension World {
         for write in writes {
             // A merge or a client may have written in the same transaction, and a guest may have given the row up.
             guard let row = database.rows[write.key]?.todo, row != write.before else {
-                if !graveyard.expectsGuests, !hasShortRetention { violate(.lostWrite, "\(node.name): \(write.key)") }
+                // The rest of the transaction is noted first.
+                perform(in: .zero) { world in
+                    guard !node.rescued.contains(write.key),
+                        !world.graveyard.hasEnded(write.key, write.before?.presence.stamp ?? .least)
+                    else { return }
+                    world.violate(.lostWrite, "\(node.name): \(write.key)")
+                }
                 continue
             }
             ledger.noteTime(row.latestStamp.time.milliseconds)
