@@ -57,8 +57,8 @@ struct ClusterFounding: Sendable {
         return !(hasJoined && exchangesRosters) && !isRestarted && !roster.hasFormerReplicas
     }
 
-    /// Whether the database knew other replicas at the start, and its cluster is founded.
-    var hasRestartedAsMember: Bool { began.knewOthers && cluster?.isFounded == true }
+    /// Whether the database knew other replicas at the start.
+    var hasRestartedAsMember: Bool { began.knewOthers }
 
     /// Whether `cluster` is founded, and another one than this node had so far.
     func isJoining(_ cluster: ClusterIdentity) -> Bool {

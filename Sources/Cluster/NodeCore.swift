@@ -307,7 +307,8 @@ package struct NodeCore: Sendable {
         var surroundings = Surroundings()
         let awaited: [MissingSeed] = awaitedSeeds(at: moment)
         surroundings.seeds = Surroundings.Seeds(awaited)
-        // Only a node that knows its cluster stores a common version. That tells a restarted node without data.
+        // Only a node that knows its cluster stores a common version. So that outlives a restart, also in a cluster
+        // that has no data or is not founded yet.
         let hasKnown: Bool = founding.hasRestartedAsMember && moment.gc.commonVersion > 0
         surroundings.mayLackReplicas =
             (dependsOnSeeds(at: moment) && !hasKnown) || awaited.contains { $0.outcome == .otherCluster }

@@ -32,6 +32,26 @@ struct MajorityTests {
         #expect(try await client.send("PUT", "/api/notes/c?w=majority", "{}").status == 201)
     }
 
+    @Test("a half-loaded node stays closed until its operator has evicted the other members")
+    func halfLoaded() async throws {
+        let cluster = try await start("udp")
+        #expect(try await cluster[0].client.send("PUT", "/api/notes/a?w=all", "{}").status == 201)
+        try cluster.stop(0..<3)
+        // The mark that an interrupted first sync leaves in the file.
+        try cluster.database(2).run("CREATE TABLE acs_bulk_load (id INTEGER PRIMARY KEY, kind INTEGER, last_key TEXT)")
+        try cluster.start(2)
+        let client = cluster[2].client
+        for name in ["node-1", "node-2"] {
+            try await cluster.eventually("the node says why it is closed") {
+                try await client.get("/health/ready").text.contains("only a part of the data")
+            }
+            #expect(try await client.get("/api/notes/b").isProblem(503))
+            try cluster.directory.command("evict \(name) \(client.urlOption)")
+        }
+        try await cluster.ready(2)
+        #expect(try await client.get("/api/notes/a").status == 200)
+    }
+
     @Test("stopped replicas hold up no first record, and status names them where a majority needs them")
     func stoppedReplicas() async throws {
         let cluster = try await start("udp")

@@ -127,6 +127,15 @@ struct SyncTokenTests {
         #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))) == [end])
     }
 
+    @Test("a token of an unknown node is void once all replicas run", arguments: [true, false])
+    func unknownWriter(isWhole: Bool) {
+        var node = engine(node: 1, peers: [2])
+        node.knows(isWhole ? [2] : [2, 3])
+        _ = node.engine.begin(.token(token(nodes: 9...9)), id: 1, at: .zero)
+        #expect(
+            ends(node.engine.advanceWaits(at: milliseconds(2_000))) == [Wait.End(isWhole ? .writerGone : .timedOut)])
+    }
+
     @Test("a silent replica confirms nothing, even before the first write")
     func nothingWritten() {
         var node = engine(node: 1, peers: [2])

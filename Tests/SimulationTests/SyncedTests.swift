@@ -70,6 +70,15 @@ struct SyncedTests {
         #expect(world.reach(within: .seconds(5)) { $0.isSynced(0) && $0.isSynced(1) })
     }
 
+    @Test("two of three nodes that were synced know their cluster after a restart, also before its founding")
+    func youngCluster() {
+        let world = started(3, .udp, rate: ["duplication": 0.01])
+        world.cut([2])
+        for index in 0..<2 { world.crash(index, downTime: .seconds(1)) }
+        world.run(seconds: 15)
+        #expect(!world.nodes[0].replica.cluster.isFounded && world.isServing(0) && world.stalls(of: 0) == [])
+    }
+
     @Test("an eviction excuses a seed also in a cluster that was stopped before its founding")
     func evictedSeed() {
         let world = started(3, .udp, rate: ["duplication": 0.01])

@@ -32,6 +32,8 @@ struct RosterEndpoints: Sendable {
     }
 
     private func evict(_ name: String, byForce isForced: Bool) async throws -> Response {
+        // A node with a part of the data opens only when the members with the rest are evicted.
+        guard parts.isServing || parts.readiness == .closed(.halfLoaded) else { throw Problem.notReady }
         let store = try parts.opened
         let roster: Roster
         do throws(EvictionRefusal) {

@@ -49,7 +49,10 @@ extension Operation {
             "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it enters as a guest.",
         body: .eviction,
         answer: Answer(status: .ok, note: "The eviction is on the disk, and spreads.", schema: .roster),
-        errors: [.noSuchReplica, .replicaIsAlive, .evictsItself], isAdmin: true)
+        errors: [
+            .noSuchReplica, .replicaIsAlive, .evictsItself, .unexpected, .storageFailed, .notReady, .unavailable,
+            .storageFull,
+        ], isAlwaysServed: true, isAdmin: true)
 
     /// Lists the rows that the node has set aside.
     package static let listRescued = Operation(

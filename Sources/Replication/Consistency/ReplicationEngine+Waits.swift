@@ -36,7 +36,7 @@ extension ReplicationEngine {
             switch entry.wait {
             case .token(let token):
                 let missing = token.heads.filter { held($0.stream, holding) < $0.head && uses(.tokenWait) }
-                let isGone = isOverdue && missing.contains { gc.state.roster.isOut($0.stream.origin) }
+                let isGone = isOverdue && missing.contains { isFormer($0.stream.origin, replicas) }
                 end = missing.isEmpty ? .init(.met) : isOverdue ? .init(isGone ? .writerGone : .timedOut) : nil
                 for head in missing where now - entry.began >= Self.streamPatience || !isArriving(head.stream) {
                     lacking[head.stream] = min(lacking[head.stream] ?? .max, head.head)
@@ -144,6 +144,14 @@ extension ReplicationEngine {
     private func storedHead(of origin: NodeID, _ unmerged: [StreamID: UInt64]) -> Head? {
         if let since = waits.passedOverAt, table.state(origin).standing.coveredUntil ?? .zero <= since { return nil }
         return streams.storedHeads(of: [origin], firstUnmerged: unmerged).first
+    }
+
+    /// Whether the node is no replica any more. A renamed cluster has new ids, and its roster has forgotten the old ones. But
+    /// while a replica is away, an unknown node may have joined behind a cut.
+    private func isFormer(_ node: NodeID, _ replicas: [NodeID]) -> Bool {
+        if gc.state.roster.knows(node) { return gc.state.roster.isOut(node) }
+        return isSynced && node != own.id.origin && !table.has(node) && !replicas.isEmpty
+            && replicas.allSatisfy(table.has)
     }
 
     private func isArriving(_ stream: StreamID) -> Bool {

@@ -43,7 +43,7 @@ package struct Stall: Hashable, Sendable {
     private static func cause(_ absent: [String], knowsCluster: Bool) -> String {
         guard knowsCluster else {
             return
-                "this node does not know its cluster yet; start the seeds, or take those that are gone out of cluster.seeds"
+                "this node does not know its cluster yet; it has to meet its seeds, so take those that are gone out of cluster.seeds on every node"
         }
         guard !absent.isEmpty else { return "every replica has to be synced, and most clocks have to agree" }
         let names: String = absent.sorted().prefix(10).joined(separator: ", ") + (absent.count > 10 ? " and more" : "")

@@ -50,7 +50,7 @@ struct RosterKeeper: Sendable {
         of state: GCState, _ table: PeerTable, isSynced: Bool, hasCompared: Bool, commonVersion: UInt8,
         wallMilliseconds: Int64, at now: EngineInstant
     ) -> GCRequest? {
-        guard let local, now >= notBefore else { return nil }
+        guard let local, now >= notBefore || commonVersion != state.commonVersion else { return nil }
         notBefore = now + Self.interval / 2
         var roster = complete(state.roster)
         if roster.isOut(local.nodeID) {
