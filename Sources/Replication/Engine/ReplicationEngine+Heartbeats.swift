@@ -87,7 +87,10 @@ extension ReplicationEngine {
         if let since = state.report.differsSince, now - since >= patience {
             wantWalk(.comparison, with: node, at: now)
         }
-        if heartbeat.isSynced { readiness.sync?.donorRecovered(node) }
+        // No node becomes synced before it has compared with a half-loaded one, so that must not wait for a synced donor.
+        if heartbeat.isSynced || (readiness.isHalfLoaded && endsLoad(node, isSynced: false)) {
+            readiness.sync?.donorRecovered(node)
+        }
         effects += lookAgain(at: node, at: now)
         if isReady, heartbeat.isSynced, isEqualNow { effects += takeWord(since: now, summary) }
         effects += judgeProof()
