@@ -37,6 +37,8 @@ struct ClusterFounding: Sendable {
     private var began = (hasData: false, knewOthers: false)
     /// The node has taken over the identity of a founded cluster since its start.
     private var hasJoined = false
+    /// A walk brings the identity before the roster, and may break in between. This holds until one has ended well.
+    var awaitsRoster: Bool = false
 
     /// `name` is `nil` for a node whose tags name no cluster.
     init(name: String?, _ joining: JoinConfiguration, at now: EngineInstant) {
@@ -74,7 +76,7 @@ struct ClusterFounding: Sendable {
     /// Notes the store's cluster. Returns `false` if it is unchanged.
     mutating func noteChange(to cluster: ClusterIdentity) -> Bool {
         guard self.cluster != cluster else { return false }
-        if isJoining(cluster) { hasJoined = true }
+        if isJoining(cluster) { (hasJoined, awaitsRoster) = (true, true) }
         self.cluster = cluster
         return true
     }

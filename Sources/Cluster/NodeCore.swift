@@ -311,7 +311,8 @@ package struct NodeCore: Sendable {
         // that has no data or is not founded yet.
         let hasKnown: Bool = founding.hasRestartedAsMember && moment.gc.commonVersion > 0
         surroundings.mayLackReplicas =
-            (dependsOnSeeds(at: moment) && !hasKnown) || awaited.contains { $0.outcome == .otherCluster }
+            (dependsOnSeeds(at: moment) && !hasKnown) || founding.awaitsRoster
+            || awaited.contains { $0.outcome == .otherCluster }
         surroundings.isAsking = replication.needsProof && (peerChanges.deadline != nil || membership.isAsking)
         surroundings.hasLostName = membership.hasLostName
         carryOut(replication.setSurroundings(surroundings, summary: moment.summary, at: moment.time), moment, &out)
@@ -453,6 +454,7 @@ package struct NodeCore: Sendable {
                     founding.hasten(at: moment.time)
                     foundCluster(moment, &out)
                 }
+                if case .walkFinished = event { founding.awaitsRoster = false }
                 if case .handedOver = event { carryOut(membership.leave(at: moment.time), moment, &out) }
             }
         }
