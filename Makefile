@@ -1,9 +1,10 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
 # make bench    tells which transport is faster on this machine
 # make test     runs everything that checks this project
+# make check    the same without the Debian package, deployment files, browser, DocC and the examples' packages
 # make quick    checks the format, and runs the fast tests, which start no node
 # make test-upgrade   upgrades real nodes from the last release, or from FROM=0.2.0, which it builds once
-# make test-install   builds a package that depends on a tagged clone, and runs it as a cluster
+# make test-install   builds a package that depends on a clone, and runs it as a cluster
 # make soak     runs chaos in virtual time until stopped
 # make fuzz     tries every decoder with a million inputs
 # make docs     writes the tables of settings and metrics into the documents
@@ -15,7 +16,7 @@
 #
 # All but clean first install what is missing.
 
-.PHONY: run bench test quick test-upgrade test-install soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
+.PHONY: run bench test check quick test-upgrade test-install soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -25,6 +26,9 @@ bench: build
 
 test: install-for-tests
 	scripts/check
+
+check: install-for-tests
+	scripts/check --everyday
 
 quick: install-for-tests
 	scripts/check-quick
@@ -44,12 +48,8 @@ fuzz: install-for-tests
 docs: install-for-tests
 	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 swift test --filter 'AppTests.*(Document|ShippedConfiguration)'
 
-# Data for debuggers makes a build longer, so only what ships has it.
-DEBUG_INFO ?= none
-dist deb: DEBUG_INFO = dwarf
-
 build: install
-	DEBUG_INFO=$(DEBUG_INFO) scripts/build --product auto-cluster-sync
+	swift build -c release --product auto-cluster-sync
 
 dist: build install-for-packages
 	scripts/make-dist

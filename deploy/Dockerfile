@@ -8,12 +8,12 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
-COPY Package.swift Package.resolve[d] toolset.json ./
+COPY Package.swift Package.resolve[d] ./
 COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
-COPY scripts/build scripts/cc scripts/make-dist scripts/precompiled.hpp scripts/swift-frontend scripts/
-RUN DEBUG_INFO=dwarf scripts/build --product auto-cluster-sync \
+COPY scripts/make-dist scripts/
+RUN swift build -c release --product auto-cluster-sync \
     && scripts/make-dist /dist
 
 FROM debian:bookworm-slim

@@ -1,6 +1,6 @@
+internal import ACSNodeConfiguration
+internal import ACSStore
 internal import Glibc
-internal import NodeConfiguration
-internal import Store
 public import TransportKit
 
 /// Runs the command line, and ends the process. The exit status is 0 after success, 2 for wrong arguments or a wrong

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// The merges of the last batch of changes. The next batch is taken when they are done, and messages that arrive

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// Compares this node's wall clock with those of the cluster, and reports relevant changes.

@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 package import Transport
 
 /// A driver's report about one exchange.

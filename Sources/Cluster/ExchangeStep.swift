@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 
 /// The next step of one exchange: the driver sends the messages in order, then does `next`.
 package struct ExchangeStep: Hashable, Sendable {

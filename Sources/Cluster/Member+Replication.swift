@@ -1,5 +1,5 @@
-package import Membership
-internal import Replication
+package import ACSMembership
+internal import ACSReplication
 internal import Transport
 
 /// The meaning of a member's tags for transport and replication.

@@ -1,5 +1,5 @@
-internal import Membership
-internal import Replication
+internal import ACSMembership
+internal import ACSReplication
 internal import Transport
 
 /// The exchanges of membership: push/pulls, pings over streams and questions about keys, opened by this node or by a

@@ -1,6 +1,6 @@
+package import ACSMembership
+package import ACSReplication
 package import Keys
-package import Membership
-package import Replication
 package import Transport
 
 extension NodeCore {

@@ -1,5 +1,5 @@
-package import Membership
-package import Replication
+package import ACSMembership
+package import ACSReplication
 package import Transport
 
 /// A whole node without its sockets, its database and its clients: the engines, their exchanges, and the rules that

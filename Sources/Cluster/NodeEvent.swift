@@ -1,5 +1,5 @@
-package import Membership
-package import Replication
+package import ACSMembership
+package import ACSReplication
 package import Transport
 
 /// A decision or observation of a core, for logs, metrics and checkers.

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// The exchanges of replication: walks, and pushes of changes that are too large to broadcast, opened by this node or

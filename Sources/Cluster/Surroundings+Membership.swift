@@ -1,5 +1,5 @@
-internal import Membership
-internal import Replication
+internal import ACSMembership
+internal import ACSReplication
 
 extension Surroundings.Seeds {
     /// The worst state among these seeds.

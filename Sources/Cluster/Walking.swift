@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 
 /// One side of a walk over an exchange: the walk itself, and its number of round trips.
 package struct Walking: Sendable {

@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSREST
 public import AutoClusterSyncNode
 public import HTTPTypes
 public import Hummingbird
 internal import Logging
-internal import NodeREST
-internal import Operations
 
 /// A handler may let an error of the node pass. The client gets the problem details that the REST API would give.
 extension NodeError: HTTPResponseError {

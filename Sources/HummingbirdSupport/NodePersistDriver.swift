@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
 public import AutoClusterSyncNode
 internal import Foundation
 public import Hummingbird
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
 
 extension Node.Declaration {
     /// The collection of a ``NodePersistDriver``. No route can read or write it.

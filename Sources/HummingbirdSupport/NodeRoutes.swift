@@ -1,11 +1,11 @@
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
-internal import Runtime
 internal import ServiceLifecycle
 
 /// Answers the requests that a user's router has matched, with the responder of the program.

@@ -1,10 +1,10 @@
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
 public import AutoClusterSyncNode
 internal import HTTPTypes
 public import Hummingbird
 internal import NIOCore
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
 
 extension RouterMethods {
     /// Adds the REST API of the node's collections (`/api`, `/events/{collection}`), `/health` and `/metrics`.

@@ -1,4 +1,4 @@
-internal import CSodium
+internal import CACSSodium
 public import Transport
 
 /// The 32-byte key that all nodes of a cluster share. Packets and exchanges use subkeys of it. The key itself

@@ -1,4 +1,4 @@
-internal import CSodium
+internal import CACSSodium
 
 /// One direction of a sealed stream: libsodium's secretstream (XChaCha20-Poly1305). It numbers its messages, so that
 /// none can be dropped, repeated or moved. The state is wiped when the last reference goes.

@@ -1,12 +1,12 @@
-internal import Cluster
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import Keys
 internal import Logging
-internal import Membership
-internal import NodeConfiguration
-internal import Replication
-internal import Runtime
 internal import ServiceLifecycle
-internal import Store
 internal import Transport
 
 /// The parts of a node that make it a member: transport, membership and replication.

@@ -1,7 +1,7 @@
-internal import Cluster
+internal import ACSCluster
 internal import struct Foundation.Data
-package import Replication
-internal import Store
+package import ACSReplication
+internal import ACSStore
 internal import Transport
 
 /// Tokens and write concern. The rules are those of the core.
@@ -59,7 +59,8 @@ extension Node {
 
     /// Call this after a write, with a token from `awaited`. Adds the write to the token, and waits for the replicas of
     /// the concerns. The result is `nil` without a concern.
-    package func finishWrite(_ token: inout SyncToken, _ concerns: [Replication.WriteConcern]) async throws(NodeError)
+    package func finishWrite(_ token: inout SyncToken, _ concerns: [ACSReplication.WriteConcern])
+        async throws(NodeError)
         -> Wait.End?
     {
         guard let store, standsAlone || driver != nil else { throw NodeError(notReady: readiness) }

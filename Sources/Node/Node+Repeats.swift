@@ -1,5 +1,5 @@
-package import Replication
-internal import Store
+package import ACSReplication
+internal import ACSStore
 
 /// Writes that change nothing, such as a repeated create or delete. See DESIGN.md, "Repeated writes".
 extension Node {

@@ -1,11 +1,11 @@
-internal import Cluster
+internal import ACSCluster
+internal import ACSMembership
+package import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSRuntime
+package import ACSStore
 package import Logging
-internal import Membership
-package import NodeConfiguration
-internal import Replication
-internal import Runtime
 internal import ServiceLifecycle
-package import Store
 internal import Synchronization
 package import Transport
 

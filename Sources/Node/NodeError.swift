@@ -1,7 +1,7 @@
-package import APIValues
+package import ACSAPIValues
 public import protocol Foundation.LocalizedError
-internal import Replication
-package import Store
+internal import ACSReplication
+package import ACSStore
 
 /// An error of a ``Node``. Its description is one sentence for a log, and ``code`` tells the kind:
 ///

@@ -1,5 +1,5 @@
-package import Membership
-package import Store
+package import ACSMembership
+package import ACSStore
 package import Transport
 
 /// What a node asks the code around it, and tells it. No hook may block.

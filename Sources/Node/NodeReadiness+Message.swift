@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 extension NodeReadiness {
     /// One sentence.

@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 
 /// The node is ready, or the reason why it is not.
 package enum NodeReadiness: Sendable, Equatable, CaseIterable {

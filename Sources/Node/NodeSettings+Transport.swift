@@ -1,5 +1,5 @@
-internal import Membership
-internal import NodeConfiguration
+internal import ACSMembership
+internal import ACSNodeConfiguration
 internal import Transport
 internal import TransportKit
 

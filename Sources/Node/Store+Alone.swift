@@ -1,5 +1,5 @@
-package import Replication
-package import Store
+package import ACSReplication
+package import ACSStore
 internal import Transport
 
 extension Store {

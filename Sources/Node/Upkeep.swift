@@ -1,7 +1,7 @@
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import Logging
-internal import Replication
-internal import Runtime
-internal import Store
 internal import Transport
 
 /// Looks after an open store: runs the jobs of its `UpkeepSchedule` on the real clock, watches its disk, and logs

@@ -1,13 +1,13 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
 internal import Logging
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Runtime
-internal import Store
 
 /// `Sync-Token` and write concern, around the operations on todos and records. See docs/consistency.md.
 final class Consistency: Sendable {
@@ -96,13 +96,13 @@ extension Operation {
     }
 }
 
-extension Operations.Operation.Parameter {
-    fileprivate static let syncToken: Operations.Operation.Parameter = .init(
+extension ACSOperations.Operation.Parameter {
+    fileprivate static let syncToken: ACSOperations.Operation.Parameter = .init(
         "Sync-Token", in: .header, .string(),
         "From the answer to a write. The request waits up to 2 s until this node has that write, and the client's earlier ones."
     )
 
-    fileprivate static let writeConcern: Operations.Operation.Parameter = .init(
+    fileprivate static let writeConcern: ACSOperations.Operation.Parameter = .init(
         "w", in: .query,
         .string(
             pattern: Schema.Pattern(

@@ -1,8 +1,8 @@
-package import APIValues
+package import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import ACSRuntime
 package import AutoClusterSyncNode
-internal import NodeConfiguration
-package import Operations
-internal import Runtime
 package import ServiceLifecycle
 internal import TransportKit
 

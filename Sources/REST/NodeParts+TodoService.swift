@@ -1,6 +1,6 @@
+internal import ACSReplication
+package import ACSStore
 internal import AutoClusterSyncNode
-internal import Replication
-package import Store
 internal import Transport
 
 /// The todos of a store that may not be open yet. The API refuses requests until then. A request that comes through all

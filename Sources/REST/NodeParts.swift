@@ -1,6 +1,6 @@
+internal import ACSNodeConfiguration
+package import ACSStore
 package import AutoClusterSyncNode
-internal import NodeConfiguration
-package import Store
 
 /// The stop of the process that serves a node's API.
 package protocol ProcessStop: Sendable {

@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 internal import NIOCore
-internal import Operations
-internal import Store
 
 /// Gives `body` the text as it stands between quotes. Most texts need no escapes, and are not copied.
 func withEscaped(_ text: String, _ body: (UnsafeBufferPointer<UInt8>) -> Void) {

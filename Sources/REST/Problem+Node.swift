@@ -1,8 +1,8 @@
-package import APIValues
+package import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 package import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Operations
-internal import Store
 
 // Problems of this API, besides those that every API has.
 extension Problem {

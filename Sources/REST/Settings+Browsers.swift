@@ -1,5 +1,5 @@
-internal import NodeConfiguration
-package import Operations
+internal import ACSNodeConfiguration
+package import ACSOperations
 
 extension Settings {
     /// The rules for web pages that use the REST API. The host name is checked only without tokens and TLS. Otherwise a

@@ -1,6 +1,6 @@
-internal import APIValues
-internal import NodeConfiguration
-internal import Operations
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
 
 extension API {
     /// The REST API of a node, without the endpoints that describe it.

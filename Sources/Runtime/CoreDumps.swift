@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 internal import Glibc
 
 /// Core dumps: what the system keeps of a process that crashes.

@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 
 /// The number of a file, which stays when the file is renamed.
 package enum FileNumber {

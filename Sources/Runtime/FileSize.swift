@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 
 /// The size of a file.
 package enum FileSize {

@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 internal import Glibc
 
 /// A reference to a file that outlives the file's name. It tells a removed file from a renamed one.

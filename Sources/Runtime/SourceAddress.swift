@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 
 /// The address from which this machine sends.
 package enum SourceAddress {

@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 internal import Glibc
 
 /// A timer of the kernel, with a thread that waits for it.

@@ -1,7 +1,7 @@
+internal import ACSOperations
 internal import HTTPTypes
 internal import NIOCore
 internal import NIOHTTPTypes
-internal import Operations
 
 /// The answers of one connection or stream on their way to the system. It counts their bytes in `CommonRoom.unsent`
 /// until the system has taken them. For the connection's event loop. A class, since a write may call back

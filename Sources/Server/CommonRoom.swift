@@ -1,6 +1,6 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
 internal import HTTPTypes
-internal import Operations
 
 /// The resources that all connections of a server share. No client may take all of them.
 struct CommonRoom: Sendable {

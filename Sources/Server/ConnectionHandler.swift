@@ -1,4 +1,5 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
@@ -6,7 +7,6 @@ internal import NIOHTTP1
 internal import NIOHTTP2
 internal import NIOHTTPTypes
 internal import NIOHTTPTypesHTTP2
-internal import Operations
 
 /// The last handler of a connection of HTTP/1, or of a stream of HTTP/2. It hands one request at a time to the
 /// connection's task, writes the answers, and decides when the connection ends.

@@ -1,5 +1,5 @@
+internal import ACSOperations
 internal import NIOCore
-internal import Operations
 internal import Synchronization
 
 /// A connection in `ConnectionPlaces`: the network of its client, and the time since when it has had no request.

@@ -1,8 +1,8 @@
 internal import class Foundation.NSLock
+internal import ACSOperations
 internal import HummingbirdCore
 internal import Logging
 internal import NIOCore
-internal import Operations
 internal import Synchronization
 
 /// Decides which connections are served, so that no client takes all places.

@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import NIOCore
 
 /// The one timer of a connection or stream, and the times that it watches. For the connection's event loop.

@@ -1,9 +1,9 @@
+internal import ACSOperations
 internal import HTTPTypes
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOHTTPTypes
 internal import NIOHTTPTypesHTTP1
-internal import Operations
 
 /// Adds the rules of HTTP/1 that the libraries leave out. It also converts between the types of HTTP/1 and those
 /// that all versions share.

@@ -1,4 +1,6 @@
-package import APIValues
+package import ACSAPIValues
+package import ACSOperations
+package import ACSRuntime
 internal import Glibc
 internal import Hummingbird
 internal import HummingbirdCore
@@ -6,8 +8,6 @@ package import Logging
 internal import NIOCore
 internal import NIOPosix
 package import NIOSSL
-package import Operations
-package import Runtime
 internal import ServiceLifecycle
 
 /// Serves an API at an address until it is shut down gracefully. Then the server accepts no more connections, finishes

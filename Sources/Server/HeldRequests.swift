@@ -1,7 +1,7 @@
+internal import ACSOperations
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
-internal import Operations
 
 /// The requests of one connection or stream whose answers have not ended, the oldest first. They take memory from
 /// `CommonRoom.requests`.

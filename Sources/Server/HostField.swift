@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 
 /// The value of `Host`: a host and perhaps a port, or nothing (RFC 9110 §7.2, RFC 3986 §3.2.2).
 enum HostField {

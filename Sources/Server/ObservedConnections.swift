@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
 internal import HummingbirdCore
 internal import Logging
-internal import Operations
 
 /// Bounds the number of connections, and tells the observer of each.
 struct ObservedConnections: AvailableConnectionsDelegate {

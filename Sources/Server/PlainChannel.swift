@@ -1,11 +1,11 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
 internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
 internal import Logging
 internal import NIOCore
 internal import NIOHTTP1
-internal import Operations
 
 /// HTTP/1 on a connection, and the way from each request of any version to the `Responder`.
 ///

@@ -1,4 +1,6 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSRuntime
 internal import HummingbirdCore
 internal import Logging
 internal import NIOCore
@@ -7,8 +9,6 @@ internal import NIOHTTPTypes
 internal import NIOHTTPTypesHTTP2
 internal import NIOSSL
 internal import NIOTLS
-internal import Operations
-internal import Runtime
 
 /// HTTP/1.1 or HTTP/2 over TLS, as the client prefers (ALPN, RFC 7301).
 ///

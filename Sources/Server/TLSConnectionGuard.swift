@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import NIOCore
 
 /// Closes a TLS connection from below TLS, where the close need not wait for the client. It does so when the handshake

@@ -1,6 +1,6 @@
-package import Membership
-package import Replication
-internal import Runtime
+package import ACSMembership
+package import ACSReplication
+internal import ACSRuntime
 package import Transport
 
 /// The store without threads, for simulations. Its caller acts as the writer and the reader. The caller decides when a

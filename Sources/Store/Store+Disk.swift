@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 extension Store {
     /// Looks whether the disk hangs. Call this once in each `StallWatch.interval`; it does not block.

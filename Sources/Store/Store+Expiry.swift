@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Records with a time to live. Reads hide them from their expiry on, and a sweep removes them later.
 extension Store {

@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 
 extension Store {
     /// Roster and floor, and the number of tombstones. Read from memory.

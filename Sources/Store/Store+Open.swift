@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 extension Store {
     static let readerCount = 2

@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 
 /// The records of collections.
 extension Store {

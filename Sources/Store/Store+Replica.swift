@@ -1,5 +1,5 @@
-package import Replication
-internal import Runtime
+package import ACSReplication
+internal import ACSRuntime
 
 extension Store {
     /// Writes more than 2,000 rows or 4 MiB in several transactions, so that other writes need not wait for all of

@@ -1,6 +1,6 @@
-package import Membership
-package import Replication
-internal import Runtime
+package import ACSMembership
+package import ACSReplication
+internal import ACSRuntime
 package import Transport
 
 /// The todos of this node in one SQLite file. Every write is durable before it is acknowledged.

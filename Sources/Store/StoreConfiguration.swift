@@ -1,5 +1,5 @@
-package import Replication
-internal import Runtime
+package import ACSReplication
+internal import ACSRuntime
 package import Transport
 
 /// Settings of one store.

@@ -1,6 +1,6 @@
-internal import CSockets
+internal import ACSRuntime
+internal import CACSSockets
 internal import Glibc
-internal import Runtime
 
 /// Keeps the last descriptors of the process for members, and for the files and sockets that the node itself must open.
 ///

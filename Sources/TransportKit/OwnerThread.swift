@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 public import Transport
 
 /// A separate thread for one loop. Code that blocks or owns sockets must not run on the cooperative thread pool.

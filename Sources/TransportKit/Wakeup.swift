@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 internal import class Foundation.NSLock
 internal import Glibc
 public import Transport

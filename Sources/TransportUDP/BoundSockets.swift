@@ -1,4 +1,4 @@
-internal import CSockets
+internal import CACSSockets
 internal import Glibc
 import Transport
 import TransportKit

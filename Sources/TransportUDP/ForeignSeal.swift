@@ -1,4 +1,4 @@
-internal import CSodium
+internal import CACSSodium
 internal import Keys
 import Transport
 

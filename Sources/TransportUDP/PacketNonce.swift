@@ -1,4 +1,4 @@
-internal import CSodium
+internal import CACSSodium
 
 /// Identifies a sealed packet among all others of its cluster: 24 bytes, big-endian, which the tag also covers.
 ///

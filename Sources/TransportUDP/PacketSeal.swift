@@ -1,4 +1,4 @@
-internal import CSodium
+internal import CACSSodium
 package import Keys
 package import Transport
 

@@ -1,5 +1,5 @@
+internal import ACSZMQWire
 import Transport
-internal import ZMQWire
 
 /// A link that another node made. Confined to the owner thread.
 final class AcceptedLink {

@@ -1,5 +1,5 @@
+internal import ACSZMQWire
 import Transport
-internal import ZMQWire
 
 /// The links that peers made, by routing id.
 struct AcceptedLinks {

@@ -1,6 +1,6 @@
+internal import ACSZMQWire
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// The links that peers make to the ROUTER: hello and welcome, incoming messages, and the detection of lost links.
 /// Confined to the owner thread.

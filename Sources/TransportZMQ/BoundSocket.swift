@@ -1,4 +1,4 @@
-internal import CLibZMQ
+internal import CACSLibZMQ
 import Transport
 import TransportKit
 

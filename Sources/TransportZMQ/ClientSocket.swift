@@ -1,4 +1,4 @@
-internal import CLibZMQ
+internal import CACSLibZMQ
 import Transport
 
 /// A socket with one connection from this node to a peer. The connection is never

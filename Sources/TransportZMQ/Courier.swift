@@ -1,7 +1,7 @@
+internal import ACSZMQWire
 import DequeModule
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// Chooses the connections for each message that tasks have queued. Confined to the owner thread.
 final class Courier {

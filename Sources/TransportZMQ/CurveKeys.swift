@@ -1,5 +1,5 @@
-internal import CLibZMQ
-internal import CSodium
+internal import CACSLibZMQ
+internal import CACSSodium
 import Keys
 import Transport
 

@@ -1,6 +1,6 @@
+internal import ACSZMQWire
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// One link that this node makes to a peer: one DEALER with one connection, from the attempt to its
 /// end. Confined to the owner thread.

@@ -1,7 +1,7 @@
+internal import ACSZMQWire
 import Keys
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// The links that this node makes: dialling, the welcome, failures with their reasons, and
 /// redials. Confined to the owner thread.

@@ -1,7 +1,7 @@
+internal import ACSZMQWire
 import DequeModule
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// One exchange as the owner thread sees it: the pipe to the task that uses it, and the credit on the
 /// wire. Confined to the owner thread.

@@ -1,6 +1,6 @@
+internal import ACSZMQWire
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// One connection between a DEALER and a ROUTER, seen from either end: its exchanges, and what waits to be sent over
 /// it. Confined to the owner thread.

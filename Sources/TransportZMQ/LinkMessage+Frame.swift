@@ -1,6 +1,6 @@
+internal import ACSZMQWire
 internal import Transport
 internal import TransportKit
-internal import ZMQWire
 
 extension LinkMessage {
     /// Decodes one frame received from libzmq.

@@ -1,6 +1,6 @@
+internal import ACSZMQWire
 import DequeModule
 import Transport
-internal import ZMQWire
 
 /// What waits to be sent over one link, except the data of exchanges.
 struct LinkOutbox {

@@ -1,4 +1,4 @@
-internal import ZMQWire
+internal import ACSZMQWire
 
 /// What is on its way over one link and not yet reported as arrived, in both directions. Each frame counts its bytes
 /// and `LinkMessage.frameCost`.

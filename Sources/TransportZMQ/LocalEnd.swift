@@ -1,6 +1,6 @@
-internal import Runtime
+internal import ACSRuntime
+internal import ACSZMQWire
 import Transport
-internal import ZMQWire
 
 /// What this start of the node tells its peers, and the address that its links come from.
 struct LocalEnd {

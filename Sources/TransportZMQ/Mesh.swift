@@ -1,7 +1,7 @@
+internal import ACSZMQWire
 import Keys
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// The connections of this node. Confined to the owner thread.
 ///

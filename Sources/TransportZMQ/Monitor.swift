@@ -1,4 +1,4 @@
-internal import CLibZMQ
+internal import CACSLibZMQ
 import Transport
 
 /// An event of a socket's connections, from zmq_socket_monitor.

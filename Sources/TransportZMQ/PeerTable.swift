@@ -1,5 +1,5 @@
+internal import ACSZMQWire
 import Transport
-internal import ZMQWire
 
 /// The peers of `setPeers`: the channels that each takes, and its last welcome. Confined to the owner thread.
 final class PeerTable {

@@ -1,7 +1,7 @@
+internal import ACSZMQWire
 internal import Glibc
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// The broadcasts of this node, which the XPUB sends to all subscribers. Confined to the owner thread.
 final class Publisher {

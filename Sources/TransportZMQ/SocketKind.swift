@@ -1,4 +1,4 @@
-internal import CLibZMQ
+internal import CACSLibZMQ
 import Transport
 
 /// The purpose of a socket, and every option that is set on it, with the reason for its value.

@@ -1,8 +1,8 @@
-internal import CLibZMQ
+internal import ACSZMQWire
+internal import CACSLibZMQ
 import Keys
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// The broadcasts of peers: one SUB for each peer, subscribed to all topics, and replaced whenever its connection ends.
 /// Confined to the owner thread.

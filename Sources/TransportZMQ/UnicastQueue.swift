@@ -1,7 +1,7 @@
+internal import ACSZMQWire
 import DequeModule
 import Transport
 import TransportKit
-internal import ZMQWire
 
 /// Counts of the unicasts of all links, per channel: waiting and sent. Confined to the owner thread.
 final class UnicastTally {

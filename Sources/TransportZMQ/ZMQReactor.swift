@@ -1,4 +1,4 @@
-internal import CLibZMQ
+internal import CACSLibZMQ
 import Keys
 import Transport
 import TransportKit

@@ -1,4 +1,4 @@
-internal import CLibZMQ
+internal import CACSLibZMQ
 internal import Glibc
 import Transport
 

@@ -1,7 +1,7 @@
+internal import ACSZMQWire
 internal import Keys
 package import Transport
 import TransportKit
-internal import ZMQWire
 
 /// The ZeroMQ transport: PUB/SUB for broadcasts, DEALER/ROUTER for unicasts and exchanges, CURVE with a key.
 /// `DESIGN.md` beside this file has the promises, layouts and limits.

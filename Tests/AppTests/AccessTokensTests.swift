@@ -7,11 +7,11 @@ import NIOConcurrencyHelpers
 import NIOCore
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import NodeREST
-@testable import Operations
 
 @Suite("Access tokens")
 struct AccessTokensTests {

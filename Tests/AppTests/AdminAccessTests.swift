@@ -3,10 +3,10 @@ import Hummingbird
 import NIOCore
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 @Suite("Access to admin operations")
 struct AdminAccessTests {

@@ -1,9 +1,9 @@
 import HTTPTypes
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Operations
 
 @Suite("An API under a path")
 struct BasePathTests {

@@ -1,14 +1,14 @@
+import ACSStore
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import Store
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import NodeREST
-@testable import Operations
 
 /// What pages in browsers can do: requests as browsers send them for a page.
 @Suite("Pages in browsers")

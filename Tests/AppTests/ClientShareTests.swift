@@ -2,10 +2,10 @@ import NIOCore
 import Testing
 import Transport
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import Operations
-@testable import OperationsServer
 
 /// One client that takes nothing of its answers, from 127.0.0.1, and others that need room meanwhile.
 @Suite("The share of one client", .timeLimit(.minutes(1)))

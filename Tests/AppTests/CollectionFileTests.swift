@@ -1,10 +1,10 @@
-import Operations
-import Replication
+import ACSOperations
+import ACSReplication
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 @Suite("Files for collections")
 struct CollectionFileTests {

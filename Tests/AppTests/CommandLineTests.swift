@@ -3,11 +3,11 @@ import Foundation
 import Keys
 import Testing
 
+@testable import ACSExecutable
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import Operations
-@testable import Executable
-@testable import OperationsServer
 
 @Suite("The command line")
 struct CommandLineTests {

@@ -1,12 +1,12 @@
+import ACSStore
 import Foundation
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import Store
 import Testing
 
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Operations
 
 @Suite("Conditional requests")
 struct ConditionalRequestTests {

@@ -1,10 +1,10 @@
 import AutoClusterSyncNode
 import Foundation
 
+@testable import ACSExecutable
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Executable
-@testable import NodeConfiguration
-@testable import Operations
 
 /// Those of the program.
 let transports = TransportRegistry(Main.transports)

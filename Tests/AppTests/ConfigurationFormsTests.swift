@@ -1,12 +1,12 @@
+import ACSRuntime
 import AutoClusterSyncNode
 import Foundation
 import Keys
-import Runtime
 import Testing
 import TransportKit
 
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 @Suite("Configuration as people write it")
 struct ConfigurationFormsTests {

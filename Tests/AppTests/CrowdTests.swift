@@ -1,13 +1,13 @@
+import ACSTestSupport
 import HTTPTypes
 import NIOCore
 import NIOPosix
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import Operations
-@testable import OperationsServer
 
 /// Many clients at once, of whom some leave everything undone.
 @Suite("A crowd of clients", .timeLimit(.minutes(1)))

@@ -1,11 +1,11 @@
-import Operations
-import Replication
-import Store
+import ACSOperations
+import ACSReplication
+import ACSStore
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 @Suite("Declarations of collections")
 struct DeclarationTests {

@@ -4,8 +4,8 @@ import Hummingbird
 import NIOCore
 import Testing
 
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Operations
 
 @Suite("The page of the documentation")
 struct DocsTests {

@@ -1,9 +1,9 @@
-import Store
+import ACSStore
 import Testing
 
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 @Suite("Entity tags")
 struct EntityTagTests {

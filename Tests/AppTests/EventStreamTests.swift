@@ -1,15 +1,15 @@
+import ACSTestSupport
 import HTTPTypes
 import NIOConcurrencyHelpers
 import NIOCore
 import ServiceLifecycle
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
-@testable import OperationsServer
 
 @Suite("Streams of events")
 struct EventStreamTests {

@@ -2,10 +2,10 @@ import Foundation
 import NIOCore
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import Operations
-@testable import OperationsServer
 
 @Suite("What HTTP/1 asks of a connection", .timeLimit(.minutes(1)))
 struct HTTP1RulesTests {

@@ -1,16 +1,15 @@
-import Runtime
+import ACSRuntime
+import ACSTestSupport
 import Foundation
 import NIOCore
 import NIOSSL
-import Prometheus
 import ServiceLifecycle
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 /// What clients may do to the server over HTTP/2, with connections that say things a proper client would not.
 @Suite("The HTTP server over HTTP/2", .timeLimit(.minutes(1)))
@@ -192,7 +191,7 @@ struct HTTP2ServerTests {
         }
     }
 
-    @Test("Streams at odds with the protocol end their connection, and nothing else")
+    @Test("A stream at odds with the protocol is refused at once, and other connections go on")
     func brokenStreams() async throws {
         let head = HTTP2Frames.head("POST", "/todos", stream: 1, end: false)
         let trailer = HTTP2Frames.frame(
@@ -201,8 +200,9 @@ struct HTTP2ServerTests {
             .headers, flags: HTTP2Frames.endHeaders | HTTP2Frames.endStream, stream: 1,
             payload: HTTP2Frames.literal("x", "y"))
         let client = try secure.client("h2")
-        var limits = HTTPLimits.short
-        limits.stallTimeout = .seconds(1)
+        // No timeout of the server ends a connection while the test waits.
+        var limits = HTTPLimits()
+        (limits.idleTimeout, limits.stallTimeout, limits.bodyTimeout) = (.seconds(600), .seconds(600), .seconds(600))
         try await withServer(limits: limits, tls: secure.context) { port, _ in
             for bytes in [
                 head + trailer, head + end + end, head + trailer + trailer, head + head, end,
@@ -223,7 +223,10 @@ struct HTTP2ServerTests {
             ] {
                 try await RawConnection.with(port: port, tls: client) { connection in
                     try? await connection.send(HTTP2Frames.opening() + bytes)
-                    try await connection.receiveAll()
+                    let isRefused = try await connection.receive { received in
+                        [.goAway, .resetStream].contains { (HTTP2Frames.first($0, in: received)?.errorCode ?? 0) != 0 }
+                    }
+                    #expect(isRefused || !connection.isOpen, "\(bytes)")
                 }
             }
             try await RawConnection.with(port: port, tls: client) { connection in

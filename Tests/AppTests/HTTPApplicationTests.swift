@@ -1,15 +1,15 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
 import NIOCore
 import NIOSSL
-import Runtime
 import ServiceLifecycle
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import Operations
-@testable import OperationsServer
 
 @Suite("The HTTP server", .timeLimit(.minutes(1)))
 struct HTTPApplicationTests {

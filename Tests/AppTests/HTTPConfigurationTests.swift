@@ -1,9 +1,9 @@
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import Operations
 
 @Suite("The configuration of the REST API")
 struct HTTPConfigurationTests {

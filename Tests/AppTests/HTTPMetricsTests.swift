@@ -1,17 +1,17 @@
-import Runtime
-import NIOConcurrencyHelpers
+import ACSRuntime
+import ACSTestSupport
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
+import NIOConcurrencyHelpers
 import NIOCore
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
-@testable import OperationsServer
 
 @Suite("Metrics of requests")
 struct HTTPMetricsTests {

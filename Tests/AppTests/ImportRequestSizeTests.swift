@@ -1,7 +1,7 @@
 import Testing
 
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
 
 @Suite("The size of an import's requests")
 struct ImportRequestSizeTests {

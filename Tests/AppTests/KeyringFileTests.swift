@@ -1,15 +1,15 @@
-import Cluster
+import ACSCluster
+import ACSRuntime
 import Foundation
 import Keys
 import Logging
-import Runtime
 import Testing
 import Transport
 import TransportKit
 
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
 @testable import AutoClusterSyncNode
-@testable import NodeConfiguration
 
 @Suite("Keys in the configuration and in the keyring file")
 struct KeyringFileTests {

@@ -1,13 +1,13 @@
+import ACSStore
 import HTTPTypes
 import NIOConcurrencyHelpers
 import NIOCore
-import Store
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 /// Lists as their memory is concerned.
 @Suite("Lists that are made as they are sent", .timeLimit(.minutes(1)))

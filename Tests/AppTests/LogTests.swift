@@ -1,15 +1,15 @@
-import Cluster
+import ACSCluster
+import ACSReplication
 import Foundation
 import Glibc
 import Logging
-import Replication
 import Testing
 import Transport
 
+@testable import ACSMembership
+@testable import ACSOperations
 @testable import AutoClusterSync
 @testable import AutoClusterSyncNode
-@testable import Membership
-@testable import Operations
 
 @Suite("The log", .timeLimit(.minutes(1)))
 struct LogTests {

@@ -1,14 +1,14 @@
 import Foundation
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSCluster
+@testable import ACSMembership
+@testable import ACSOperations
+@testable import ACSReplication
+@testable import ACSServer
+@testable import ACSStore
 @testable import AutoClusterSync
-@testable import Operations
-@testable import Cluster
-@testable import Membership
-@testable import OperationsServer
-@testable import Replication
-@testable import Store
 @testable import TransportKit
 @testable import TransportUDP
 @testable import TransportZMQ

@@ -1,10 +1,10 @@
+import ACSStore
 import NIOConcurrencyHelpers
-import Store
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 /// The todos in memory, with the promises that the real store makes to the REST API.
 struct MemoryTodoService: TodoService {

@@ -1,10 +1,9 @@
 import Foundation
-import Prometheus
 import Testing
 
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 @Suite("Documents of the metrics")
 struct MetricsDocumentsTests {

@@ -1,18 +1,17 @@
-import Cluster
-import Membership
+import ACSCluster
+import ACSMembership
+@testable import ACSNodeConfiguration
+@testable import ACSREST
+@testable import ACSReplication
+import ACSRuntime
+import ACSStore
+import ACSTestSupport
 import NIOConcurrencyHelpers
-import Prometheus
-@testable import NodeConfiguration
-@testable import NodeREST
-@testable import Replication
-import Runtime
-import Store
-import TestSupport
 import Testing
 import Transport
 
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Operations
 
 @Suite("Metrics of a node")
 struct MetricsTests {

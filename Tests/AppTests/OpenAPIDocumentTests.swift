@@ -3,10 +3,10 @@ import HTTPTypes
 import NIOCore
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 @Suite("The OpenAPI document")
 struct OpenAPIDocumentTests {

@@ -1,15 +1,15 @@
+import ACSRuntime
+import ACSTestSupport
 import AutoClusterSyncNode
 import Foundation
 import Keys
-import Runtime
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import NodeREST
-@testable import Operations
 
 @Suite("Configuration and secrets through pipes")
 final class PipedFileTests {

@@ -1,18 +1,18 @@
+import ACSMembership
+import ACSReplication
 import AutoClusterSyncNode
 import Foundation
 import HTTPTypes
 import Hummingbird
 import Logging
-import Membership
 import NIOConcurrencyHelpers
 import NIOCore
-import Replication
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 /// The REST API without a socket.
 struct RESTFixture {

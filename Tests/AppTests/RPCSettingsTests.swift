@@ -1,9 +1,9 @@
-import Operations
+import ACSOperations
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 @Suite("Settings of Serf's RPC")
 struct RPCSettingsTests {

@@ -1,8 +1,8 @@
+import ACSTestSupport
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NIOSSL
-import TestSupport
 import Testing
 
 /// A connection that sends and receives bytes as they are, to say things that a proper client would not. Unlike the

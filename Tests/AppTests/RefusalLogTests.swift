@@ -2,9 +2,9 @@ import Logging
 import NIOCore
 import Testing
 
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 @Suite("The log of refused tokens")
 struct RefusalLogTests {

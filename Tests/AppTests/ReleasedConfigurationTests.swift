@@ -3,8 +3,8 @@ import Foundation
 import Keys
 import Testing
 
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 @Suite("Configuration files of earlier releases")
 struct ReleasedConfigurationTests {

@@ -1,12 +1,12 @@
+import ACSTestSupport
 import Foundation
 import Hummingbird
-import TestSupport
 import Testing
 import Transport
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Operations
 
 @Suite("The checks of a request")
 struct RequestValidationTests {

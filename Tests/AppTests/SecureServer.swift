@@ -1,13 +1,13 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
 import NIOCore
 import NIOSSL
-import Runtime
-import TestSupport
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import Operations
 
 /// A server over TLS, with a certificate of its own, and clients that trust it.
 struct SecureServer {

@@ -1,17 +1,17 @@
+import ACSREST
+import ACSRuntime
+import ACSTestSupport
 import Foundation
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOSSL
-import Prometheus
-import Runtime
 import ServiceLifecycle
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import Operations
 
 /// What clients may do to the server over TLS, with connections that say things a proper client would not.
 @Suite("The HTTP server over TLS", .timeLimit(.minutes(1)))

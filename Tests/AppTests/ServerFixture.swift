@@ -1,13 +1,13 @@
+import ACSRuntime
 import AutoClusterSyncNode
 import NIOSSL
-import Runtime
 import ServiceLifecycle
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
-@testable import OperationsServer
 
 func application(
     host: String = "127.0.0.1", port: UInt16, service: MemoryTodoService = MemoryTodoService(),

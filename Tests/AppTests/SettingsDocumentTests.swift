@@ -1,8 +1,8 @@
-import TransportKit
 import Testing
+import TransportKit
 
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 @Suite("Documents of the settings")
 struct SettingsDocumentTests {

@@ -1,18 +1,18 @@
+import ACSStore
 import AutoClusterSyncNode
 import Foundation
 import Keys
 import Logging
 import NIOCore
-import Store
 import Testing
 import Transport
 import TransportKit
 import TransportUDP
 import TransportZMQ
 
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import Operations
 
 @Suite("Configuration files that are shipped")
 struct ShippedConfigurationTests {

@@ -1,10 +1,10 @@
-import Operations
+import ACSOperations
 import Testing
 import Transport
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
 
 @Suite("The status for people")
 struct StatusTextTests {

@@ -1,11 +1,11 @@
+import ACSTestSupport
 import Foundation
 import Glibc
 import NIOConcurrencyHelpers
-import TestSupport
 import Testing
 
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Operations
 
 @Suite("What signals to stop set off", .serialized, .timeLimit(.minutes(1)))
 struct StopSignalsTests {

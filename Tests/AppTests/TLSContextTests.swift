@@ -1,14 +1,14 @@
+import ACSTestSupport
 import Foundation
 import Logging
-import TestSupport
 import Testing
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
+@testable import ACSREST
+@testable import ACSRuntime
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import NodeREST
-@testable import Operations
-@testable import Runtime
 
 @Suite("Files of TLS and of tokens")
 struct TLSContextTests {

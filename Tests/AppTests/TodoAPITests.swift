@@ -1,12 +1,12 @@
+import ACSStore
 import Foundation
 import Hummingbird
 import NIOConcurrencyHelpers
-import Store
 import Testing
 
+@testable import ACSOperations
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import Operations
-@testable import OperationsServer
 
 /// Edge cases. `ProcessTests/RESTContract` has the contract itself.
 @Suite("The todo API")

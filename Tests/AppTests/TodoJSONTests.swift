@@ -1,11 +1,11 @@
+import ACSStore
 import Foundation
 import NIOCore
-import Store
 import Testing
 
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 /// Todos as JSON, against a reader that is not ours.
 @Suite("Todos as JSON")

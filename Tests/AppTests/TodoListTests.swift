@@ -1,13 +1,13 @@
+import ACSStore
 import Foundation
 import HTTPTypes
 import Hummingbird
 import NIOCore
-import Store
 import Testing
 
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
 
 @Suite("Lists in pages")
 struct TodoListTests {

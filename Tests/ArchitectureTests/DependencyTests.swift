@@ -11,13 +11,17 @@ struct DependencyTests {
         try String(contentsOf: root.appendingPathComponent(path), encoding: .utf8)
     }
 
-    /// The strings in each declaration of a target or library of the root package, by the declaration's name. They
-    /// include the dependencies, the products of other packages, and linked libraries.
+    /// The words in each declaration of a target, a library or a product of another package, by the declaration's name.
+    /// They include the dependencies, and linked libraries.
     private static func declarations() throws -> [String: Set<String>] {
         var result: [String: Set<String>] = [:]
-        for part in try text(of: "Package.swift").split(separator: "\n        .").dropFirst() {
-            let strings = part.matches(of: /"([^"\n]*)"/).map { String($0.1) }
-            if let name = strings.first { result[name, default: []].formUnion(strings) }
+        let manifest = try text(of: "Package.swift")
+        for match in manifest.matches(of: /let (\w+): Target.Dependency = \.product\(\s*name: "(\w+)"/) {
+            result[String(match.1)] = [String(match.2)]
+        }
+        for part in manifest.split(separator: /\n {8}(?:\.\w+|module|tests)\(/).dropFirst() {
+            let words = part.replacing(/\/\/.*|(?:in|path): "[^"]*"/, with: "").matches(of: /\w+/).map { String($0.0) }
+            if let name = part.firstMatch(of: /"([^"]*)"/) { result[String(name.1), default: []].formUnion(words) }
         }
         return result
     }
@@ -35,19 +39,20 @@ struct DependencyTests {
     func example() throws {
         let products = try Self.text(of: "Examples/tcp-transport/Package.swift").matches(of: /product\(name: "(\w+)"/)
         let needed = try Self.closure(of: products.map { String($0.1) })
-        let zeroMQ: Set = ["CLibZMQ", "CZMQGuard"]
-        #expect(needed.isSuperset(of: ["Simulation", "CRawLimits", "CSQLite"]))
+        let zeroMQ: Set = ["CACSLibZMQ", "CACSZMQGuard"]
+        #expect(needed.isSuperset(of: ["ACSSimulation", "CACSRawLimits", "CACSSQLite"]))
         #expect(needed.intersection(zeroMQ.union(["zmq"])) == [])
-        #expect(try Self.closure(of: ["Executable"]).isSuperset(of: zeroMQ))
+        #expect(try Self.closure(of: ["ACSExecutable"]).isSuperset(of: zeroMQ))
     }
 
     @Test("A node brings along no HTTP, command line, simulator, benchmark or transport")
     func node() throws {
         let needed = try Self.closure(of: ["AutoClusterSyncNode"])
-        #expect(needed.isSuperset(of: ["Cluster", "Store", "CSQLite"]))
+        #expect(needed.isSuperset(of: ["ACSCluster", "ACSStore", "CACSSQLite"]))
         let program = [
-            "AutoClusterSync", "Operations", "Hummingbird", "SerfRPC", "Prometheus", "ArgumentParser", "Commands",
-            "Simulation", "Benchmarks", "TransportUDP", "TransportZMQ", "ZMQWire", "TransportInMemory", "NIOSSL",
+            "AutoClusterSync", "ACSOperations", "Hummingbird", "ACSREST", "ArgumentParser", "ACSCommands",
+            "ACSSimulation", "ACSBenchmarks", "TransportUDP", "TransportZMQ", "ACSZMQWire", "TransportInMemory",
+            "NIOSSL",
             "NIOHTTP1", "NIOPosix",
         ]
         #expect(needed.intersection(program) == [])
@@ -56,11 +61,26 @@ struct DependencyTests {
     @Test("The product for Hummingbird brings along no server of its own, TLS, command line, simulator or transport")
     func hummingbird() throws {
         let needed = try Self.closure(of: ["AutoClusterSyncHummingbird"])
-        #expect(needed.isSuperset(of: ["AutoClusterSyncNode", "Operations"]))
+        #expect(needed.isSuperset(of: ["AutoClusterSyncNode", "ACSOperations", "Hummingbird"]))
         let program = [
-            "AutoClusterSync", "OperationsServer", "NIOSSL", "NIOHTTP2", "AsyncHTTPClient", "ArgumentParser",
-            "Simulation", "TransportUDP", "TransportZMQ",
+            "AutoClusterSync", "ACSServer", "NIOSSL", "NIOHTTP2", "AsyncHTTPClient", "ArgumentParser",
+            "ACSSimulation", "TransportUDP", "TransportZMQ",
         ]
         #expect(needed.intersection(program) == [])
+    }
+
+    @Test("The support of tests brings along neither store nor simulator")
+    func support() throws {
+        let needed = try Self.closure(of: ["ACSTestSupport"])
+        #expect(needed.contains("Transport") && needed.isDisjoint(with: ["ACSStore", "ACSSimulation"]))
+    }
+
+    @Test("Each module that users do not import has a prefix, so that it collides with none of theirs")
+    func prefixes() throws {
+        let manifest = try Self.text(of: "Package.swift")
+        let offered = manifest.matches(of: /\.library\(name: "\w+", targets: \[(.*)\]/).map(\.1).joined()
+        let names = manifest.matches(of: /(?:module|[tT]arget|systemLibrary)\(\s*(?:name: )?"(\w+)"/).map(\.1)
+        #expect(names.count > 30)
+        for name in names { #expect(name.contains(/^C?ACS/) || offered.contains("\"\(name)\""), "\(name)") }
     }
 }

@@ -4,8 +4,8 @@ import Testing
 /// Reads the sources, and checks the direction of dependencies and the purity of the engines.
 @Suite("Architecture")
 struct ImportTests {
-    /// The modules that each module may import, besides the standard library. A module that is missing here fails the
-    /// test.
+    /// The modules that each module may import, besides the standard library, and without their prefix. A module that is
+    /// missing here fails the test.
     private static let allowed: [String: Set<String>] = [
         // The program names the transports and does nothing else.
         "Executable": ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
@@ -15,20 +15,20 @@ struct ImportTests {
             "Synchronization",
             "Foundation", "Glibc",
             "HTTPTypes", "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL", "Operations",
-            "CPages", "NIOHTTP1", "NIOPosix", "Prometheus",
-            "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
-            "SerfRPC", "UnixSignals",
-            "APIValues", "NodeConfiguration", "NodeREST", "OperationsServer", "Yams",
+            "CPages", "NIOHTTP1", "NIOPosix",
+            "Replication", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
+            "UnixSignals",
+            "APIValues", "NodeConfiguration", "REST", "Server", "Yams",
         ],
         "HummingbirdSupport": [
             "APIValues", "AutoClusterSyncNode", "Foundation", "HTTPTypes", "Hummingbird", "Logging", "NIOCore",
-            "NodeConfiguration", "NodeREST", "Operations", "Replication", "Runtime", "ServiceLifecycle", "Store",
+            "NodeConfiguration", "REST", "Operations", "Replication", "Runtime", "ServiceLifecycle", "Store",
         ],
         // The API of a node, without a server.
         "REST": [
             "APIValues", "AutoClusterSyncNode", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
-            "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations", "Prometheus",
-            "Replication", "Reports", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
+            "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
+            "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
             "TransportKit",
         ],
         // A node without its program. NIOCore lists the machine's interfaces, and has the buffer for JSON.
@@ -53,8 +53,6 @@ struct ImportTests {
             "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOHTTPTypesHTTP2", "NIOPosix",
             "NIOSSL", "NIOTLS", "Operations", "Runtime", "ServiceLifecycle", "Synchronization",
         ],
-        // Uses the MessagePack of Membership.
-        "SerfRPC": ["Foundation", "Membership", "NIOCore", "NIOPosix"],
         // The simulator as a program, and the code that all command lines share.
         "Simulator": ["ArgumentParser", "Commands"],
         "Commands": ["ArgumentParser", "Foundation", "Glibc", "Reports", "Runtime", "Simulation", "Transport"],
@@ -97,8 +95,7 @@ struct ImportTests {
             "Reports", "Runtime", "Store", "Transport",
         ],
         // Uses the C library's logarithm.
-        "Reports": ["Glibc"],
-        "Prometheus": ["Synchronization"],
+        "Reports": ["Glibc", "Runtime"],
         "CLibZMQ": [], "CPages": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
     ]
 
@@ -113,7 +110,7 @@ struct ImportTests {
             guard let place = words.firstIndex(of: "import"), place <= 2, !line.code.hasPrefix(" ") else { continue }
             // `import class Foundation.NSLock` counts as an import of Foundation.
             let name = words[words.index(after: place)...].last.map { $0.split(separator: ".")[0] } ?? ""
-            #expect(allowed.contains(String(name)), "\(line)")
+            #expect(allowed.contains(String(name).replacing(/^(C?)ACS/) { $0.1 }), "\(line)")
         }
     }
 

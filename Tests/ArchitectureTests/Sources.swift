@@ -16,14 +16,24 @@ enum Sources {
     private static let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .deletingLastPathComponent().deletingLastPathComponent().appendingPathComponent("Sources")
 
-    static let modules: [String] = {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
-        return names.filter { !$0.hasPrefix(".") }.sorted()
+    /// The folders that hold several modules.
+    private static let groups = ["CShims", "Harness"]
+
+    /// The path below `Sources` of each module, by the name of its folder.
+    private static let paths: [String: String] = {
+        func names(in path: String) -> [String] {
+            let names = try? FileManager.default.contentsOfDirectory(atPath: folder.path + "/" + path)
+            return (names ?? []).filter { !$0.hasPrefix(".") && !groups.contains($0) }
+        }
+        let nested = groups.flatMap { group in names(in: group).map { ($0, "\(group)/\($0)") } }
+        return Dictionary(uniqueKeysWithValues: names(in: "").map { ($0, $0) } + nested)
     }()
+
+    static let modules: [String] = paths.keys.sorted()
 
     /// Empty for a module that does not exist or has no Swift files.
     static func lines(of module: String) throws -> [Line] {
-        let folder = folder.appendingPathComponent(module)
+        let folder = folder.appendingPathComponent(paths[module] ?? module)
         guard FileManager.default.fileExists(atPath: folder.path) else { return [] }
         let names = try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { $0.hasSuffix(".swift") }
         return try names.sorted().flatMap { name in

@@ -2,7 +2,7 @@ import Foundation
 import FoundationXML
 import Testing
 
-@testable import Benchmarks
+@testable import ACSBenchmarks
 
 @Suite("Which transport is better")
 struct AnswerTests {

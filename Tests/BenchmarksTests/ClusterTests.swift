@@ -2,7 +2,7 @@ import Testing
 import Transport
 import TransportInMemory
 
-@testable import Benchmarks
+@testable import ACSBenchmarks
 
 /// Tests the measuring itself, over a transport in memory. The figures do not matter.
 @Suite("Measuring a transport", .timeLimit(.minutes(1)))

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Benchmarks
+@testable import ACSBenchmarks
 
 @Suite("Flows of messages")
 struct FlowTests {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Benchmarks
+@testable import ACSBenchmarks
 
 @Suite("Percentiles")
 struct PercentilesTests {

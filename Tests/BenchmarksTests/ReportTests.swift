@@ -1,7 +1,8 @@
-import Benchmarks
+import ACSBenchmarks
+import ACSReports
+import ACSRuntime
 import Foundation
 import FoundationXML
-import Reports
 import Testing
 
 @Suite("Reports")

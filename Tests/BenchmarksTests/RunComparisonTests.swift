@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Benchmarks
+@testable import ACSBenchmarks
 
 @Suite("Comparing with an earlier run")
 struct RunComparisonTests {

@@ -1,10 +1,10 @@
-import Membership
-import Replication
+import ACSMembership
+import ACSReplication
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
-@testable import Cluster
+@testable import ACSCluster
 
 let peerAddress = PeerAddress(host: .v4(0x0a00_0002), port: 7_946)
 let otherAddress = PeerAddress(host: .v4(0x0a00_0003), port: 7_946)

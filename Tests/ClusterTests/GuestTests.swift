@@ -1,6 +1,7 @@
-@testable import Replication
-import Simulation
-import TestSupport
+@testable import ACSReplication
+import ACSSimulation
+import ACSSimulationSupport
+import ACSTestSupport
 import Testing
 import Transport
 

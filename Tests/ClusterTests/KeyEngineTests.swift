@@ -2,8 +2,8 @@ import Keys
 import Testing
 import Transport
 
-@testable import Cluster
-@testable import Membership
+@testable import ACSCluster
+@testable import ACSMembership
 
 @Suite("The key engine")
 struct KeyEngineTests {

@@ -1,7 +1,7 @@
 import Keys
 import Testing
 
-@testable import Cluster
+@testable import ACSCluster
 
 /// Rival commands and faults are left to the simulator.
 @Suite("Changes of keys")

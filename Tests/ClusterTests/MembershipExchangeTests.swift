@@ -1,9 +1,9 @@
-import Membership
+import ACSMembership
 import Testing
 import Transport
 
-@testable import Cluster
-@testable import Replication
+@testable import ACSCluster
+@testable import ACSReplication
 
 @Suite("Exchanges of membership")
 struct MembershipExchangeTests {

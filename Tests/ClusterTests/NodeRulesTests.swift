@@ -1,10 +1,10 @@
-import Membership
+import ACSMembership
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
-@testable import Cluster
-@testable import Replication
+@testable import ACSCluster
+@testable import ACSReplication
 
 @Suite("Rules that connect the engines")
 struct NodeRulesTests {

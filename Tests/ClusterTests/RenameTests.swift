@@ -1,9 +1,9 @@
-@testable import Membership
-import Replication
+@testable import ACSMembership
+import ACSReplication
 import Testing
 import Transport
 
-@testable import Cluster
+@testable import ACSCluster
 
 @Suite("A member that restarts under another name, as its peers see it")
 struct RenameTests {

@@ -1,11 +1,11 @@
-import Membership
-import Simulation
+import ACSMembership
+import ACSSimulation
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
-@testable import Cluster
-@testable import Replication
+@testable import ACSCluster
+@testable import ACSReplication
 
 @Suite("Exchanges of replication")
 struct ReplicationExchangeTests {

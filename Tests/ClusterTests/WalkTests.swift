@@ -1,8 +1,9 @@
-import Cluster
-@testable import Replication
-import Simulation
+import ACSCluster
+@testable import ACSReplication
+import ACSSimulation
+import ACSSimulationSupport
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
 /// Both sides of a walk, driven as by the core.

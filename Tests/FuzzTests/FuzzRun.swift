@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Transport
 
 /// Tries the inputs of one target, one after the other. An input follows from target, seed and index alone.

@@ -1,5 +1,5 @@
-import Membership
-import Replication
+import ACSMembership
+import ACSReplication
 import Transport
 
 /// Random values for the encoders, both small and at their limits. The same seed gives the same values.

@@ -1,7 +1,7 @@
+import ACSTestSupport
 import AutoClusterSyncHummingbird
 import AutoClusterSyncNode
 import Hummingbird
-import TestSupport
 import Testing
 
 @Suite("Hummingbird's PersistDriver", .timeLimit(.minutes(2)))

@@ -1,4 +1,4 @@
-import Membership
+import ACSMembership
 import Testing
 
 @Suite("Membership configuration")

@@ -1,7 +1,7 @@
 import Testing
 import Transport
 
-@testable import Membership
+@testable import ACSMembership
 
 @Suite("The start of a large cluster")
 struct JoinRushTests {

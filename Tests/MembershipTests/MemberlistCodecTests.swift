@@ -1,5 +1,5 @@
-@testable import Membership
-import TestSupport
+@testable import ACSMembership
+import ACSTestSupport
 import Testing
 import Transport
 

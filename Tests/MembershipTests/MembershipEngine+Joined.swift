@@ -1,6 +1,6 @@
 import Transport
 
-@testable import Membership
+@testable import ACSMembership
 
 extension MembershipEngine {
     /// A node in a settled cluster, in which `members` are confirmed and alive. Entries that could not be members (this

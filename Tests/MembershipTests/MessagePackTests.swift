@@ -1,4 +1,4 @@
-import Membership
+import ACSMembership
 import Testing
 
 @Suite("MessagePack in the old dialect")

@@ -1,4 +1,4 @@
-@testable import Membership
+@testable import ACSMembership
 import Testing
 import Transport
 

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Membership
+@testable import ACSMembership
 
 @Suite("Ping sequence numbers")
 struct SequenceNumberTests {

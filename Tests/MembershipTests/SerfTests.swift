@@ -1,7 +1,7 @@
 import Testing
 import Transport
 
-@testable import Membership
+@testable import ACSMembership
 
 /// The engine is "a", and "b" is another node. "s" is an agent.
 @Suite("Serf's rules")

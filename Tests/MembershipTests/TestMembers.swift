@@ -1,4 +1,4 @@
-@testable import Membership
+@testable import ACSMembership
 import Transport
 
 typealias Effect = MembershipEngine.Effect

@@ -1,5 +1,5 @@
+@testable import ACSMembership
 import Foundation
-@testable import Membership
 import Testing
 import Transport
 

@@ -1,8 +1,8 @@
+import ACSStore
+import ACSTestSupport
 import AutoClusterSyncNode
 import Foundation
 import ServiceLifecycle
-import Store
-import TestSupport
 import Testing
 
 /// Nodes without their program: real stores, and a network within this process.

@@ -1,6 +1,6 @@
+import ACSTestSupport
 import AutoClusterSyncNode
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("Typed collections", .timeLimit(.minutes(2)))

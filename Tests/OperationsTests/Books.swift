@@ -1,6 +1,6 @@
-import APIValues
+import ACSAPIValues
+import ACSOperations
 import HTTPTypes
-import Operations
 
 actor Shelf {
     private(set) var titles = ["9780141439518": "Pride and Prejudice"]

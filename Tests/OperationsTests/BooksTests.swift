@@ -7,8 +7,8 @@ import NIOCore
 import ServiceLifecycle
 import Testing
 
-@testable import Operations
-@testable import OperationsServer
+@testable import ACSOperations
+@testable import ACSServer
 
 /// The example of the README, and all that it gets without a further line.
 @Suite("An API of books")

@@ -2,7 +2,7 @@ import HTTPTypes
 import HummingbirdCore
 import Testing
 
-@testable import Operations
+@testable import ACSOperations
 
 @Suite("The target of a request")
 struct TargetTests {

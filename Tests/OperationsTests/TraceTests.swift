@@ -5,7 +5,7 @@ import NIOCore
 import Testing
 import Tracing
 
-@testable import Operations
+@testable import ACSOperations
 
 @Suite("Traces")
 struct TraceTests {

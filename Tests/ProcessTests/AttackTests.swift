@@ -1,6 +1,6 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 import Transport
 

@@ -1,5 +1,5 @@
+import ACSRuntime
 import Foundation
-import Runtime
 import Testing
 
 /// Clients that know only the address of a round-robin balancer.

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// Tests the forms of the output. The figures of so short a run do not matter.

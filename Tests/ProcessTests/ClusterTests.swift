@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// The promises of a cluster, checked with real processes that are used as a user would use them.

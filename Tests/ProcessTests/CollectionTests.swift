@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("Collections on real nodes", .serialized, .timeLimit(.minutes(2)))

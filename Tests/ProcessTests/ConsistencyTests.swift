@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("Tokens, write concern and balanced nodes", .serialized, .timeLimit(.minutes(2)))

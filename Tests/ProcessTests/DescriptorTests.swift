@@ -1,6 +1,6 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 
 /// Nodes that may have few descriptors, and strangers who try to take them all.

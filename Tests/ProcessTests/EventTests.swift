@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// `/events` of real nodes. The readers are curl and the clients of docs/events.md.

@@ -1,6 +1,6 @@
+import ACSRuntime
 @testable import AutoClusterSync
 import Foundation
-import Runtime
 import Testing
 import Transport
 

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// The files of a running node are damaged or taken away. The node stays a member, and needs no restart.

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("Collection of tombstones, and members that go and come back", .timeLimit(.minutes(2)))

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("A disk that hangs", .serialized, .timeLimit(.minutes(3)))

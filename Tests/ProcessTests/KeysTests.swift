@@ -1,6 +1,6 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 
 /// Real nodes whose keys change. The scenes mostly wait, so each runs over all transports at once.

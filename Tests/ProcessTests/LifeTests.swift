@@ -1,6 +1,6 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 
 /// What an operator's tools may do to a node at any moment, and what the node answers them.

@@ -1,6 +1,6 @@
+import ACSRuntime
 @testable import AutoClusterSync
 import Foundation
-import Runtime
 import Transport
 
 /// A client that creates, updates and deletes todos through one node until it is stopped, and records its writes in a

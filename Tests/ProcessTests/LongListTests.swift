@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("Long lists of records", .serialized, .timeLimit(.minutes(2)))

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("A node speaks only for the cluster that it knows", .serialized, .timeLimit(.minutes(2)))

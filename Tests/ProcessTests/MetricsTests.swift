@@ -1,10 +1,9 @@
+import ACSTestSupport
 import Foundation
-import Prometheus
-import TestSupport
 import Testing
 
-@testable import NodeConfiguration
-@testable import NodeREST
+@testable import ACSNodeConfiguration
+@testable import ACSREST
 
 /// The metrics of real nodes.
 @Suite("Metrics of processes", .serialized)

@@ -1,6 +1,6 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 
 /// One real node: the built executable, driven through its command line, signals and REST. It may also be another
@@ -114,7 +114,7 @@ extension Logged {
         _ claim: String, within time: Duration = .seconds(60), sourceLocation: SourceLocation = #_sourceLocation,
         _ condition: () async throws -> Bool
     ) async throws {
-        try await TestSupport.eventually(
+        try await ACSTestSupport.eventually(
             claim, within: time, showing: output, sourceLocation: sourceLocation, condition)
     }
 }

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("Files that other tools have worked on", .serialized, .timeLimit(.minutes(2)))

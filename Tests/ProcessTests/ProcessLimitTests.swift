@@ -1,6 +1,6 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 
 /// Modes of files, dumps of memory, and nodes that have few threads or descriptors.

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 
 /// A todo as the API shows it.
 struct Todo: Codable, Equatable {

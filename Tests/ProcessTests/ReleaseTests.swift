@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// The files in `Tests/Releases` are from the executables of the releases: see `scripts/record-release`.

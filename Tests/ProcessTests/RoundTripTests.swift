@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("A node takes back what it gave out", .serialized, .timeLimit(.minutes(2)))

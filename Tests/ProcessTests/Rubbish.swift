@@ -1,4 +1,4 @@
-@testable import Membership
+@testable import ACSMembership
 import Transport
 
 /// Makes random bytes, mutated messages, and valid messages that are forged.

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("SQL tools on the file of a real node", .serialized, .timeLimit(.minutes(2)))

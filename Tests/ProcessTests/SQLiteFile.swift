@@ -1,4 +1,4 @@
-import CSQLite
+import CACSSQLite
 import Foundation
 
 /// A database file, used by a program other than the node.

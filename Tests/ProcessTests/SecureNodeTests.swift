@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// Real nodes with TLS and tokens. Their clients are programs that share no code with them.

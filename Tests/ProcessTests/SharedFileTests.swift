@@ -1,7 +1,7 @@
-import CSQLite
+import ACSRuntime
+import ACSTestSupport
+import CACSSQLite
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 
 /// The database file, and the other programs and users that work on it.

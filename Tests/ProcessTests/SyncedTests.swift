@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// What real nodes say when they cannot have the cluster's data. `SimulationTests` has more in virtual time.

@@ -1,6 +1,6 @@
 import TransportKit
 
-@testable import Executable
+@testable import ACSExecutable
 
 /// The transports of this program. Tests of clusters run once over each.
 enum Transports {

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// Real nodes whose wall clocks are wrong. `SimulationTests.ClockTests` has the same and more in virtual time.

@@ -1,6 +1,6 @@
+import ACSRuntime
+import ACSTestSupport
 import Foundation
-import Runtime
-import TestSupport
 import Testing
 
 /// Floods that no option of libzmq bounds. `GuardTests` has the same for each kind of socket with a key.

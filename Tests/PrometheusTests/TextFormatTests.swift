@@ -1,5 +1,5 @@
+import ACSREST
 import Dispatch
-import Prometheus
 import Testing
 
 @Suite("The text that Prometheus reads")

@@ -1,9 +1,9 @@
+import ACSOperations
 import Foundation
-import Operations
 import Testing
 import Transport
 
-@testable import APIValues
+@testable import ACSAPIValues
 @testable import AutoClusterSync
 
 @Suite("Record reader")

@@ -1,9 +1,9 @@
+import ACSAPIValues
 import Foundation
-import APIValues
 import Testing
 
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 @Suite("Files of todos")
 struct TodoFileTests {

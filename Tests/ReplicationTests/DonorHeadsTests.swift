@@ -1,8 +1,8 @@
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
-@testable import Replication
+@testable import ACSReplication
 
 @Suite("How far a donor's answer goes in each stream")
 struct DonorHeadsTests {

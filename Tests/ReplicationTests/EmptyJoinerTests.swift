@@ -1,8 +1,8 @@
-import TestSupport
+import ACSTestSupport
 import Testing
 import Transport
 
-@testable import Replication
+@testable import ACSReplication
 
 @Suite("Changes that reach an empty node before a donor answers it")
 struct EmptyJoinerTests {

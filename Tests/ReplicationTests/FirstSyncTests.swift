@@ -1,4 +1,4 @@
-@testable import Replication
+@testable import ACSReplication
 import Testing
 import Transport
 

@@ -1,4 +1,4 @@
-@testable import Replication
+@testable import ACSReplication
 import Transport
 
 // Short forms for the tests of the engine: peers by small numbers, and times in milliseconds.

@@ -1,5 +1,5 @@
-@testable import Replication
-import TestSupport
+@testable import ACSReplication
+import ACSTestSupport
 import Testing
 import Transport
 

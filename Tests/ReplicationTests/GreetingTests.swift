@@ -1,8 +1,8 @@
-import TestSupport
+import ACSTestSupport
 import Testing
 import Transport
 
-@testable import Replication
+@testable import ACSReplication
 
 @Suite("Heartbeats for new peers")
 struct GreetingTests {

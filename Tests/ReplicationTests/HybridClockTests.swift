@@ -1,6 +1,6 @@
-@testable import Replication
+@testable import ACSReplication
+import ACSTestSupport
 import Testing
-import TestSupport
 
 @Suite("Hybrid clock")
 struct HybridClockTests {

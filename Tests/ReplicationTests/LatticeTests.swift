@@ -1,7 +1,8 @@
-import Simulation
-@testable import Replication
+@testable import ACSReplication
+import ACSSimulation
+import ACSSimulationSupport
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
 @Suite("A row is a lattice")

@@ -1,7 +1,7 @@
 import Testing
 import Transport
 
-@testable import Replication
+@testable import ACSReplication
 
 @Suite("Clocks of peers")
 struct PeerClocksTests {

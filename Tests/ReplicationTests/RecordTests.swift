@@ -1,7 +1,8 @@
-@testable import Replication
-import Simulation
+@testable import ACSReplication
+import ACSSimulation
+import ACSSimulationSupport
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
 @Suite("Records of collections")

@@ -1,5 +1,5 @@
-@testable import Replication
-import TestSupport
+@testable import ACSReplication
+import ACSTestSupport
 import Transport
 
 /// An engine, with the summary that its store would have. Tests set the summary.

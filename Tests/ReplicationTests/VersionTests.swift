@@ -1,6 +1,6 @@
-@testable import Replication
+@testable import ACSReplication
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
 @Suite("Versions of the replication channel")

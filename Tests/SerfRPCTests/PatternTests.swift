@@ -1,6 +1,6 @@
 import Testing
 
-@testable import SerfRPC
+@testable import AutoClusterSync
 
 @Suite("Patterns of filters")
 struct PatternTests {

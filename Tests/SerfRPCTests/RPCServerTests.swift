@@ -1,9 +1,9 @@
-import Membership
+import ACSMembership
 import NIOCore
 import NIOPosix
 import Testing
 
-@testable import SerfRPC
+@testable import AutoClusterSync
 
 @Suite("Bounds of the server", .timeLimit(.minutes(1)))
 struct RPCServerTests {

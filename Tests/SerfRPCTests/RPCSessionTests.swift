@@ -1,7 +1,7 @@
-import Membership
+import ACSMembership
 import Testing
 
-@testable import SerfRPC
+@testable import AutoClusterSync
 
 @Suite("The session")
 struct RPCSessionTests {

@@ -1,4 +1,4 @@
-import Membership
+import ACSMembership
 
 let handshake = request("handshake", ["Version": .unsigned(1)])
 

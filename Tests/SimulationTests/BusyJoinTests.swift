@@ -1,9 +1,9 @@
-import Cluster
-import Replication
+import ACSCluster
+import ACSReplication
 import Testing
 import Transport
 
-@testable import Simulation
+@testable import ACSSimulation
 
 @Suite("Empty nodes that join while others write")
 struct BusyJoinTests {

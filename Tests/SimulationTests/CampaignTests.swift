@@ -1,4 +1,4 @@
-import Simulation
+import ACSSimulation
 import Testing
 
 /// Whole clusters under faults, judged by checkers that know nothing of the implementation.

@@ -1,6 +1,6 @@
+import ACSReplication
+@testable import ACSSimulation
 import Foundation
-import Replication
-@testable import Simulation
 import Testing
 import Transport
 

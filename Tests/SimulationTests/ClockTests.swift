@@ -1,9 +1,9 @@
-import Cluster
-import Replication
+import ACSCluster
+import ACSReplication
 import Testing
 import Transport
 
-@testable import Simulation
+@testable import ACSSimulation
 
 /// Wrong wall clocks. In a cluster of two no node can tell which clock is wrong. In a cluster of three two clocks show
 /// it.

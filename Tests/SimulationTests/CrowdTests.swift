@@ -1,10 +1,10 @@
-import Cluster
-import Membership
-import Replication
+import ACSCluster
+import ACSMembership
+import ACSReplication
 import Testing
 import Transport
 
-@testable import Simulation
+@testable import ACSSimulation
 
 @Suite("Many nodes that start at once")
 struct CrowdTests {

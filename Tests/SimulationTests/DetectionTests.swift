@@ -1,4 +1,4 @@
-@testable import Simulation
+@testable import ACSSimulation
 import Testing
 import Transport
 

@@ -1,6 +1,6 @@
-import Cluster
-import Membership
-@testable import Simulation
+import ACSCluster
+import ACSMembership
+@testable import ACSSimulation
 import Testing
 import Transport
 

@@ -1,7 +1,7 @@
-import Replication
-import Cluster
-import Membership
-@testable import Simulation
+import ACSCluster
+import ACSMembership
+import ACSReplication
+@testable import ACSSimulation
 import Testing
 import Transport
 

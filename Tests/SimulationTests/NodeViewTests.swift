@@ -1,5 +1,5 @@
-import Replication
-@testable import Simulation
+import ACSReplication
+@testable import ACSSimulation
 import Testing
 import Transport
 

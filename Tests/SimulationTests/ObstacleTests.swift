@@ -1,6 +1,6 @@
-@testable import Simulation
-import Cluster
-import Replication
+import ACSCluster
+import ACSReplication
+@testable import ACSSimulation
 import Testing
 import Transport
 

@@ -1,9 +1,9 @@
-import Cluster
-import Replication
+import ACSCluster
+import ACSReplication
 import Testing
 import Transport
 
-@testable import Simulation
+@testable import ACSSimulation
 
 @Suite("The saved tree in a cluster")
 struct SavedTreeTests {

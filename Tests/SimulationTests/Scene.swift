@@ -1,5 +1,5 @@
-import Membership
-@testable import Simulation
+import ACSMembership
+@testable import ACSSimulation
 import Testing
 import Transport
 

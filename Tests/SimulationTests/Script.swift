@@ -1,7 +1,7 @@
-import Cluster
-import Membership
-import Replication
-@testable import Simulation
+import ACSCluster
+import ACSMembership
+import ACSReplication
+@testable import ACSSimulation
 import Transport
 
 /// A fixed history that random faults seldom make. The seed decides delays and ids.

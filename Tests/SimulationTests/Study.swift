@@ -1,6 +1,6 @@
-import Cluster
-import Replication
-@testable import Simulation
+import ACSCluster
+import ACSReplication
+@testable import ACSSimulation
 import Transport
 
 /// Measures a cost that a mechanism is there to lower.

@@ -1,7 +1,7 @@
-import Cluster
-import Membership
-import Replication
-@testable import Simulation
+import ACSCluster
+import ACSMembership
+import ACSReplication
+@testable import ACSSimulation
 import Testing
 import Transport
 

@@ -1,6 +1,6 @@
-import Replication
-@testable import Simulation
-@testable import Store
+import ACSReplication
+@testable import ACSSimulation
+@testable import ACSStore
 import Testing
 import Transport
 

@@ -1,7 +1,7 @@
-import Replication
-@testable import Simulation
-@testable import Store
-import TestSupport
+import ACSReplication
+@testable import ACSSimulation
+@testable import ACSStore
+import ACSTestSupport
 import Testing
 import Transport
 

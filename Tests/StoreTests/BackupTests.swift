@@ -1,7 +1,7 @@
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
 import Foundation
-import Replication
-@testable import Store
-import TestSupport
 import Testing
 
 @Suite("Backups and checks of files", .timeLimit(.minutes(1)))

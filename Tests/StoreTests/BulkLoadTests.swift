@@ -1,7 +1,7 @@
-import Replication
-@testable import Store
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
 @Suite("A bulk load in the store")

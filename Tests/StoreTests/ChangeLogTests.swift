@@ -1,9 +1,9 @@
-import CSQLite
+import ACSReplication
+import ACSRuntime
+@testable import ACSStore
+import ACSTestSupport
+import CACSSQLite
 import Foundation
-import Replication
-import Runtime
-@testable import Store
-import TestSupport
 import Testing
 import Transport
 

@@ -1,9 +1,10 @@
-import Membership
-import Replication
-import Simulation
-@testable import Store
+import ACSMembership
+import ACSReplication
+import ACSSimulation
+import ACSSimulationSupport
+@testable import ACSStore
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
 @Suite("The cluster that a database belongs to", .timeLimit(.minutes(1)))

@@ -1,5 +1,5 @@
-import Replication
-@testable import Store
+import ACSReplication
+@testable import ACSStore
 import Testing
 
 @Suite("Collections beside other programs, damage and large records")

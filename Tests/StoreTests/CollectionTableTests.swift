@@ -1,6 +1,6 @@
-import Replication
-@testable import Store
-import TestSupport
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
 import Testing
 
 @Suite("The table of a collection")

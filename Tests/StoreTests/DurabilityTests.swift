@@ -1,7 +1,7 @@
+import ACSReplication
+import ACSStore
+import ACSTestSupport
 import Foundation
-import Replication
-import Store
-import TestSupport
 import Testing
 import Transport
 

@@ -1,6 +1,6 @@
+import ACSReplication
+@testable import ACSStore
 import Foundation
-import Replication
-@testable import Store
 import Testing
 
 @Suite("Files that are taken away", .timeLimit(.minutes(1)))

@@ -1,6 +1,6 @@
-import Replication
-@testable import Store
-import TestSupport
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
 import Testing
 
 @Suite("What other programs do to the tables", .timeLimit(.minutes(1)))

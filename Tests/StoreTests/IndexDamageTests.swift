@@ -1,8 +1,8 @@
+import ACSMembership
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
 import Foundation
-import Membership
-import Replication
-@testable import Store
-import TestSupport
 import Testing
 import Transport
 

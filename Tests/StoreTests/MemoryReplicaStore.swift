@@ -1,7 +1,8 @@
+import ACSReplication
+import ACSSimulation
+import ACSSimulationSupport
+import ACSTestSupport
 import Foundation
-import Simulation
-import Replication
-import TestSupport
 import Transport
 
 /// The replica in memory, with the interface of a store. Tests compare the real store with it.

@@ -1,8 +1,8 @@
-import CSQLite
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
+import CACSSQLite
 import Foundation
-import Replication
-@testable import Store
-import TestSupport
 import Testing
 import Transport
 

@@ -1,6 +1,6 @@
-import Replication
-import Store
-import TestSupport
+import ACSReplication
+import ACSStore
+import ACSTestSupport
 import Testing
 import Transport
 

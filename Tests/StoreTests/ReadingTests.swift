@@ -1,6 +1,6 @@
-import CSQLite
+@testable import ACSStore
+import CACSSQLite
 import Foundation
-@testable import Store
 import Testing
 
 /// What readers see, and when they see it.

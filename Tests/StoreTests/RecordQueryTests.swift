@@ -1,7 +1,7 @@
-import Replication
-@testable import Store
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
 import Testing
-import TestSupport
 
 @Suite("Lists of records")
 struct RecordQueryTests {

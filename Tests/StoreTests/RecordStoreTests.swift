@@ -1,9 +1,10 @@
-import Replication
-import Runtime
-import Simulation
-@testable import Store
+import ACSReplication
+import ACSRuntime
+import ACSSimulation
+import ACSSimulationSupport
+@testable import ACSStore
+import ACSTestSupport
 import Testing
-import TestSupport
 import Transport
 
 @Suite("Records in the store")

@@ -1,6 +1,6 @@
-import Replication
-import Store
-import TestSupport
+import ACSReplication
+import ACSStore
+import ACSTestSupport
 
 /// A store that answers the questions of replication, with a function for each question.
 protocol ReplicaStore: Sendable {

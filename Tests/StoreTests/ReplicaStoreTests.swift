@@ -1,7 +1,8 @@
-import Simulation
-import Replication
-import Store
-import TestSupport
+import ACSReplication
+import ACSSimulation
+import ACSSimulationSupport
+import ACSStore
+import ACSTestSupport
 import Testing
 import Transport
 

@@ -1,10 +1,10 @@
+import ACSReplication
+import ACSTestSupport
 import Foundation
-import Replication
-import TestSupport
 import Testing
 import Transport
 
-@testable import Store
+@testable import ACSStore
 
 @Suite("The saved tree", .timeLimit(.minutes(1)))
 struct SavedTreeTests {

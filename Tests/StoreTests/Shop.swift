@@ -1,6 +1,6 @@
-import Replication
-import Runtime
-@testable import Store
+import ACSReplication
+import ACSRuntime
+@testable import ACSStore
 import Testing
 
 /// A store with the collection `products`.

@@ -1,8 +1,8 @@
+import ACSMembership
+import ACSReplication
+import ACSStore
+import ACSTestSupport
 import Foundation
-import Membership
-import Replication
-import Store
-import TestSupport
 import Testing
 import Transport
 

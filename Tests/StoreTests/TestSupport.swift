@@ -1,9 +1,9 @@
-import CSQLite
+import ACSReplication
+@testable import ACSStore
+import ACSTestSupport
+import CACSSQLite
 import Foundation
-import Replication
-@testable import Store
 import Testing
-import TestSupport
 import Transport
 
 /// A directory that is removed when the test ends.

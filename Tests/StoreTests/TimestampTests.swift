@@ -1,4 +1,4 @@
-import Store
+import ACSStore
 import Testing
 
 @Suite("created_at as text")

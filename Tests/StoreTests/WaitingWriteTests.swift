@@ -1,8 +1,8 @@
+import ACSReplication
+import ACSRuntime
+@testable import ACSStore
+import ACSTestSupport
 import Foundation
-import Replication
-import Runtime
-@testable import Store
-import TestSupport
 import Testing
 import Transport
 

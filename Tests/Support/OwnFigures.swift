@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Foundation
-internal import Runtime
 
 /// The resources that this process holds and has used. Tests that read them run in a process of their own
 /// (`processExitsWith`).

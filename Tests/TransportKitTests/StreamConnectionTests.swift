@@ -1,6 +1,6 @@
+import ACSTestSupport
 import Keys
 import Synchronization
-import TestSupport
 import Testing
 import Transport
 import TransportKit

@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Glibc
-import TestSupport
 import Testing
 import Transport
 import TransportKit

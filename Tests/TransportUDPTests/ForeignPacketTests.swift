@@ -1,6 +1,6 @@
-import CSodium
+import ACSTestSupport
+import CACSSodium
 import Keys
-import TestSupport
 import Testing
 import Transport
 

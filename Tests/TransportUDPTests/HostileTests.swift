@@ -1,7 +1,7 @@
-import CSockets
+import ACSTestSupport
+import CACSSockets
 import Foundation
 import Keys
-import TestSupport
 import Testing
 import Transport
 

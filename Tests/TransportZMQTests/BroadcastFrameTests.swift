@@ -1,8 +1,8 @@
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 @Suite("Broadcast frames")
 struct BroadcastFrameTests {

@@ -1,6 +1,6 @@
+import ACSTestSupport
 import Foundation
 import Keys
-import TestSupport
 import Testing
 import Transport
 

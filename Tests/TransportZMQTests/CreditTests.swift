@@ -1,11 +1,11 @@
-import CLibZMQ
+import ACSTestSupport
+import CACSLibZMQ
 import Foundation
-import TestSupport
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 extension FaultTests {
     /// How much a node sends to a peer that confirms neither arrival nor reading, and how much it accepts.

@@ -1,13 +1,13 @@
-import CLibZMQ
-import CSockets
+import ACSTestSupport
+import CACSLibZMQ
+import CACSSockets
 import Foundation
 import Keys
-import TestSupport
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 extension FaultTests {
     /// What `zmq_guard.c` keeps from libzmq.

@@ -1,11 +1,11 @@
-import CLibZMQ
+import ACSTestSupport
+import CACSLibZMQ
 import Foundation
-import TestSupport
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 extension FaultTests {
     /// Peers that break the protocol: every violation is counted, and honest peers are not affected.

@@ -1,10 +1,10 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 @Suite("The overlay")
 struct OverlayTests {

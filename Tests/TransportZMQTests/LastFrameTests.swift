@@ -1,5 +1,5 @@
-import CLibZMQ
-import TestSupport
+import ACSTestSupport
+import CACSLibZMQ
 import Testing
 
 @testable import TransportZMQ

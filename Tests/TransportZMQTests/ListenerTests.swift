@@ -1,4 +1,4 @@
-import CSockets
+import CACSSockets
 import Glibc
 import Testing
 import Transport

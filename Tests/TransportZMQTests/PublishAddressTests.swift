@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Keys
-import TestSupport
 import Testing
 import Transport
 import TransportKit

@@ -1,6 +1,6 @@
-import CLibZMQ
+import ACSTestSupport
+import CACSLibZMQ
 import Foundation
-import TestSupport
 import Testing
 import Transport
 

@@ -1,12 +1,12 @@
-import CLibZMQ
+import ACSTestSupport
+import CACSLibZMQ
 import Foundation
 import Keys
-import TestSupport
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 extension FaultTests {
     /// Which clients may connect to a node with a key, and which versions work together.

@@ -1,13 +1,13 @@
-import CLibZMQ
+import ACSTestSupport
+import CACSLibZMQ
 import Foundation
 import Glibc
 import Keys
-import TestSupport
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 extension FaultTests {
     /// Peers that are not members, or do not behave like one: they neither end a node nor keep others out.

@@ -1,8 +1,8 @@
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 @Suite("Following a publisher")
 struct StreamFollowerTests {

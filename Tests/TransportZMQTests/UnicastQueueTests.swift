@@ -2,8 +2,8 @@ import Testing
 import Transport
 import TransportKit
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 @Suite("Queue of unicasts")
 struct UnicastQueueTests {

@@ -1,9 +1,9 @@
-import TestSupport
+import ACSTestSupport
 import Testing
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 extension FaultTests {
     /// Unicasts over links: several in one frame, and the limit of those on their way.

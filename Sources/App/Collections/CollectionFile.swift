@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
 internal import AutoClusterSyncNode
 internal import Foundation
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
 
 /// The records of a CSV or JSON file, each as a declared collection takes it.
 struct CollectionFile {

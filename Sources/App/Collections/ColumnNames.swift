@@ -1,5 +1,5 @@
+internal import ACSReplication
 internal import AutoClusterSyncNode
-internal import Replication
 
 /// The names of fields that the columns of a file stand for.
 enum ColumnNames {

@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import NIOCore
-internal import NodeConfiguration
-internal import Replication
-internal import Runtime
-internal import Store
 
 /// The lines of an import that an export has written. One that is unchanged comes back as the record that it was, whatever
 /// the declaration is now. Any other is new input.

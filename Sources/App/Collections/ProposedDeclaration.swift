@@ -1,6 +1,6 @@
-internal import Operations
-internal import Replication
-internal import Store
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 
 /// The declaration that fits all records of a file.
 struct ProposedDeclaration {

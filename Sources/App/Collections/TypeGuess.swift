@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
 internal import Foundation
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
 
 /// The narrowest type that holds all values of a column without changing one.
 struct TypeGuess {

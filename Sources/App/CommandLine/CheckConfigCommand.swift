@@ -1,11 +1,11 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSRuntime
 internal import ArgumentParser
 internal import AutoClusterSyncNode
-internal import Commands
 internal import Logging
-internal import NodeConfiguration
-internal import Operations
-internal import Runtime
 internal import TransportKit
 
 /// Checks a configuration by the same code as a start.

@@ -1,8 +1,8 @@
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ArgumentParser
-internal import Commands
 internal import Glibc
-internal import NodeConfiguration
-internal import Runtime
 
 /// `auto-cluster-sync`. Without a subcommand it runs `ServeCommand`.
 struct RootCommand: AsyncParsableCommand {

@@ -1,9 +1,9 @@
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ArgumentParser
 internal import Glibc
-internal import Commands
 internal import Keys
-internal import NodeConfiguration
-internal import Runtime
 
 /// Runs a node until it is told to stop.
 struct ServeCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
+internal import ACSCommands
+internal import ACSNodeConfiguration
 internal import ArgumentParser
-internal import Commands
-internal import NodeConfiguration
 
 /// The flags of all settings in the table of settings.
 ///

@@ -1,5 +1,5 @@
+internal import ACSCommands
 internal import ArgumentParser
-internal import Commands
 
 /// The id of a todo, or a part of its text, as an argument. It may begin with a dash, as in `todos add "- buy milk"`.
 ///

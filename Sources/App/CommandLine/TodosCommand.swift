@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
+internal import ACSREST
 internal import ArgumentParser
-internal import Commands
-internal import NodeREST
-internal import Operations
 
 /// The todos of a running node, for people without curl.
 struct TodosCommand: ParsableCommand {

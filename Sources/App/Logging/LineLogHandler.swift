@@ -1,6 +1,6 @@
+internal import ACSOperations
 internal import AutoClusterSyncNode
 internal import Logging
-internal import Operations
 
 /// Hands every event to a `LineWriter`, as one line.
 struct LineLogHandler: LogHandler {

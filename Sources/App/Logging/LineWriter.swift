@@ -1,9 +1,9 @@
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import Dispatch
 internal import Foundation
 internal import Glibc
 internal import Logging
-internal import Runtime
 internal import Transport
 
 /// Writes lines to a descriptor from a thread of its own, so a task that logs never waits for the reader.

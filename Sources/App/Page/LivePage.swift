@@ -1,8 +1,8 @@
-internal import CPages
+internal import ACSOperations
+internal import CACSPages
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
-internal import Operations
 
 extension Operation {
     /// Only a page without state may set `isOpen`. An open operation skips the check of the host name, so a stranger's

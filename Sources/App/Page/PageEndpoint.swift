@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
 internal import NIOCore
-internal import NodeREST
-internal import Operations
-internal import Runtime
 
 /// Serves `LivePage` with the state for its first paint.
 struct PageEndpoint: Sendable {

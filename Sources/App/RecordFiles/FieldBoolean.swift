@@ -1,5 +1,5 @@
-internal import APIValues
-internal import Operations
+internal import ACSAPIValues
+internal import ACSOperations
 
 /// Truth values as programs, spreadsheets and people write them.
 enum FieldBoolean {

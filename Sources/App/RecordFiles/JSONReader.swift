@@ -1,5 +1,5 @@
-internal import APIValues
-internal import Operations
+internal import ACSAPIValues
+internal import ACSOperations
 
 /// Reads JSON objects that follow each other, with any layout, alone or in arrays. This type finds the extent of each
 /// object; the API's strict parser reads it.

@@ -1,5 +1,5 @@
-internal import APIValues
-internal import Operations
+internal import ACSAPIValues
+internal import ACSOperations
 
 /// One row of a table, or one JSON object.
 struct Record: Sendable, Equatable {

@@ -1,4 +1,4 @@
-internal import NodeConfiguration
+internal import ACSNodeConfiguration
 
 /// Reads the records of a CSV, TSV, JSON or JSON Lines file as a stream. The content decides the format.
 struct RecordReader {

@@ -1,5 +1,5 @@
-internal import APIValues
-internal import Operations
+internal import ACSAPIValues
+internal import ACSOperations
 
 /// Reads the rows of CSV or TSV as records.
 struct TableReader {

@@ -1,4 +1,4 @@
-internal import NodeConfiguration
+internal import ACSNodeConfiguration
 
 extension TextEncoding {
     /// `init(of:otherwise:)` looks at this many bytes.

@@ -1,6 +1,6 @@
+internal import ACSRuntime
 internal import DequeModule
 internal import Logging
-internal import Runtime
 
 internal import class Foundation.NSLock
 

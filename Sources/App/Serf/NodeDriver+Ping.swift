@@ -1,6 +1,6 @@
+internal import ACSMembership
+internal import ACSRuntime
 internal import AutoClusterSyncNode
-internal import Membership
-internal import Runtime
 
 extension NodeDriver {
     /// Asks all members for an ack, and reports each name once. Returns after `limit`, or when the task is cancelled.

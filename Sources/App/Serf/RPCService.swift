@@ -1,10 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
 internal import AutoClusterSyncNode
 internal import Glibc
 internal import Logging
-internal import NodeConfiguration
-internal import Operations
-internal import SerfRPC
 internal import ServiceLifecycle
 
 /// Serves Serf's RPC until the node is told to stop.

@@ -1,11 +1,10 @@
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSNodeConfiguration
+internal import ACSREST
 internal import AutoClusterSyncNode
-internal import Cluster
 internal import Glibc
 internal import Logging
-internal import Membership
-internal import NodeConfiguration
-internal import NodeREST
-internal import SerfRPC
 
 /// Shows this node to the `serf` program as an agent.
 struct SerfAgent: RPCNode {

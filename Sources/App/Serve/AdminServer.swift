@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSRuntime
+internal import ACSServer
 internal import AutoClusterSyncNode
 internal import Logging
-internal import NodeConfiguration
-internal import Operations
-internal import OperationsServer
-internal import Runtime
 internal import TransportKit
 
 extension HTTPServer {

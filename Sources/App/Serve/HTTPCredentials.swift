@@ -1,11 +1,11 @@
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import Logging
 internal import NIOSSL
-internal import NodeConfiguration
-internal import NodeREST
-internal import Runtime
-internal import Store
-internal import Operations
 
 /// The credentials of the REST API: certificate, key, CA of the clients, and tokens. They are read from files at the
 /// start, and again at each `reload`.

@@ -1,5 +1,5 @@
-internal import Operations
-internal import OperationsServer
+internal import ACSOperations
+internal import ACSServer
 internal import ServiceLifecycle
 
 /// The REST API with a time limit for its last requests. A client that reads slowly must not keep the node from saying

@@ -1,7 +1,7 @@
+internal import ACSMembership
+internal import ACSNodeConfiguration
+internal import ACSREST
 internal import AutoClusterSyncNode
-internal import Membership
-internal import NodeConfiguration
-internal import NodeREST
 internal import ServiceLifecycle
 internal import Transport
 

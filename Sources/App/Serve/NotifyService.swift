@@ -1,8 +1,8 @@
+internal import ACSREST
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import Glibc
 internal import NIOCore
-internal import NodeREST
-internal import Runtime
 internal import ServiceLifecycle
 
 /// Reports the state of the node to systemd, by the protocol of sd_notify(3).

@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 internal import ServiceLifecycle
 internal import UnixSignals
 

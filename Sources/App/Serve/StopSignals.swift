@@ -1,7 +1,7 @@
+internal import ACSREST
+internal import ACSRuntime
 internal import Dispatch
 internal import Glibc
-internal import NodeREST
-internal import Runtime
 internal import Transport
 
 /// Handles SIGTERM and SIGINT, from the first moment of a node to the end of its process.

@@ -1,6 +1,6 @@
+internal import ACSMembership
+internal import ACSReplication
 package import Keys
-internal import Membership
-internal import Replication
 internal import Transport
 
 /// Changes of the cluster's keys: this node leads an operator's command, answers other leaders, and watches for members

@@ -1,5 +1,5 @@
-internal import Membership
-internal import Replication
+internal import ACSMembership
+internal import ACSReplication
 internal import Transport
 
 /// A member that a change of keys concerns, and its last answer.

@@ -1,5 +1,5 @@
+internal import ACSMembership
 package import Keys
-internal import Membership
 internal import Transport
 
 /// One change of a keyring. A repetition changes nothing.

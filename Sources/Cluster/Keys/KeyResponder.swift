@@ -1,5 +1,5 @@
+internal import ACSMembership
 internal import Keys
-internal import Membership
 internal import Transport
 
 /// Answers requests about this node's keyring, one at a time. A changed ring is saved first, then the transport gets

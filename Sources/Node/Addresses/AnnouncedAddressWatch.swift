@@ -1,5 +1,5 @@
+internal import ACSNodeConfiguration
 internal import Logging
-internal import NodeConfiguration
 internal import ServiceLifecycle
 internal import Transport
 

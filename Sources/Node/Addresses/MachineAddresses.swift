@@ -1,6 +1,6 @@
+internal import ACSRuntime
 internal import Glibc
 internal import NIOCore
-internal import Runtime
 internal import Transport
 
 /// Finds the addresses at which this machine can be reached.

@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Glibc
-internal import Runtime
 internal import Transport
 
 /// Asks the system's name service, which may block for a long time. Each host has a thread of its own meanwhile, so

@@ -1,8 +1,8 @@
-package import APIValues
-internal import NodeConfiguration
-package import Replication
-internal import Runtime
-internal import Store
+package import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 
 /// The values of one put or patch that break a rule. Rules judge what a write changes: a record may be older than a rule,
 /// and a client must be able to send it back as it has read it. So such a value passes if the record shows it already.

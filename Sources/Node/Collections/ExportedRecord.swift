@@ -1,8 +1,8 @@
-package import APIValues
+package import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSReplication
+internal import ACSStore
 package import NIOCore
-internal import NodeConfiguration
-package import Replication
-internal import Store
 internal import Transport
 
 /// A record in a line of an export. The line shows the record as a declaration does. Its last member has the rest, so that

@@ -1,6 +1,6 @@
-internal import APIValues
-package import Replication
-package import Store
+internal import ACSAPIValues
+package import ACSReplication
+package import ACSStore
 
 /// Reads and writes of records. The REST API and the library both use these calls, and no others.
 extension Node {

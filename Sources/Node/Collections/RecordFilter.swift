@@ -1,5 +1,5 @@
-package import Replication
-package import Store
+package import ACSReplication
+package import ACSStore
 
 /// The conditions of a live query. They decide what a change of a record means for its reader.
 package struct RecordFilter: Sendable {

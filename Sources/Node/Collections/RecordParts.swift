@@ -1,4 +1,4 @@
-package import Store
+package import ACSStore
 
 /// All records of a query, part by part. Each comes once and in its order, whatever is written meanwhile.
 ///

@@ -1,8 +1,8 @@
-package import APIValues
+package import ACSAPIValues
+package import ACSNodeConfiguration
+package import ACSReplication
+internal import ACSStore
 internal import Foundation
-package import NodeConfiguration
-package import Replication
-internal import Store
 internal import Transport
 
 /// Judges the writes to one collection by its declaration. The REST API and the library both write through these rules.

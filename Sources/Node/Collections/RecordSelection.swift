@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSReplication
+package import ACSStore
 internal import Foundation
 internal import NIOCore
-internal import NodeConfiguration
-package import Replication
-package import Store
 internal import Transport
 
 /// The records that a caller asks for: conditions, order and cursor, judged by the collection's layout. It collects all

@@ -1,4 +1,4 @@
-internal import Cluster
+internal import ACSCluster
 internal import Transport
 
 /// Connects the driver with the task that carries out one exchange. It passes the steps to the task, and can end the

@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 
 /// The wall clock of the store. Its time stays within the range that the core derives from the clocks of the cluster.
 final class HeldClock: Sendable {

@@ -1,9 +1,9 @@
-package import Cluster
+package import ACSCluster
+package import ACSMembership
+package import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import Logging
-package import Membership
-package import Replication
-internal import Runtime
-internal import Store
 internal import Transport
 internal import TransportKit
 

@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 
 /// What a driver's core has said about streams, for requests. A request that finds its answer here need not call the
 /// driver, which is one actor for the whole node.

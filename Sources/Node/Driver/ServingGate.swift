@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 
 /// Whether a member serves clients. Its driver sets the gate, and each request reads it.
 final class ServingGate: Sendable {

@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 internal import Transport
 
 /// Wakes one task at an engine's next deadline, which may come nearer while the task sleeps.

@@ -1,9 +1,9 @@
-internal import Cluster
+internal import ACSCluster
+internal import ACSNodeConfiguration
+internal import ACSRuntime
+internal import ACSStore
 internal import Glibc
 internal import Keys
-internal import NodeConfiguration
-internal import Runtime
-internal import Store
 
 extension KeyringFile {
     /// The file at `path`; `nil` if there is none. Blocks.

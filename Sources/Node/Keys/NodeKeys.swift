@@ -1,8 +1,8 @@
-internal import Cluster
+internal import ACSCluster
+internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import Keys
 package import Logging
-internal import NodeConfiguration
-internal import Runtime
 internal import TransportKit
 
 /// The keys of a node outside of its core: the keyring file, and the ring that the transport uses.

@@ -1,6 +1,6 @@
-internal import Replication
-internal import Runtime
-internal import Store
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 
 /// Hands the changes of the store to the readers in Swift. The writer's thread only appends a shared array for each
 /// reader. Filters and decoding run in the readers' tasks.

@@ -1,7 +1,7 @@
-internal import APIValues
-internal import NodeConfiguration
-internal import Replication
-internal import Store
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
 
 /// One collection of a node as Swift types see it: its names, and the writes and queries for its rules.
 final class CollectionShape: Sendable {

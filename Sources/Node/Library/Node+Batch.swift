@@ -1,14 +1,14 @@
-internal import APIValues
-internal import NodeConfiguration
-internal import Replication
-internal import Store
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
 
 extension Node {
     /// Up to 1,000 writes to any collections, for ``Node/write(_:concern:)``. Each call checks its record at once, and
     /// has the parameters of its like in ``RecordCollection``.
     public struct Batch: Sendable {
         fileprivate var writes: [PlannedWrite] = []
-        fileprivate var concerns: Set<Replication.WriteConcern> = []
+        fileprivate var concerns: Set<ACSReplication.WriteConcern> = []
 
         /// A batch without writes.
         public init() {}
@@ -72,7 +72,7 @@ extension Node {
     ///
     /// - Parameter isRetried: the caller tries again after a `versionMismatch`, so that one needs no replicas.
     func commit(
-        _ planned: [PlannedWrite], _ concerns: [Replication.WriteConcern], isBatch: Bool, isRetried: Bool = false
+        _ planned: [PlannedWrite], _ concerns: [ACSReplication.WriteConcern], isBatch: Bool, isRetried: Bool = false
     )
         async throws(NodeError) -> [RecordOutcome]
     {

@@ -1,5 +1,5 @@
-internal import APIValues
-internal import NodeConfiguration
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
 
 extension Node {
     /// The settings of a node: those of a YAML file, of code, or of both. Code overrides the file, and `nil` leaves a

@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 
 extension Node {
     /// A collection, with what its declaration in YAML has. Every record also has `id` and `created_at`.

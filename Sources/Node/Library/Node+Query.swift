@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSReplication
+internal import ACSStore
 internal import NIOCore
-internal import Replication
-internal import Store
 
 extension Node {
     /// A test of one field, or of `id`, `created_at` or `expires_at`. A field that is `nil` meets only ``isNull(_:)``.

@@ -1,8 +1,8 @@
+internal import ACSNodeConfiguration
 public import Logging
-internal import NodeConfiguration
 public import ServiceLifecycle
-public import TransportKit
 internal import Transport
+public import TransportKit
 
 extension Node: Service {
     /// A node whose one run is taken already.

@@ -1,8 +1,8 @@
-internal import Cluster
-internal import Membership
-internal import NodeConfiguration
-internal import Replication
-internal import Store
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
 internal import Transport
 
 extension Node {
@@ -58,7 +58,7 @@ extension Node {
 }
 
 extension Node.Member {
-    fileprivate init(_ member: Membership.Member) {
+    fileprivate init(_ member: ACSMembership.Member) {
         let state: State =
             switch member.status {
             case .alive: .alive

@@ -1,5 +1,5 @@
-internal import NodeConfiguration
-internal import Replication
+internal import ACSNodeConfiguration
+internal import ACSReplication
 
 extension Node {
     /// When a record expires. From then on no node shows it.
@@ -36,7 +36,7 @@ extension Node {
         /// All, running or not.
         case all
 
-        var rule: Replication.WriteConcern {
+        var rule: ACSReplication.WriteConcern {
             switch self {
             case .replicas(let count): .count(max(count, 1))
             case .majority: .majority

@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// The one run of an embedded node, and the code that has attached itself to it.
 final class NodeLife: Sendable {

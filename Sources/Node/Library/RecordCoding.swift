@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
 internal import Foundation
 internal import NIOCore
-internal import NodeConfiguration
-internal import Replication
-internal import Store
 
 /// Swift values as the JSON of the REST API, so that both have the same rules. A `Date` is a text of RFC 3339.
 enum RecordCoding {

@@ -1,6 +1,6 @@
-internal import Replication
-internal import Runtime
-internal import Store
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 
 extension RecordCollection {
     /// An element of ``changes(where:withSnapshot:)``. Several changes of a record on another node may come as one.

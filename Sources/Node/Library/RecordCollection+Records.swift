@@ -1,5 +1,5 @@
-internal import Replication
-internal import Store
+internal import ACSReplication
+internal import ACSStore
 
 extension RecordCollection {
     /// The result of ``records(where:sortedBy:)``. Each iteration reads the records anew.

@@ -1,7 +1,7 @@
-internal import APIValues
-internal import NodeConfiguration
-internal import Replication
-internal import Store
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
 
 extension RecordCollection {
     private static var maximumAttempts: Int { 1_000 }

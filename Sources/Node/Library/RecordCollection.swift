@@ -1,8 +1,8 @@
 public import struct Foundation.Date
-internal import NodeConfiguration
-internal import Replication
-internal import Runtime
-internal import Store
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 
 extension Node {
     /// A declared collection, whose records are values of a `Codable` type. It can be made before the node runs.

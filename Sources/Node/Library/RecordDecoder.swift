@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
 internal import Foundation
 internal import NIOCore
-internal import NodeConfiguration
-internal import Replication
-internal import Store
 
 /// Makes a Swift value of the columns of a record. The usual types are taken as they are, since a detour through JSON
 /// would cost more than the read. All others go through `RecordCoding`.

@@ -1,4 +1,4 @@
-internal import Cluster
+internal import ACSCluster
 internal import Logging
 internal import Transport
 

@@ -1,6 +1,6 @@
+package import ACSNodeConfiguration
+internal import ACSRuntime
 internal import Logging
-package import NodeConfiguration
-internal import Runtime
 
 extension Logger {
     /// Warns of everything in a valid configuration that its author may not have meant.

@@ -1,5 +1,5 @@
+internal import ACSMembership
 internal import Logging
-internal import Membership
 internal import Transport
 
 /// Logs membership for the operator: members that come and go, and the reasons that keep nodes out.

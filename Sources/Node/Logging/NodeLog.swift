@@ -1,6 +1,6 @@
-internal import Cluster
+internal import ACSCluster
+internal import ACSReplication
 internal import Logging
-internal import Replication
 internal import Transport
 
 /// Logs the events of a node: passes them to the logs of membership, replication and keys.

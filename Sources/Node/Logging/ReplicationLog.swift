@@ -1,7 +1,7 @@
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import Logging
-internal import Replication
-internal import Runtime
-internal import Store
 internal import Transport
 
 /// Logs replication for the operator: the first sync, repairs, and faults.

@@ -1,7 +1,7 @@
+package import ACSAPIValues
+package import ACSReplication
+package import ACSStore
 internal import NIOCore
-package import APIValues
-package import Replication
-package import Store
 internal import Transport
 
 /// A collection as the configuration declares it. Its rules judge the writes of clients, and never a merge.

@@ -1,6 +1,6 @@
-internal import APIValues
-internal import Replication
-internal import Store
+internal import ACSAPIValues
+internal import ACSReplication
+internal import ACSStore
 
 /// Reads the value of the key `collections`, and collects every fault with its key and its line.
 struct DeclarationReader {

@@ -1,5 +1,5 @@
-package import APIValues
-internal import Replication
+package import ACSAPIValues
+internal import ACSReplication
 
 extension FieldDeclaration {
     /// What a client may write. Each value that passes has a `FieldType.content(of:)`.

@@ -1,7 +1,7 @@
+package import ACSAPIValues
+package import ACSReplication
+internal import ACSStore
 internal import NIOCore
-package import APIValues
-package import Replication
-internal import Store
 
 /// The values of fields as clients write and read them.
 extension FieldType {

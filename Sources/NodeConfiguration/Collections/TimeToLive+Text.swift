@@ -1,5 +1,5 @@
-internal import APIValues
-internal import Replication
+internal import ACSAPIValues
+internal import ACSReplication
 
 /// A time to live as declarations and queries have it.
 extension TimeToLive {

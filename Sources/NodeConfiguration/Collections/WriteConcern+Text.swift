@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 extension WriteConcern {
     /// The end of the message "expected …".

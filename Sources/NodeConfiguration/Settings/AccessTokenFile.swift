@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 
 /// A file with one token in each `SecretLine`.
 package enum AccessTokenFile {

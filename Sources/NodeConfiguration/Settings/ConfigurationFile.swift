@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Glibc
-internal import Runtime
 
 /// Reads a configuration file into memory, as a text.
 package enum ConfigurationFile {

@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 internal import Foundation
 
 /// What a program gives in code. It overrides the file, and passes the same checks.

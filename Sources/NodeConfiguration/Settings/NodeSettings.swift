@@ -1,6 +1,6 @@
+internal import ACSMembership
+package import ACSStore
 package import Keys
-internal import Membership
-package import Store
 package import TransportKit
 
 /// The settings of a node. The caller has checked them.

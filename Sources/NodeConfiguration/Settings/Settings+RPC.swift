@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 
 extension Settings {
     /// The listener for Serf's RPC.

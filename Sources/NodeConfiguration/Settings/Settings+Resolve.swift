@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Glibc
-internal import Runtime
 
 extension Settings {
     /// The settings of a node: flags override the file, and the file overrides the defaults. Reads the file and the

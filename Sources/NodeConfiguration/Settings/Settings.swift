@@ -1,7 +1,7 @@
+package import ACSAPIValues
+internal import ACSStore
 internal import Keys
 package import Logging
-package import APIValues
-internal import Store
 
 /// All settings of a node: flags override the file, and the file overrides the defaults.
 ///

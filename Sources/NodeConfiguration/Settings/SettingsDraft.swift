@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import TransportKit
 
 /// Settings while they are being read: the defaults, changed by the file, then by the flags.

@@ -1,5 +1,5 @@
-internal import APIValues
-internal import Runtime
+internal import ACSAPIValues
+internal import ACSRuntime
 
 /// Reads the text of a configuration file by the table of settings, and collects every fault.
 ///

@@ -1,5 +1,5 @@
+internal import ACSAPIValues
 internal import NIOCore
-internal import APIValues
 
 extension SettingsTable {
     static let http =

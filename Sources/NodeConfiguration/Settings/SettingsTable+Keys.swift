@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Keys
-internal import Runtime
 internal import TransportKit
 
 extension SettingsTable {

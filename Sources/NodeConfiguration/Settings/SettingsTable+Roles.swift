@@ -1,5 +1,5 @@
-internal import APIValues
-internal import Replication
+internal import ACSAPIValues
+internal import ACSReplication
 
 /// The settings below `node.http.roles`, whose keys have the names of the user's roles.
 extension SettingsTable {

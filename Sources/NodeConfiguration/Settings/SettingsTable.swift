@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import TransportKit
 
 /// All settings of a node, in the order of `configs/reference.yaml`. `make docs` writes that file from this table.

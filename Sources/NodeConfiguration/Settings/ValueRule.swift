@@ -1,9 +1,9 @@
+internal import ACSAPIValues
+internal import ACSMembership
+internal import ACSRuntime
+internal import ACSStore
 internal import Keys
 internal import Logging
-internal import Membership
-internal import APIValues
-internal import Runtime
-internal import Store
 internal import Transport
 internal import TransportKit
 

@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// Turns the bytes of a file that a person has saved into a text: UTF-8, UTF-16 or UTF-32, with or without a byte
 /// order mark.

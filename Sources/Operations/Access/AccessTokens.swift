@@ -1,6 +1,6 @@
-package import APIValues
+package import ACSAPIValues
+internal import ACSRuntime
 internal import HTTPTypes
-internal import Runtime
 
 /// The tokens that the server accepts (RFC 6750). The set can change while the server runs.
 package final class AccessTokens: Sendable {

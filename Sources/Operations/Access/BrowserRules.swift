@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import HTTPTypes
 internal import Hummingbird
 

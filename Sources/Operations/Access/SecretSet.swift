@@ -1,4 +1,4 @@
-internal import CSodium
+internal import CACSSodium
 
 /// A set of secrets, of which a client shows one. The set holds only digests, and the time of a comparison reveals
 /// nothing about a secret.

@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import NIOCore
 
 /// A validator of a representation (RFC 9110 §8.8.3). Tags are compared byte for byte.

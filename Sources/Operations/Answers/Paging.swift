@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 package import HTTPTypes
 
 // The parts of a list that comes in pages. The API itself chooses the form of its cursors.

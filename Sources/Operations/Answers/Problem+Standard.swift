@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 package import HTTPTypes
 
 // Problems that every API can answer with.

@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 package import HTTPTypes
 package import Hummingbird
 internal import NIOCore

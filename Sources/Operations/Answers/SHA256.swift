@@ -1,4 +1,4 @@
-internal import CSodium
+internal import CACSSodium
 
 /// FIPS 180-4, by libsodium.
 package enum SHA256 {

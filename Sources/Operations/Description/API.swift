@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 internal import HTTPTypes
 
 /// The description of a whole API: its operations, and the rules that hold for all of them.

@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 package import HTTPTypes
 
 /// The description of one operation of an API. It routes a request, checks it, and documents it.

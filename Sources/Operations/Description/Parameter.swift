@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 internal import HTTPTypes
 
 extension Operation {

@@ -1,4 +1,4 @@
-package import APIValues
+package import ACSAPIValues
 internal import NIOCore
 
 /// The bounds and the times of an `EventStream`.

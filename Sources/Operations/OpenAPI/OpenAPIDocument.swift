@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import HTTPTypes
 
 /// Describes an API as OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.0). The document is made from the same

@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 
 /// Writes schemas as JSON Schema 2020-12, which OpenAPI 3.1 uses. A schema with a name is written once, and other
 /// places refer to it.

@@ -1,4 +1,4 @@
-package import CPages
+package import CACSPages
 internal import Foundation
 package import HTTPTypes
 package import NIOCore

@@ -1,4 +1,4 @@
-internal import CPages
+internal import CACSPages
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore

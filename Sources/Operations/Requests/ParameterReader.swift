@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import HTTPTypes
 
 /// Finds the parameters of a request in its path, its query and its headers, and converts each by its schema.

@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 
 /// Texts as segments of a path (RFC 3986 §2.1).
 package enum PercentEncoding {

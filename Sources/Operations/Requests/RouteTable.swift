@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 package import HTTPTypes
 
 /// Finds the endpoint for a method and a path.

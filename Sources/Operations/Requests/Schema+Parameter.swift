@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 
 extension Schema {
     /// Converts the text of a parameter. Adds the faults and returns `nil` if the text has any.

@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 
 extension String {
     /// Whether the text is `application/json`, or a media type that ends in `+json` (RFC 6839 §3.1). Parameters are

@@ -1,6 +1,6 @@
-package import APIValues
-internal import NodeConfiguration
-package import Runtime
+package import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSRuntime
 
 extension AccessTokenFile {
     /// Reads the file that the option `key` names. Blocks.

@@ -1,6 +1,6 @@
+package import ACSRuntime
 internal import AutoClusterSyncNode
 package import Logging
-package import Runtime
 
 /// Reads the files of tokens and TLS, at the start and at each reload.
 ///

@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+package import ACSNodeConfiguration
+package import ACSOperations
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 package import Logging
-package import NodeConfiguration
-package import Operations
-internal import Runtime
 
 /// The tokens of the REST API, as the settings and their files give them.
 package struct HTTPTokens: Sendable {

@@ -1,16 +1,16 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCluster
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+package import ACSStore
 internal import AutoClusterSyncNode
-internal import Cluster
 internal import Foundation
 internal import HTTPTypes
 internal import Hummingbird
 internal import Logging
 package import NIOCore
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Runtime
-package import Store
 
 /// Carries out the operations below `/admin`. The server has checked that an operator asks.
 package struct AdminEndpoints: Sendable {
@@ -134,8 +134,8 @@ package struct AdminEndpoints: Sendable {
         guard !otherWriters.update({ $0.areActive(afterCreating: count, changedRowCount: changes, at: .now) }),
             await feed.stream.figures.readers == 0,
             await parts.node.driver?.look({ core, _ in core.replication.peers.isEmpty }) != false
-        else { return Operations.Operation.sharedImportBytes }
-        return Operations.Operation.maximumImportBytes
+        else { return ACSOperations.Operation.sharedImportBytes }
+        return ACSOperations.Operation.maximumImportBytes
     }
 
     /// The lines of an export.
@@ -152,7 +152,8 @@ package struct AdminEndpoints: Sendable {
         return lines
     }
 
-    private static func answer(of operation: Operations.Operation, _ body: ResponseBody, doubt: String?) -> Response {
+    private static func answer(of operation: ACSOperations.Operation, _ body: ResponseBody, doubt: String?) -> Response
+    {
         var headers: HTTPFields = [.cacheControl: "no-store"]
         headers[.contentType] = operation.answer.mediaType
         headers[.mayLackWrites] = doubt

@@ -1,7 +1,7 @@
-package import APIValues
+package import ACSAPIValues
+package import ACSOperations
+internal import ACSStore
 package import HTTPTypes
-package import Operations
-internal import Store
 
 extension Schema {
     /// One line of an export.

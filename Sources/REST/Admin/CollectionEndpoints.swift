@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import HTTPTypes
 internal import Hummingbird
-internal import NodeConfiguration
-package import Operations
-internal import Replication
-internal import Store
 
 /// What `import` and `export` have to know about collections. An admin token does not open `/api`.
 struct CollectionEndpoints: Sendable {

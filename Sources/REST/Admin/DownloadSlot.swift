@@ -1,5 +1,5 @@
-internal import Operations
-internal import Runtime
+internal import ACSOperations
+internal import ACSRuntime
 
 /// Lets one long answer run at a time. That bounds the memory and the disk space of such answers.
 struct DownloadSlot: Sendable {

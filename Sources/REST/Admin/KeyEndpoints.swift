@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCluster
+internal import ACSOperations
 internal import AutoClusterSyncNode
-internal import Cluster
 internal import HTTPTypes
 internal import Hummingbird
 internal import Keys
-internal import Operations
 
 /// Carries out the operations below `/admin/keys`, one at a time.
 struct KeyEndpoints: Sendable {

@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+package import ACSOperations
 internal import HTTPTypes
 internal import Keys
-package import Operations
 
 extension Schema {
     private static let secretKey = string(

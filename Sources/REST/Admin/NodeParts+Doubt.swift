@@ -1,7 +1,7 @@
+internal import ACSCluster
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
-internal import Cluster
-internal import Replication
-internal import Store
 
 extension NodeParts {
     /// Why a backup or an export that begins now may lack writes of other nodes, as a clause; `nil`: there is no reason.

@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
-internal import Operations
-internal import Replication
-internal import Store
 
 /// Takes members out of the roster, and decides about rescued todos and records. The server has checked that an operator asks.
 struct RosterEndpoints: Sendable {

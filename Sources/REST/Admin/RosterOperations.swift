@@ -1,6 +1,6 @@
-internal import APIValues
+internal import ACSAPIValues
+package import ACSOperations
 internal import HTTPTypes
-package import Operations
 
 extension Schema {
     fileprivate static let eviction = closedObject(

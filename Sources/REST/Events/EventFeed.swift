@@ -1,9 +1,9 @@
-internal import Membership
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Runtime
-internal import Store
+internal import ACSMembership
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import Transport
 
 /// Turns the changes of the store and of membership into events, and counts the changes of todos.

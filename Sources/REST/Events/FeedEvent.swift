@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSMembership
+internal import ACSOperations
+internal import ACSStore
 internal import HTTPTypes
-internal import Membership
 internal import NIOCore
-internal import Operations
-internal import Store
 
 /// An event of `GET /events`.
 enum FeedEvent: ServerEvent {

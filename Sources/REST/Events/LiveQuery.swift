@@ -1,12 +1,12 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import NIOCore
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Runtime
-internal import Store
 
 /// The records that one reader of `/events/{collection}` follows.
 final class LiveQuery: Sendable {

@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import NIOCore
-internal import Operations
-internal import Replication
-internal import Store
 
 /// A change of a record in a declared collection. Each reader's filter decides what it means for that reader.
 final class RecordEvent: ServerEvent {

@@ -1,7 +1,7 @@
-internal import APIValues
-internal import Operations
-internal import Replication
-internal import Store
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 
 /// The part of `/health/info` about deleted todos.
 struct GCStatus: Sendable, Equatable {

@@ -1,11 +1,11 @@
-package import APIValues
+package import ACSAPIValues
+internal import ACSMembership
+package import ACSOperations
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
-internal import Membership
 internal import NIOCore
-package import Operations
-internal import Runtime
 
 extension Schema {
     static let live = object(named: "Live", [.required("live", boolean.example(.boolean(true)))])

@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSMembership
+internal import ACSOperations
+internal import ACSStore
 internal import AutoClusterSyncNode
-internal import Membership
-internal import Operations
-internal import Store
 
 /// The content of `/health/info`.
 struct NodeStatus: Sendable, Equatable {

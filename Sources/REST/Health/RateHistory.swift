@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSRuntime
 internal import HTTPTypes
-internal import Operations
-internal import Reports
 internal import Transport
 
 /// The rates of the last five minutes: the content of `/health/rates`.

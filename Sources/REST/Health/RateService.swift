@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import AutoClusterSyncNode
-internal import Runtime
 internal import ServiceLifecycle
 
 /// Keeps the `RateHistory` of a node.

@@ -1,9 +1,9 @@
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
-internal import Cluster
-internal import Membership
-internal import NodeConfiguration
-internal import Replication
-internal import Store
 internal import Transport
 internal import TransportKit
 

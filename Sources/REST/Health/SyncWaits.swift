@@ -1,8 +1,8 @@
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
-internal import Cluster
-internal import Membership
-internal import Replication
-internal import Store
 
 // The sentences of `waits_for` in `/health/info`.
 

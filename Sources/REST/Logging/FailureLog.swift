@@ -1,6 +1,6 @@
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import Logging
-internal import Runtime
 
 /// A `RepeatedLog` for many tasks at once. Requests that fail in the same way get one line a minute, with a count.
 struct FailureLog: Sendable {

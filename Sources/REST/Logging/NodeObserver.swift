@@ -1,9 +1,9 @@
+internal import ACSOperations
+internal import ACSRuntime
 internal import AutoClusterSyncNode
-internal import Transport
-internal import Runtime
 internal import Logging
 internal import NIOCore
-internal import Operations
+internal import Transport
 
 /// Counts requests and connections, and logs failures.
 struct NodeObserver: ServerObserver {

@@ -1,8 +1,8 @@
+internal import ACSOperations
+internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import Logging
 internal import NIOCore
-internal import Operations
-internal import Runtime
 internal import Transport
 
 /// Logs clients that send wrong access tokens. Each client gets one line a minute, with a count. All together get at

@@ -1,5 +1,4 @@
-internal import Prometheus
-internal import Store
+internal import ACSStore
 
 /// Records the size and the time of commits.
 struct CommitMetrics: Sendable {

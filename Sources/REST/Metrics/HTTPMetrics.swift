@@ -1,6 +1,5 @@
-internal import Operations
-internal import Prometheus
-internal import Runtime
+internal import ACSOperations
+internal import ACSRuntime
 
 /// Counts requests by operation and status. The API's description determines the series, so no client can add one.
 final class HTTPMetrics: Sendable {

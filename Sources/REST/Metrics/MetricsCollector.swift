@@ -1,5 +1,3 @@
-internal import Prometheus
-
 /// Answers scrapes: collects the figures of the node's parts, and writes them.
 ///
 /// One scrape runs at a time, and requests that arrive meanwhile get its answer. So scrapes take one thread at most,

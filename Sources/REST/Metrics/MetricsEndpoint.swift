@@ -1,8 +1,7 @@
+internal import ACSOperations
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
-internal import Operations
-internal import Prometheus
 
 extension Operation {
     static let metrics = Operation(

@@ -1,7 +1,7 @@
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSReplication
 internal import AutoClusterSyncNode
-internal import Cluster
-internal import Membership
-internal import Replication
 internal import Transport
 
 extension NodeDriver {

@@ -1,9 +1,9 @@
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import AutoClusterSyncNode
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Runtime
-internal import Store
 internal import Transport
 
 /// All figures of one scrape.

@@ -1,7 +1,6 @@
-internal import Cluster
-internal import Membership
-internal import Prometheus
-internal import Replication
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSReplication
 internal import Transport
 
 // For a node that stands alone, these metrics are zero or have no values.

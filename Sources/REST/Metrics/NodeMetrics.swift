@@ -1,9 +1,8 @@
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Store
-internal import Runtime
-internal import Prometheus
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 
 /// The metrics of a node. `make docs` writes `docs/metrics.md` from this table.
 ///

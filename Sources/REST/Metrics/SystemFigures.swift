@@ -1,5 +1,5 @@
-internal import Runtime
-internal import Store
+internal import ACSRuntime
+internal import ACSStore
 internal import Transport
 
 /// Figures of the kernel about this process, and of the file system about the database. A figure that cannot be read is

@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Store
 
 /// The requests of a batch, each judged as if it had come alone.
 struct RecordBatch {

@@ -1,13 +1,13 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Runtime
-internal import Store
 
 /// Carries out the operations on collections and their records.
 struct RecordEndpoints: Sendable {

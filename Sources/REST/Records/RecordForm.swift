@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import NIOCore
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Store
 
 /// Writes records with the same columns as JSON objects.
 struct RecordForm: Sendable {

@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import NodeConfiguration
-package import Operations
-internal import Replication
-internal import Store
 
 /// One request of the command `import`: many records of one collection, each written by itself.
 package struct RecordImport {

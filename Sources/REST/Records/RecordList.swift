@@ -1,17 +1,17 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import Foundation
 internal import HTTPTypes
-internal import Operations
-internal import Replication
-internal import Store
 
 /// The records that a client asks for in the query of a list.
 struct RecordList: Sendable {
     static let note =
         "Each other parameter is a condition: `field=value`, or `field:op=value` with one of \(RecordSelection.operators). Without `limit` "
         + "the answer has all records, and is sent while they are read."
-    static let parameters: [Operations.Operation.Parameter] = [
+    static let parameters: [ACSOperations.Operation.Parameter] = [
         .init("sort", in: .query, .string().example("-created_at"), "Fields with commas between them; `-` descends."),
         .init("fields", in: .query, .string().example("created_at"), "The fields to show besides `id`."),
         .pageLimit(upTo: Int64(RecordSelection.maximumLimit), items: "records"),

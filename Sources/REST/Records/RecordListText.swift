@@ -1,8 +1,8 @@
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import NIOCore
-internal import Operations
-internal import Replication
-internal import Store
 
 /// The JSON array of a list of records. Without a limit it is made in parts while it is sent, so the node holds one part.
 ///

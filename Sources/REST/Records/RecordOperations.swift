@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import NodeConfiguration
-package import Operations
-internal import Replication
-internal import Store
 
 extension Schema {
     static func array(of element: Self, upTo count: Int) -> Self {

@@ -1,11 +1,11 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import NIOCore
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Store
 
 /// One collection as clients see it. It turns their requests into writes, and the outcomes into answers.
 final class RecordResource: Sendable {

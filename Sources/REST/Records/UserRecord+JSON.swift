@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+package import ACSReplication
+package import ACSStore
 internal import AutoClusterSyncNode
 internal import NIOCore
-internal import NodeConfiguration
-internal import Operations
-package import Replication
-package import Store
 
 extension UserRecord {
     /// The id, `created_at` and the fields of the layout.

@@ -1,6 +1,6 @@
 internal import DequeModule
 internal import class Foundation.NSLock
-internal import Operations
+internal import ACSOperations
 
 /// Lets a limited number of tasks run at a time. Further tasks wait in the order of their arrival, and are suspended
 /// meanwhile.

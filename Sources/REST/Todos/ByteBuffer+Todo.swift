@@ -1,6 +1,6 @@
+internal import ACSOperations
+internal import ACSStore
 internal import NIOCore
-internal import Store
-internal import Operations
 
 extension ByteBuffer {
     static func json(_ todo: Todo) -> Self {

@@ -1,6 +1,6 @@
-internal import APIValues
-internal import Store
-internal import Operations
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 
 extension FixedMembers {
     /// Reads the fixed members from the body of an update, which was checked against its schema.

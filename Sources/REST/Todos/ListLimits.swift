@@ -1,4 +1,4 @@
-internal import Operations
+internal import ACSOperations
 
 /// The resources that all lists of the node share.
 struct ListLimits: Sendable {

@@ -1,5 +1,5 @@
-internal import Store
-internal import Operations
+internal import ACSOperations
+internal import ACSStore
 
 extension Preconditions {
     /// The condition for a write; `nil` if the request has none.

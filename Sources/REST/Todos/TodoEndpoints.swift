@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
-internal import Store
-internal import Operations
 
 /// Carries out the operations on todos.
 struct TodoEndpoints<Service: TodoService>: Sendable {

@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 internal import HTTPTypes
 internal import Hummingbird
-internal import Store
-internal import Operations
 
 /// The todos that a client asks for.
 package struct TodoList: Sendable {

@@ -1,7 +1,7 @@
+internal import ACSOperations
+internal import ACSStore
 internal import Hummingbird
 internal import NIOCore
-internal import Store
-internal import Operations
 
 /// The JSON array of a list, made while it is sent. The node holds only one piece of text and one chunk of todos of it.
 ///

@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import ACSStore
 internal import HTTPTypes
-internal import NodeConfiguration
-internal import Store
-package import Operations
 
 extension Schema {
     static let externID = externID(pattern: nil)

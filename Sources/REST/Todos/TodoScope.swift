@@ -1,6 +1,6 @@
-internal import APIValues
-internal import Operations
-internal import Store
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 
 /// Where the paths, tags and cursors of todos hold.
 enum TodoScope: Equatable, Sendable {

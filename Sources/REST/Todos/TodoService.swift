@@ -1,4 +1,4 @@
-internal import Store
+internal import ACSStore
 
 /// The functions of the store that the REST API uses. A call that changes a todo returns when the change is durable.
 ///

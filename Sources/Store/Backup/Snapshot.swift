@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Glibc
-internal import Runtime
 
 /// The database of a running node at one moment, from which one backup is made. Writes go on meanwhile.
 package struct Snapshot: Sendable {

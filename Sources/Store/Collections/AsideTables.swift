@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Tables that keep what other programs have written and no record holds. The operator drops them.
 enum AsideTables {

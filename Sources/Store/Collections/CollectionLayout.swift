@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 
 /// The part of a declaration that shapes a collection's table. Rules for values are the business of the caller.
 package struct CollectionLayout: Hashable, Sendable {

@@ -1,5 +1,5 @@
-internal import CSQLite
-internal import Replication
+internal import ACSReplication
+internal import CACSSQLite
 
 /// A timestamp is stored as the text of `Timestamp`, whose order is that of the times.
 extension FieldValue.Content: SQLValue {

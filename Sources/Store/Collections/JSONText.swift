@@ -1,5 +1,5 @@
-internal import CSQLite
-internal import Replication
+internal import ACSReplication
+internal import CACSSQLite
 
 /// Writes a JSON text anew, since programs spell one value in many ways. A text that is no JSON stays as it is.
 struct JSONText {

@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 package import Transport
 
 /// A change of a record that a reader of this node can see. An expiry is one, and the later sweep is none.

@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 
 extension RecordQuery {
     /// The rows of a page, and where the next one begins. Its strings share one buffer, since most go straight into JSON.

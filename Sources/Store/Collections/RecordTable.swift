@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// A record as the file has it.

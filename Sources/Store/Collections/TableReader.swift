@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Reads rows of a collection's table that other programs may have written. For the thread of its connection.
 final class TableReader {

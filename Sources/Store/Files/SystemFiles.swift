@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Glibc
-internal import Runtime
 
 /// The files of the operating system.
 package struct SystemFiles: FileSystem {

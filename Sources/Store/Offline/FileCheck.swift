@@ -1,5 +1,5 @@
+package import ACSReplication
 internal import Glibc
-package import Replication
 package import Transport
 
 /// The state of a database file: pages, schema, stamps and hash tree. The check only reads, and a node may run meanwhile.

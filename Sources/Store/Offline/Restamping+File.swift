@@ -1,5 +1,5 @@
+internal import ACSReplication
 internal import Glibc
-internal import Replication
 internal import Transport
 
 extension Restamping {

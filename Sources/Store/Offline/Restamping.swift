@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 internal import Transport
 
 /// Moves stamps from the future back into the past, in the same way in all files of a cluster.

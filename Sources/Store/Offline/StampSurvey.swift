@@ -1,4 +1,4 @@
-package import Replication
+package import ACSReplication
 package import Transport
 
 /// The stamps in a database file, read without a node and without changing the file.

@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 internal import Transport
 
 /// An open database with its tree, and with all that one writer and some readers need. It has no threads: `Store`

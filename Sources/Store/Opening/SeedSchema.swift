@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 /// Checks whether a table `todos` has the form of the seed's. Asks SQLite where it can, not
 /// the text of the CREATE statement.

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Reads one page of rows in key order, within the caller's snapshot.
 ///

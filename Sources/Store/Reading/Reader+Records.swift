@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 
 /// Reads of records, for clients.
 extension Reader {

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Answers for the replication engine. If a row was changed or removed since the index was
 /// read, its present state counts.

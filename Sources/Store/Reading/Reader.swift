@@ -1,5 +1,5 @@
-internal import Membership
-internal import Replication
+internal import ACSMembership
+internal import ACSReplication
 internal import Transport
 
 /// The state of one reader thread: a connection that cannot write, and its statements.

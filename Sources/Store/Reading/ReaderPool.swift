@@ -1,6 +1,6 @@
 internal import DequeModule
 internal import class Foundation.NSCondition
-internal import Runtime
+internal import ACSRuntime
 internal import Transport
 
 /// The reader threads. Each has its own connection, and takes its next job from common queues. Walks and lists never

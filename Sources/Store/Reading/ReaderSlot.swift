@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// The reader of one thread. `FileRecovery` replaces it when the writer moves to a new file.
 final class ReaderSlot {

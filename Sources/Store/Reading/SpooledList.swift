@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// All records of a query as they were at one moment, in parts. Its room in the `ListSpool` is freed after it ends.
 package final class SpooledList: Sendable {

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// Takes over or repairs rows that are not as this node wrote them. For the thread of its connection, within the

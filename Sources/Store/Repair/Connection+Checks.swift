@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 /// SQLite's checks of a whole file. They give up if a table of another program needs a function or a collation of that
 /// program, which is no damage.

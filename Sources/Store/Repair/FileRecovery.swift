@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// Writes the database anew after another program has removed one of its files. The open connection still reads the
 /// removed files, so no write is lost. For the writer's thread.

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Rebuilds indexes from their tables, within the caller's transaction. The tables count as right,
 /// since their rows have checksums.

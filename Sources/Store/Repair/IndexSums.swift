@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 /// Sums that show whether an index holds what its table holds. Each adds up a hash of value and id over all rows of a
 /// table, for one indexed column. An intact index has the same sum, so a single scan of it suffices. That takes a

@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 package import Transport
 
 /// Decides when the store is proved, scrubbed, repaired and shrunk, and when a node that stands alone collects.

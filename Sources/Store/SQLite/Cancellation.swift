@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 /// Stops work of SQLite on a connection when the caller has given up: the running call throws `cancelled`, and its
 /// transaction is rolled back.

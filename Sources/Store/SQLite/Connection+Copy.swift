@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 extension Connection {
     /// 4 MiB with the usual size of a page.

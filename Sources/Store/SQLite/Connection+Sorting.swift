@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 extension Connection {
     /// Runs `body` with SQLite's temporary data in nameless files. In memory, building an index would hold all of its

@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 internal import Glibc
 
 /// One SQLite connection, which is closed when this value ends. For one thread at a time,

@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 /// A value for a parameter of a `Statement`.
 protocol SQLValue {

@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 /// The settings of SQLite that hold for a whole process. They are the business of a program, and not of a store.
 package enum SQLiteProcess {

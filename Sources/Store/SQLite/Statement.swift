@@ -1,4 +1,4 @@
-internal import CSQLite
+internal import CACSSQLite
 
 /// One prepared statement, which is finalised when this value ends. For the thread of its connection.
 ///

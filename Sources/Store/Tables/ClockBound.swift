@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// The bound of the clock as it is in the database. The clock's own bound is ahead of it after a rollback.
 struct ClockBound: ~Copyable {

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// The row in `cluster`: the cluster that this database belongs to. See DESIGN.md, "Clusters".

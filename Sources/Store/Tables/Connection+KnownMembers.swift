@@ -1,4 +1,4 @@
-internal import Membership
+internal import ACSMembership
 internal import Transport
 
 extension Connection {

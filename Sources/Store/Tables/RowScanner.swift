@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Reads the rows of one space, and verifies each against its checksum. Its users need to know no column. For the thread
 /// of its connection.

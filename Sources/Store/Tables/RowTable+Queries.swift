@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// The SQL of readers, repairs and offline commands.
 extension RowTable {

@@ -1,5 +1,5 @@
-internal import Membership
-internal import Replication
+internal import ACSMembership
+internal import ACSReplication
 internal import Transport
 
 /// The tables, and the migrations that make them. See DESIGN.md.

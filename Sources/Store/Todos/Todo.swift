@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// A todo as the REST API shows it.
 package struct Todo: Hashable, Sendable {

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Answers questions of the replication engine from the index in memory, and reads rows through a reader.
 struct IndexedRows: Sendable {

@@ -1,6 +1,6 @@
 internal import class Foundation.NSLock
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 
 /// The tree index and the counters. The writer changes them after each commit, other threads read them.
 ///

@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 internal import Transport
 
 /// Publishes commits: it updates the tree, queues rows for the broadcast, and reports.

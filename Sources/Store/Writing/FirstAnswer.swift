@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// Resumes a caller with the first answer to its request. A request that was given up because the disk hangs gets a
 /// second answer when the disk returns.

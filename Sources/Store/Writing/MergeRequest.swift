@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// Rows from a peer, merged in parts so that no transaction is long.
 ///

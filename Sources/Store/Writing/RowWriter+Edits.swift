@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// The tables of collections, and what other programs have written to them.

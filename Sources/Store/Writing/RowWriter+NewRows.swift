@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// Writes many new rows together, for a bulk load and for an import. Any other row takes the usual way.

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// Local writes and merges of records. Each changes the record and its row in the collection's table.

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 internal import Transport
 
 /// Applies local writes and merges to rows, within the transaction that `WriterCore` has begun. Keeps their changes

@@ -1,4 +1,4 @@
-internal import Replication
+internal import ACSReplication
 
 /// A write of todos or records, as a client asks for it. Its sizes are checked; `body` runs in the transaction.
 struct TodoWrite<Value: Sendable>: Sendable {

@@ -1,7 +1,7 @@
 internal import DequeModule
 internal import class Foundation.NSCondition
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 internal import Transport
 
 /// Requests that wait for the writer. Local writes and merges have separate queues, so that a long

@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// The writer thread. It takes all waiting requests, writes them in one transaction (group commit),
 /// answers them, and begins again.

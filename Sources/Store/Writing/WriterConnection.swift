@@ -1,6 +1,6 @@
-internal import CSQLite
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
+internal import CACSSQLite
 
 /// The only connection that writes, with the statements of a transaction. For the writer's thread.
 final class WriterConnection {

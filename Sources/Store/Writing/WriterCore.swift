@@ -1,5 +1,5 @@
-internal import Replication
-internal import Runtime
+internal import ACSReplication
+internal import ACSRuntime
 
 /// The state of the writer thread: the only connection that writes, and the way from requests to transactions.
 ///

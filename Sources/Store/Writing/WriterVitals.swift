@@ -1,6 +1,6 @@
-internal import CSQLite
+internal import ACSRuntime
+internal import CACSSQLite
 internal import Glibc
-internal import Runtime
 
 /// What other threads can know of the writer without waiting for it.
 final class WriterVitals: Sendable {

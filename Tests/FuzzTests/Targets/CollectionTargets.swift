@@ -1,13 +1,13 @@
+import ACSReplication
+import ACSStore
 import AutoClusterSyncNode
 import NIOCore
-import Replication
-import Store
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
+@testable import ACSREST
 @testable import AutoClusterSync
-@testable import NodeConfiguration
-@testable import NodeREST
-@testable import Operations
 
 extension FuzzTarget {
     static let collections = [

@@ -2,11 +2,11 @@ import AutoClusterSyncNode
 import Foundation
 import Keys
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSExecutable
+@testable import ACSNodeConfiguration
+@testable import ACSOperations
 @testable import AutoClusterSync
-@testable import Executable
-@testable import NodeConfiguration
-@testable import Operations
 
 extension FuzzTarget {
     static let configuration = [

@@ -1,5 +1,5 @@
+import ACSMembership
 import Keys
-import Membership
 import Transport
 
 @testable import TransportUDP

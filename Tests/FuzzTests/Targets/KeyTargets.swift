@@ -1,6 +1,6 @@
 import Keys
 
-@testable import Cluster
+@testable import ACSCluster
 
 extension FuzzTarget {
     static let keyring = [

@@ -1,4 +1,4 @@
-import Membership
+import ACSMembership
 
 extension FuzzTarget {
     static let messagePack = FuzzTarget(

@@ -1,16 +1,16 @@
+import ACSStore
 import Foundation
 import HTTPTypes
 import Hummingbird
 import HummingbirdCore
 import NIOCore
-import Store
 import Transport
 
-@testable import APIValues
+@testable import ACSAPIValues
+@testable import ACSOperations
+@testable import ACSREST
+@testable import ACSServer
 @testable import AutoClusterSync
-@testable import NodeREST
-@testable import Operations
-@testable import OperationsServer
 
 extension FuzzTarget {
     static let rest = [

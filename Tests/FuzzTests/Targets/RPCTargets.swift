@@ -1,13 +1,13 @@
-import Membership
+import ACSMembership
 
-@testable import SerfRPC
+@testable import AutoClusterSync
 
 extension FuzzTarget {
     static let rpc = [
         FuzzTarget(
             name: "rpc-session",
-            tokens: RequestHeader.Command.allCases.map { MessagePackValue.text($0.rawValue).encoded },
-            samples: { _ in RequestHeader.Command.allCases.map { [.handshake, .auth, $0].flatMap(rpcRequest) } },
+            tokens: RPCRequestHeader.Command.allCases.map { MessagePackValue.text($0.rawValue).encoded },
+            samples: { _ in RPCRequestHeader.Command.allCases.map { [.handshake, .auth, $0].flatMap(rpcRequest) } },
             check: { input in
                 let whole = rpcEffects([input[...]], key: "key")
                 let halves = [input[..<(input.count / 2)], input[(input.count / 2)...]]
@@ -23,7 +23,7 @@ extension FuzzTarget {
     ]
 }
 
-private func rpcRequest(_ command: RequestHeader.Command) -> [UInt8] {
+private func rpcRequest(_ command: RPCRequestHeader.Command) -> [UInt8] {
     let body: [String: MessagePackValue] =
         switch command {
         case .handshake: ["Version": .unsigned(1)]

@@ -1,5 +1,5 @@
+@testable import ACSNodeConfiguration
 @testable import AutoClusterSync
-@testable import NodeConfiguration
 
 extension FuzzTarget {
     static let recordFiles = [

@@ -1,6 +1,6 @@
 import Transport
 
-@testable import Replication
+@testable import ACSReplication
 
 extension FuzzTarget {
     static let replication = [

@@ -1,6 +1,6 @@
 import Transport
 
-@testable import Membership
+@testable import ACSMembership
 
 extension FuzzTarget {
     static let serf = [

@@ -1,5 +1,5 @@
-import Replication
-import Store
+import ACSReplication
+import ACSStore
 
 extension FuzzTarget {
     static let store = [

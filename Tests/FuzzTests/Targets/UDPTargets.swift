@@ -1,6 +1,6 @@
+import ACSMembership
+import ACSTestSupport
 import Keys
-import Membership
-import TestSupport
 import Transport
 
 @testable import TransportUDP

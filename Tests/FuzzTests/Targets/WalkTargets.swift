@@ -1,8 +1,9 @@
-import Simulation
-import TestSupport
+import ACSSimulation
+import ACSSimulationSupport
+import ACSTestSupport
 import Transport
 
-@testable import Replication
+@testable import ACSReplication
 
 extension FuzzTarget {
     static let walks = [

@@ -1,7 +1,7 @@
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 extension FuzzTarget {
     static let zmq = [

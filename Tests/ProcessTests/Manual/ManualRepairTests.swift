@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 @Suite("The manual's repairs", .serialized, .timeLimit(.minutes(2)))

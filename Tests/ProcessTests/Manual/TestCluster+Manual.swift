@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// The steps that the manual gives in words.

@@ -67,7 +67,10 @@ extension RESTContract {
         @Test(
             "unknown parameters are ignored, as in the first version", arguments: ["x=1", "x", "&&=", "limits=0"])
         func unknownQuery(query: String) async throws {
-            #expect(try await SharedNode.client.get("/todos?\(query)").status == 200)
+            let node = try await StandaloneNode { try $0.fill(3) }
+            let all = try #require(try await node.client.get("/todos").json?.elements)
+            let answer = try await node.client.get("/todos?\(query)")
+            #expect(all.count == 3 && answer.json?.elements == all && answer["link"] == nil)
         }
 
         /// The todos of each page, up to the last one.

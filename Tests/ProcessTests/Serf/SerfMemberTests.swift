@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// Membership with real agents. Each scene runs in clear and encrypted.

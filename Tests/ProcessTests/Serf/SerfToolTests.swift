@@ -1,5 +1,5 @@
+import ACSTestSupport
 import Foundation
-import TestSupport
 import Testing
 
 /// The commands of the `serf` program, against agents and against a node. Each scene runs in clear and encrypted.

@@ -1,7 +1,7 @@
 import Transport
 
+@testable import ACSZMQWire
 @testable import TransportZMQ
-@testable import ZMQWire
 
 enum LinkMessageSamples {
     /// At least one message of each kind. Some refer to exchanges that exist, some do not.

@@ -1,6 +1,6 @@
-import CSockets
+import ACSTestSupport
+import CACSSockets
 import Foundation
-import TestSupport
 import Testing
 import Transport
 import TransportZMQ

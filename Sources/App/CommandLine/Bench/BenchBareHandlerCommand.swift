@@ -1,6 +1,6 @@
+internal import ACSBenchmarks
+internal import ACSCommands
 internal import ArgumentParser
-internal import Benchmarks
-internal import Commands
 internal import Foundation
 internal import HTTPTypes
 internal import Hummingbird

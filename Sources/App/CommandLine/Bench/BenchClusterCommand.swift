@@ -1,6 +1,6 @@
+internal import ACSBenchmarks
+internal import ACSCommands
 internal import ArgumentParser
-internal import Benchmarks
-internal import Commands
 internal import Keys
 internal import TransportKit
 

@@ -1,7 +1,7 @@
+internal import ACSBenchmarks
+internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ArgumentParser
-internal import Benchmarks
-internal import NodeConfiguration
-internal import Runtime
 
 /// The options of the commands that run parts of `ClusterBenchmark`. Each command's help names its parts and defaults.
 struct BenchClusterOptions: ParsableArguments {

@@ -1,5 +1,5 @@
+internal import ACSCommands
 internal import ArgumentParser
-internal import Commands
 
 /// Measures the speed of this program, and compares it with the limits of the machine or with another build.
 struct BenchCommand: AsyncParsableCommand {

@@ -1,8 +1,8 @@
+internal import ACSBenchmarks
+internal import ACSCommands
+internal import ACSNodeConfiguration
 internal import ArgumentParser
-internal import Benchmarks
-internal import Commands
 internal import Foundation
-internal import NodeConfiguration
 
 /// Tells whether this program is slower than another build of it.
 struct BenchCompareCommand: AsyncParsableCommand {

@@ -1,8 +1,8 @@
+internal import ACSBenchmarks
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ArgumentParser
-internal import Benchmarks
-internal import Commands
-internal import NodeConfiguration
-internal import Runtime
 
 /// Measures what readers of `/events` cost a node.
 struct BenchEventsCommand: AsyncParsableCommand {

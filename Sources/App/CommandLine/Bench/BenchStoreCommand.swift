@@ -1,7 +1,7 @@
+internal import ACSBenchmarks
+internal import ACSCommands
+internal import ACSNodeConfiguration
 internal import ArgumentParser
-internal import Benchmarks
-internal import Commands
-internal import NodeConfiguration
 internal import TransportKit
 
 /// Runs the parts of `bench cluster` that measure the store.

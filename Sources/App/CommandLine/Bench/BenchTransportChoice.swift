@@ -1,5 +1,5 @@
+internal import ACSNodeConfiguration
 internal import ArgumentParser
-internal import NodeConfiguration
 internal import TransportKit
 
 /// The transports that a benchmark measures.

@@ -1,10 +1,10 @@
+internal import ACSBenchmarks
+internal import ACSCommands
+internal import ACSMembership
+internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ArgumentParser
-internal import Commands
-internal import Benchmarks
 internal import Keys
-internal import Membership
-internal import NodeConfiguration
-internal import Runtime
 internal import Transport
 internal import TransportKit
 

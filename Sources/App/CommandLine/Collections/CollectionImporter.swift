@@ -1,11 +1,11 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSReplication
 internal import AutoClusterSyncNode
-internal import Commands
 internal import NIOCore
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
-internal import Replication
 
 /// Sends the records of a file to a node, up to a thousand in each request. Each record is judged here first, so that
 /// requests can overlap, and none has a record from behind a fault of the file.

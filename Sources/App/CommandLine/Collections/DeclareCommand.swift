@@ -1,9 +1,9 @@
+internal import ACSCommands
+internal import ACSReplication
+internal import ACSStore
 internal import ArgumentParser
-internal import Commands
 internal import Glibc
 internal import NIOCore
-internal import Replication
-internal import Store
 
 /// Proposes the declaration of a collection from a file.
 struct DeclareCommand: ParsableCommand {

@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
 internal import HTTPTypes
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
 
 extension NodeClient {
     /// A collection as the node declares it.

@@ -1,5 +1,5 @@
+internal import ACSCommands
 internal import ArgumentParser
-internal import Commands
 
 /// Prints argument-parser's completion script.
 struct CompletionsCommand: ParsableCommand {

@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
+internal import ACSRuntime
 internal import ArgumentParser
-internal import Commands
 internal import Foundation
-internal import Operations
-internal import Runtime
 
 /// Writes the man pages, for packages.
 ///

@@ -1,6 +1,6 @@
-internal import APIValues
-internal import NodeConfiguration
-internal import Operations
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
 
 /// The man page of one command, with the macros of man(7).
 struct ManualPage {

@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 internal import ArgumentParser
-internal import Operations
-internal import Store
 
 /// Turns a copy of a database into a node of its own.
 struct AdoptCommand: ParsableCommand {

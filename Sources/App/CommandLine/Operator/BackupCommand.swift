@@ -1,7 +1,7 @@
+internal import ACSCommands
+internal import ACSREST
 internal import ArgumentParser
-internal import Commands
 internal import NIOCore
-internal import NodeREST
 
 /// Fetches a backup from a running node, and verifies it.
 struct BackupCommand: AsyncParsableCommand {

@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import ArgumentParser
-internal import Operations
-internal import Replication
-internal import Runtime
-internal import Store
 
 /// Shows the state of a database file on one page.
 struct CheckCommand: ParsableCommand {

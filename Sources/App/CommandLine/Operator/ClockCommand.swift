@@ -1,8 +1,8 @@
+internal import ACSCommands
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import ArgumentParser
-internal import Commands
-internal import Replication
-internal import Runtime
-internal import Store
 
 /// Shows the clock and the stamps of a database file, and repairs a file whose clock was ahead.
 struct ClockCommand: ParsableCommand {

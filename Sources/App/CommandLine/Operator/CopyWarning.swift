@@ -1,8 +1,8 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
 internal import ArgumentParser
 internal import Glibc
 internal import NIOCore
-internal import Operations
 
 /// The warning that a backup or an export may lack writes of other nodes.
 struct CopyWarning {

@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 internal import ArgumentParser
-internal import Operations
-internal import Store
 
 /// Takes a database file out of its cluster. This turns two clusters into one.
 struct DetachCommand: ParsableCommand {

@@ -1,9 +1,9 @@
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
 internal import ArgumentParser
-internal import Commands
 internal import NIOCore
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
 
 /// The option of the commands that read a file of records.
 struct EncodingOption: ParsableArguments {

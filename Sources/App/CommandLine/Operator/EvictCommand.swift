@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSREST
 internal import ArgumentParser
-internal import NodeREST
-internal import Operations
 
 /// Takes a member that is down out of the roster.
 struct EvictCommand: AsyncParsableCommand {

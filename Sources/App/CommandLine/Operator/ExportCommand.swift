@@ -1,13 +1,13 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
+internal import ACSREST
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
 internal import ArgumentParser
-internal import Commands
 internal import Glibc
 internal import NIOCore
-internal import NodeREST
-internal import Operations
-internal import Replication
-internal import Runtime
-internal import Store
 
 /// Writes the todos or the records of a running node, or of a file, as JSON lines.
 struct ExportCommand: AsyncParsableCommand {

@@ -1,4 +1,4 @@
-internal import APIValues
+internal import ACSAPIValues
 internal import NIOCore
 
 /// The rows of one request of an import, as JSON. A part of them can be sent alone, if a proxy refuses the whole.

@@ -1,11 +1,11 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
 internal import ArgumentParser
-internal import Commands
 internal import NIOCore
-internal import NodeConfiguration
-internal import Operations
-internal import Replication
-internal import Store
 
 /// Creates records or todos on a running node from a file.
 struct ImportCommand: AsyncParsableCommand {

@@ -1,6 +1,6 @@
-internal import APIValues
-internal import NodeREST
-internal import Operations
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSREST
 
 /// The size of an import's next request. It grows only while answers are quick, so that none times out on a slow line.
 struct ImportRequestSize: Sendable {

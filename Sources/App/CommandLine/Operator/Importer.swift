@@ -1,8 +1,8 @@
-internal import APIValues
-internal import Commands
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
+internal import ACSREST
 internal import NIOCore
-internal import NodeREST
-internal import Operations
 
 /// Sends the todos of a file to a node, thousands in each request. It reads the next ones while the node writes. Requests
 /// do not overlap, since the first todo with a key wins.

@@ -1,6 +1,6 @@
+internal import ACSRuntime
 internal import Glibc
 internal import NIOCore
-internal import Runtime
 
 /// A file or the standard input, read in pieces. Reading blocks.
 final class InputFile {

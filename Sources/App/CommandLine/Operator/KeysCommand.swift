@@ -1,14 +1,14 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
 internal import ArgumentParser
 internal import AutoClusterSyncNode
-internal import Commands
 internal import Foundation
 internal import Keys
 internal import NIOCore
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
-internal import Runtime
 
 /// Shows and changes the keys of a running cluster, through one of its nodes.
 struct KeysCommand: ParsableCommand {
@@ -102,7 +102,7 @@ struct KeysCommand: ParsableCommand {
         @OptionGroup var node: NodeOptions
         @OptionGroup var result: ResultOptions
 
-        func make(_ operation: Operations.Operation, _ body: JSONValue?, heading: String?) async throws {
+        func make(_ operation: ACSOperations.Operation, _ body: JSONValue?, heading: String?) async throws {
             let report = try await NodeClient.with(node) { try await $0.call(operation, body) }
             let members = report.objects("members")
             let terminal = Terminal.output

@@ -1,7 +1,7 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSREST
 internal import ArgumentParser
-internal import NodeREST
-internal import Operations
 
 /// Takes a running node out of its cluster for good.
 struct LeaveCommand: AsyncParsableCommand {

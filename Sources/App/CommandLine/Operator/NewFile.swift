@@ -1,8 +1,8 @@
+internal import ACSRuntime
+internal import ACSStore
 internal import ArgumentParser
 internal import Glibc
 internal import NIOCore
-internal import Runtime
-internal import Store
 
 /// A file that gets its name only when it is complete and on the disk. It replaces no other file.
 final class NewFile {

@@ -1,14 +1,14 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
 internal import Glibc
 internal import HTTPTypes
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
-internal import Runtime
 
 /// Calls the operations of a running node. The description of each error is a sentence for the operator.
 struct NodeClient {

@@ -1,8 +1,8 @@
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ArgumentParser
-internal import Commands
 internal import Foundation
-internal import NodeConfiguration
-internal import Runtime
 
 /// How a command reaches a running node.
 struct NodeOptions: ParsableArguments {

@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
+internal import ACSREST
 internal import ArgumentParser
-internal import Commands
 internal import Glibc
 internal import NIOCore
-internal import NodeREST
-internal import Operations
 
 /// Shows, restores and drops the todos and records that a node has set aside as a guest.
 struct RescuedCommand: ParsableCommand {

@@ -1,5 +1,5 @@
+internal import ACSStore
 internal import ArgumentParser
-internal import Store
 
 /// Makes the database of a new node from a backup.
 struct RestoreCommand: ParsableCommand {

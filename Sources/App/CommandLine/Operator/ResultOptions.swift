@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
 internal import ArgumentParser
-internal import Commands
 internal import Glibc
 internal import NIOCore
-internal import Operations
 
 /// How an operator's command prints its result.
 struct ResultOptions: ParsableArguments {

@@ -1,9 +1,9 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSStore
 internal import Foundation
-internal import NodeConfiguration
-internal import NodeREST
-internal import Operations
-internal import Store
 
 /// The todos of a CSV or JSON file, each as `POST /admin/import` takes it.
 struct TodoFile {

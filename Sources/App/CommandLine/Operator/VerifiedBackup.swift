@@ -1,6 +1,6 @@
-internal import APIValues
-internal import Operations
-internal import Store
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSStore
 
 /// A backup whose pages are sound, and whose rows have the fingerprint that it carries.
 struct VerifiedBackup {

@@ -1,10 +1,10 @@
-internal import APIValues
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
+internal import ACSStore
 internal import ArgumentParser
-internal import Commands
-internal import NodeREST
-internal import Operations
-internal import Runtime
-internal import Store
 
 /// Shows the cluster as one node sees it.
 struct StatusCommand: AsyncParsableCommand {

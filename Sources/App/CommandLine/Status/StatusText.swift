@@ -1,6 +1,6 @@
-internal import APIValues
-internal import Operations
-internal import Reports
+internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSRuntime
 
 /// The answer of `/health/info`, for people.
 struct StatusText {

@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import Glibc
-internal import Runtime
 
 /// The abilities of the place where output goes.
 struct Terminal: Sendable {

@@ -1,4 +1,4 @@
-internal import Runtime
+internal import ACSRuntime
 
 /// The period in which a certificate is valid, in seconds since 1970.
 struct CertificateValidity: Sendable, Equatable {

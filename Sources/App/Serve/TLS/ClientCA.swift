@@ -1,5 +1,5 @@
+internal import ACSRuntime
 internal import NIOSSL
-internal import Runtime
 
 /// Finds certificates in `node.http.tls.client_ca` that cannot vouch for any client. The server accepts a client only
 /// if a chain leads from the client's certificate to a self-signed one in this file.

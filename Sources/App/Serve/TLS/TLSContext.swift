@@ -1,8 +1,8 @@
+internal import ACSNodeConfiguration
+internal import ACSREST
+internal import ACSRuntime
 internal import NIOCore
 internal import NIOSSL
-internal import NodeConfiguration
-internal import NodeREST
-internal import Runtime
 
 /// Makes the TLS context of a server from the files that the configuration names.
 enum TLSContext {

@@ -1,0 +1,80 @@
+internal import ACSReports
+internal import ACSRuntime
+
+extension TransportsAnswer {
+    /// The measures in which some transports lead, in words.
+    private typealias Strengths = [(transports: [String], measures: [String])]
+
+    /// Two sentences. Real nodes decide the first; the second is about the transports alone.
+    var advice: [String] {
+        guard transports.count > 1 else {
+            let (write, burst) = (figures(.writeP50).first?.grouped ?? "-", figures(.burst).first?.grouped ?? "-")
+            return [
+                "Only \(transports.listed()) was measured, so there is nothing to compare.",
+                "A write is on three nodes after \(write) ms (p50), and a burst reaches \(burst) creates/s.",
+            ]
+        }
+        return [adviceFromNodes, adviceFromMessages]
+    }
+
+    /// What speaks for the built-in transports, whatever the run shows; `nil` unless both were measured.
+    var otherReasons: String? {
+        guard transports.contains("udp"), transports.contains("zmq") else { return nil }
+        return "Speed aside: zmq if UDP is blocked or other programs subscribe; udp for Serf agents or above 100 nodes."
+    }
+
+    private var adviceFromNodes: String {
+        let measures: KeyValuePairs<Measure, String> = [.writeP50: "write latency", .burst: "bursts"]
+        let leads = measures.compactMap { self[$0.key]?.lead }
+        let strengths = strengths(in: measures)
+        guard leads.contains(where: \.isLarge), let first = strengths.first else {
+            let choice = transports.contains(standard) ? "keep \(standard), the default" : "take any of them"
+            if leads.contains(.equal(isNoisy: true)) {
+                return "The rounds on real nodes disagree too much to show a winner, so \(choice), or measure again."
+            }
+            guard !strengths.isEmpty else {
+                return "On real nodes the transports are about equally fast, so \(choice)."
+            }
+            return "On real nodes the transports are close, so \(choice); \(words(strengths))."
+        }
+        guard strengths.count == 1 else {
+            let choices = strengths.map { "\($0.transports.listed("or")) for \($0.measures.listed())" }
+            return "On real nodes it depends on your load: take \(choices.joined(separator: ", or "))."
+        }
+        return
+            "For speed take \(first.transports.listed("or")), which leads on real nodes in \(first.measures.listed())."
+    }
+
+    private var adviceFromMessages: String {
+        let strengths = strengths(in: [.throughput: "throughput", .roundTrip: "round trips", .bulk: "bulk transfer"])
+        let sentence = "Measured alone, " + (strengths.isEmpty ? "no transport leads clearly" : words(strengths))
+        guard let messages = figures(.throughput).min(), let creates = figures(.burst).max(), creates > 0,
+            messages >= 2 * creates
+        else { return sentence + "." }
+        return sentence + "; the lowest message rate is still \((messages / creates).asFactor) the nodes' create rate."
+    }
+
+    /// `a leads in bursts (2.0x), b in round trips (1.5x)`.
+    private func words(_ strengths: Strengths) -> String {
+        strengths.enumerated().map { index, strength in
+            let verb = index > 0 ? "" : strength.transports.count > 1 ? " lead" : " leads"
+            return "\(strength.transports.listed())\(verb) in \(strength.measures.listed())"
+        }.joined(separator: ", ")
+    }
+
+    private func figures(_ measure: Measure) -> [Double] { self[measure]?.figures.compactMap(\.self) ?? [] }
+
+    private func strengths(in measures: KeyValuePairs<Measure, String>) -> Strengths {
+        var strengths: Strengths = []
+        for (measure, words) in measures {
+            guard case .ahead(let best, let factor) = self[measure]?.lead else { continue }
+            let (names, text) = (best.sorted().map { transports[$0] }, "\(words) (\(factor.asFactor))")
+            if let index = strengths.firstIndex(where: { $0.transports == names }) {
+                strengths[index].measures.append(text)
+            } else {
+                strengths.append((names, [text]))
+            }
+        }
+        return strengths
+    }
+}

@@ -1,0 +1,57 @@
+internal import ACSReports
+internal import ACSRuntime
+
+extension TransportsAnswer {
+    /// For each section, its heading and its rows as cells: the name, the figures, and with several transports the
+    /// verdict.
+    var cells: [[[String]]] {
+        let hasVerdicts = transports.count > 1
+        return sections.map { section in
+            let heading = [section.title] + transports + (hasVerdicts ? ["better"] : [])
+            let rows = section.rows.map { row -> [String] in
+                let figures = row.figures.map { $0?.grouped ?? "-" }
+                return ["\(row.name) (\(row.unit))"] + figures + (hasVerdicts ? [row.lead.text(transports)] : [])
+            }
+            return [heading] + rows
+        }
+    }
+
+    /// The table and the advice as plain text. Up to four transports fit into 120 columns.
+    func text(on machine: Machine) -> String {
+        let sections = cells.map { section in
+            section.enumerated().map { index, row in [(index == 0 ? "" : "  ") + row[0]] + row.dropFirst() }
+        }
+        func line(_ row: [String]) -> String {
+            row.enumerated().map { column, cell in
+                let width = sections.joined().map { $0[column].count }.max() ?? 0
+                let space = String(repeating: " ", count: width - cell.count)
+                return column == 0 ? cell + space : column <= transports.count ? space + cell : cell
+            }.joined(separator: "   ") + "\n"
+        }
+        let run = """
+            auto-cluster-sync \(machine.version) on \(machine.cores) cores (\(machine.processor)), \
+            \(machine.fileSystem), loopback; \(rounds) round\(rounds == 1 ? "" : "s")
+            """
+        let blocks = [run.wrapped()] + sections.map { $0.map(line).joined() } + [advice.map { $0.wrapped() }.joined()]
+        return blocks.joined(separator: "\n") + (otherReasons?.wrapped() ?? "")
+    }
+
+    /// The leads of all measures. A single transport has none, and shows the latency of its writes.
+    var chart: Chart {
+        guard transports.count > 1 else {
+            let bars = [("p50", Measure.writeP50), ("p99", .writeP99)].map { name, measure in
+                BarChart.Bar("\(transports.listed()), \(name)", self[measure]?.measured.first?.figure ?? 0)
+            }
+            return .bars(BarChart(title: "POST until visible on three nodes, ms", bars: bars))
+        }
+        func bar(_ row: Row) -> RatioChart.Bar {
+            let label = row.lead.text(transports)
+            guard case .ahead(let best, let factor) = row.lead else { return (row.name, lead: nil, label: label) }
+            return (row.name, lead: (best[0], factor), label: label)
+        }
+        return .ratios(
+            RatioChart(
+                title: "Which transport is better, and by how much", candidates: transports,
+                groups: sections.map { ($0.title, $0.rows.map(bar)) }))
+    }
+}

@@ -1,0 +1,158 @@
+internal import ACSReplication
+internal import ACSReports
+internal import ACSRuntime
+internal import ACSStore
+internal import Foundation
+
+/// Measures the records of a collection beside todos, on nodes that stand alone.
+struct CollectionBenchmark: Sendable {
+    private static let burstSeconds = 0.15
+    private static let listCount = 100
+    private static let smallCount = 10_000
+    /// Beside the id.
+    private static let wideFieldCount = 19
+    private static let declaration = "{notes: {fields: {todo: string, completed: boolean}, indexes: [created_at]}}"
+
+    let fleet: Fleet
+    let options: ClusterBenchmark.Options
+
+    private var rounds: Int { max(2, Int(Double(options.rounds) * options.secondsPerPoint * 2)) }
+
+    func run(_ progress: @escaping @Sendable (String) -> Void) async throws -> BenchmarkReport.Table {
+        var table = BenchmarkReport.Table(
+            "A collection beside todos", subject: "figure",
+            columns: ["ratio", "lower quartile", "upper quartile", "records", "baseline"], goals: [.more],
+            note: """
+                A ratio above 1 means that records do better than the baseline, which is todos unless the row names \
+                another. The collection has the fields of a todo, and an index on created_at. Lists have their default \
+                order. Two nodes take turns, in \(rounds) rounds of \(Self.burstSeconds.short) s, and the last columns \
+                are requests per second. Import: rows per second of the command, from CSV files of \(options.todos) \
+                rows; the records have \(Self.wideFieldCount + 1) columns. Pages: the ids are random, so \
+                each record of a page lies in another place of the file. Memory: MB resident after a start and some reads.
+                """)
+        var rows = try await Blocking.run { try requests(progress) + [imports(progress)] }
+        if options.largeTodos > 0 { rows += try await large(progress) }
+        for (name, samples) in rows { table.add(name, samples.figures) }
+        return table
+    }
+
+    /// Two nodes answer requests in turn. `request` gets the index of the node, the round, and a number.
+    private func compare(
+        _ nodes: [MeasuredNode], connections: Int, status: Int = 200, _ request: (Int, Int, Int) -> [UInt8]
+    ) throws(BenchmarkError) -> PairedSamples {
+        let clients = try nodes.map { (node) throws(BenchmarkError) in
+            try HTTPLoad(port: node.httpPort, connections: connections, expectedStatus: status)
+        }
+        return try PairedSamples(rounds: rounds, isTime: false) { (side, round) throws(BenchmarkError) in
+            try clients[side].run(until: .after(.seconds(Self.burstSeconds))) { request(side, round, $0) }.perSecond
+        }
+    }
+
+    private static func create(_ id: String, on side: Int) -> [UInt8] {
+        let body = #"{"id":"\#(id)","todo":"Buy groceries and cook dinner","completed":false}"#
+        return side == 0 ? HTTPRequestText.write("POST", "/api/notes", body) : HTTPRequestText.create(id)
+    }
+
+    private func requests(_ progress: (String) -> Void) throws(BenchmarkError) -> [(String, PairedSamples)] {
+        let nodes = [
+            try MeasuredNode.alone("records", in: fleet, collections: Self.declaration),
+            try MeasuredNode.alone("todos", in: fleet),
+        ]
+        defer { for node in nodes { node.stop() } }
+        for (side, node) in nodes.enumerated() {
+            for number in 0..<Self.listCount where try node.ask(Self.create("todo-\(number)", on: side)).status != 201 {
+                throw .node("\(node.name) refuses a create", log: node.logEnd)
+            }
+        }
+        let list = "/api/notes?limit=\(Self.listCount)"
+        let reads: [(String, Int, (Int) -> [String])] = [
+            ("read by id, 64 connections", 64, { _ in ["/api/notes/todo-1", "/todos/by-extern-id/todo-1"] }),
+            ("the same list of \(Self.listCount) again, 16 connections", 16, { _ in [list, "/todos"] }),
+            // Each request differs, since a node keeps its last list.
+            (
+                "filtered list of \(Self.listCount), 16 connections", 16,
+                { ["/api/notes?completed=false&limit=\(Self.listCount + $0 % 900)", "/todos?completed=false"] }
+            ),
+        ]
+        var rows: [(String, PairedSamples)] = []
+        for (name, connections, paths) in reads {
+            progress("records: \(name)")
+            rows.append((name, try compare(nodes, connections: connections) { HTTPRequestText.get(paths($2)[$0]) }))
+        }
+        for connections in [1, 64] {
+            let name = "create, \(connections) connection\(connections == 1 ? "" : "s")"
+            progress("records: \(name)")
+            let samples = try compare(nodes, connections: connections, status: 201) {
+                Self.create("\(connections)-\($1)-\($2)", on: $0)
+            }
+            rows.append((name, samples))
+        }
+        return rows
+    }
+
+    /// Each import goes to a new node.
+    private func imports(_ progress: (String) -> Void) throws -> (String, PairedSamples) {
+        progress("records: import")
+        let types = (0..<Self.wideFieldCount).map { ["integer", "string", "number"][$0 % 3] }
+        let fields = types.enumerated().map { "f\($0): \($1)" }.joined(separator: ", ")
+        var texts = ["id" + types.indices.map { ",f\($0)" }.joined() + "\n", "extern_id,todo\n"]
+        for number in 0..<options.todos {
+            let cells = types.indices.map {
+                [",\(number * $0 % 9_973)", ",K\(number % 977)X", ",\(number % 360).25"][$0 % 3]
+            }
+            texts[0] += SampleRows.key(number) + cells.joined() + "\n"
+            texts[1] += "\(SampleRows.key(number)),\"\(SampleRows.text(number))\"\n"
+        }
+        for (side, text) in texts.enumerated() {
+            try text.write(toFile: "\(fleet.directory)/\(side).csv", atomically: false, encoding: .utf8)
+        }
+        let samples = try PairedSamples(rounds: 2 * options.rounds, isTime: false) {
+            (side, round) throws(BenchmarkError) in
+            let node = try MeasuredNode.alone(
+                "import-\(side)-\(round)", in: fleet, collections: side == 0 ? "{wide: {fields: {\(fields)}}}" : "")
+            defer { node.stop() }
+            return Double(options.todos)
+                / (try node.runImport(["\(side).csv"] + (side == 0 ? ["--collection", "wide"] : [])))
+        }
+        return ("import", samples)
+    }
+
+    private func large(_ progress: @escaping @Sendable (String) -> Void) async throws -> [(String, PairedSamples)] {
+        let counts = [options.largeTodos, min(Self.smallCount, options.largeTodos)]
+        let columns = [CollectionLayout.Column("todo", .string), .init("completed", .boolean)].compactMap { $0 }
+        let layout = CollectionLayout("notes", fields: columns, indexes: [["created_at"]])
+        progress("making \(counts[0]) records and todos")
+        _ = try await SampleRows.makeFile("many-records.db", count: counts[0], layout: layout, in: fleet)
+        _ = try await SampleRows.makeFile("few-records.db", count: counts[1], layout: layout, in: fleet)
+        _ = try await SampleRows.makeFile("many-todos.db", count: counts[0], in: fleet)
+        return try await Blocking.run {
+            progress("records: pages by an index")
+            let nodes = try ["many-records", "few-records", "many-todos"].map {
+                try MeasuredNode.alone($0, in: fleet, collections: $0 == "many-todos" ? "" : Self.declaration)
+            }
+            defer { for node in nodes { node.stop() } }
+            // The last condition differs in each request, since a node keeps its last list.
+            func page(from first: Int, _ number: Int) -> [UInt8] {
+                let time = Timestamp.format(SampleRows.row(first).presence.stamp.time.milliseconds)
+                return HTTPRequestText.get(
+                    "/api/notes?created_at:gte=\(time)&sort=created_at&limit=\(Self.listCount)&todo:ne=\(number)")
+            }
+            let onePage = try compare(Array(nodes[..<2]), connections: 1) { page(from: counts[$0] / 2, $2) }
+            let pages = try compare(Array(nodes[..<2]), connections: 1) { side, round, number in
+                page(from: (round * 104_729 + number * 7_919) % (counts[side] - Self.listCount), number)
+            }
+            _ = try compare([nodes[0], nodes[2]], connections: 16) { side, round, number in
+                let key = SampleRows.key((round * 104_729 + number) % counts[0])
+                return HTTPRequestText.get((side == 0 ? "/api/notes/" : "/todos/by-extern-id/") + key)
+            }
+            let memory = try PairedSamples(rounds: 1, isTime: true) { side, _ in
+                nodes[2 * side].figures.residentMegabytes
+            }
+            return [
+                ("one page by an index: \(counts[0]) records, against \(counts[1])", onePage),
+                ("random pages by an index: \(counts[0]) records, against \(counts[1])", pages),
+                ("memory with \(counts[0])", memory),
+            ]
+        }
+    }
+}

@@ -1,0 +1,77 @@
+internal import ACSReports
+internal import ACSRuntime
+internal import Glibc
+
+/// Measures the delivery of changes to many readers of live queries.
+struct LiveQueryBenchmark {
+    static let readerCount = 1_000
+    static let declaration = "{readings: {fields: {sensor: integer, sent: integer}, indexes: [sensor]}}"
+    private static let filterCount = 100
+    private static let changesPerSecond = 1_000
+    private static let writerCount = 10
+    private static let graceSeconds = 5.0
+
+    /// The length of the writes for each row.
+    let seconds: Double
+
+    func run(on cluster: TestedCluster, _ progress: (String) -> Void) throws(BenchmarkError) -> BenchmarkReport.Table {
+        var table = BenchmarkReport.Table(
+            "Live queries", subject: "readers",
+            columns: ["changes/s", "share delivered", "p50 ms", "p99 ms", "MB before", "peak MB"],
+            goals: [nil, .more, .less, .less, nil, .less],
+            note: """
+                One node takes \(Self.changesPerSecond) creates a second for \(seconds.short) s. The readers have \
+                \(Self.filterCount) different filters, and each record matches one filter. The share counts the events \
+                that have arrived \(Self.graceSeconds.short) s after the last write. The delay is the time from a request \
+                until a reader has its event. The memory is the resident memory of the readers' node, before they \
+                connect and at its peak. Each row has its readers on another node.
+                """)
+        // The first node takes the writes.
+        for (index, count) in [(2, Self.filterCount), (1, Self.readerCount), (0, Self.readerCount)] {
+            let name = "\(count) readers, \(index == 0 ? "the writing node" : "another node")"
+            progress("live queries: \(name)")
+            let sensors = index * Self.filterCount..<(index + 1) * Self.filterCount
+            table.add(name, try measure(count, of: sensors, on: cluster.nodes[index], writer: cluster.nodes[0]))
+        }
+        return table
+    }
+
+    private func measure(
+        _ count: Int, of sensors: Range<Int>, on node: MeasuredNode, writer: MeasuredNode
+    ) throws(BenchmarkError) -> [Double?] {
+        node.figures.resetPeak()
+        let (before, clock) = (node.figures.residentMegabytes, Stopwatch())
+        let paths = (0..<count).map {
+            "/events/readings?snapshot=true&sensor=\(sensors.lowerBound + $0 % sensors.count)"
+        }
+        let readers = try QueryReaders(port: node.httpPort, paths: paths, clock: clock)
+        let writers = (0..<Self.writerCount).map { index in
+            SteadyWriter(port: writer.httpPort, perSecond: Self.changesPerSecond / Self.writerCount) { number in
+                let sensor = sensors.lowerBound + (number * Self.writerCount + index) % sensors.count
+                let body = #"{"sensor":\#(sensor),"sent":\#(Int(clock.seconds * 1e6))}"#
+                return HTTPRequestText.write("POST", "/api/readings", body)
+            }
+        }
+        defer { for writer in writers { _ = writer.stop() } }
+        let stopwatch = Stopwatch()
+        for writer in writers {
+            try writer.start()
+            // Writers that start together would write in bursts.
+            usleep(UInt32(1_000_000 / Self.changesPerSecond))
+        }
+        usleep(UInt32(seconds * 1e6))
+        let written = writers.reduce(0) { $0 + $1.stop() }
+        let (elapsed, expected) = (stopwatch.seconds, written * count / sensors.count)
+        for writer in writers { _ = try writer.latencyMilliseconds() }
+        // Missing events are a figure, and no failure.
+        _ = try? waitUntil(Self.graceSeconds, "all events", pause: 10_000) {
+            readers.delayMilliseconds.count >= expected
+        }
+        let delays = readers.delayMilliseconds
+        let percentiles = Percentiles(delays)
+        return [
+            Double(written) / elapsed, Double(delays.count) / Double(max(1, expected)), percentiles.p50,
+            percentiles.p99, before, node.figures.peakMegabytes,
+        ]
+    }
+}

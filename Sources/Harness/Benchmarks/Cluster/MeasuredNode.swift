@@ -1,0 +1,214 @@
+internal import ACSRuntime
+internal import Foundation
+internal import Glibc
+
+/// A real node: a process of the fleet's program on free ports of 127.0.0.1, seen from outside. For one thread at a time.
+final class MeasuredNode {
+    /// Settings of a node.
+    struct Options {
+        /// The cluster's transport; unused by a node that stands alone.
+        var transport = ""
+        /// The cluster key in base64; empty for none.
+        var key = ""
+        /// Ports of the seeds; `nil`: the node stands alone.
+        var seeds: [UInt16]?
+        var logLevel = "warn"
+        /// The value of `collections`, as one line of YAML; empty for none.
+        var collections = ""
+        /// The value of `node.http.limits.connections`; `nil`: the default.
+        var connectionLimit: Int?
+    }
+
+    /// The fields of `/health/info` that the benchmarks use.
+    struct Info: Decodable {
+        struct Member: Decodable {
+            var name: String
+            var status: String
+        }
+
+        var fingerprint: String
+        var synced: Bool
+        var todo_count: Int
+        var members: [Member]
+    }
+
+    let name: String
+    let port: UInt16
+    let httpPort: UInt16
+    let options: Options
+    private(set) var figures: ProcessFigures
+    private let fleet: Fleet
+    private var process: Process?
+    private var connection: HTTPConnection?
+
+    /// Starts no process before `start`. Files go to the fleet's directory.
+    init(_ name: String, in fleet: Fleet, port: UInt16, httpPort: UInt16, _ options: Options) {
+        (self.name, self.fleet, self.port, self.httpPort, self.options) = (name, fleet, port, httpPort, options)
+        figures = ProcessFigures(pid: 0)
+    }
+
+    /// Nodes on free ports, named `name-1`, `name-2` and so on. `options` gets the index of one, and the ports of all.
+    static func numbered(
+        _ count: Int, named name: String, in fleet: Fleet, options: (Int, [UInt16]) -> Options
+    ) throws(BenchmarkError) -> [MeasuredNode] {
+        let ports = try Fleet.freePorts(count)
+        return try Fleet.freePorts(count).enumerated().map { index, httpPort in
+            MeasuredNode(
+                "\(name)-\(index + 1)", in: fleet, port: ports[index], httpPort: httpPort, options(index, ports))
+        }
+    }
+
+    /// Starts a node that stands alone, and waits until it is ready.
+    static func alone(_ name: String, in fleet: Fleet, collections: String = "") throws(BenchmarkError) -> MeasuredNode
+    {
+        let options = Options(collections: collections)
+        let node = MeasuredNode(name, in: fleet, port: 0, httpPort: try Fleet.freePorts(1)[0], options)
+        try node.start()
+        try node.waitUntilReady()
+        return node
+    }
+
+    var databasePath: String { "\(fleet.directory)/\(name).db" }
+    /// Without the log, which a stopped node has moved into the file.
+    var databaseBytes: Int { (try? FileManager.default.attributesOfItem(atPath: databasePath)[.size]) as? Int ?? 0 }
+    var logPath: String { "\(fleet.directory)/\(name).log" }
+
+    func start() throws(BenchmarkError) {
+        connection = nil
+        let path = "\(fleet.directory)/\(name).yaml"
+        do {
+            try configuration.write(toFile: path, atomically: false, encoding: .utf8)
+            process = try fleet.start(["-config", path], log: logPath)
+        } catch {
+            throw .failed("\(name) cannot be started: \(error)")
+        }
+        figures = ProcessFigures(pid: process?.processIdentifier ?? 0)
+    }
+
+    /// Starts the node, and returns the seconds until it is ready. The parameters are those of `waitUntil`.
+    @discardableResult
+    func start(within seconds: Double, _ what: String, pause: UInt32) throws(BenchmarkError) -> Double {
+        let stopwatch = Stopwatch()
+        try start()
+        try waitUntil(seconds, what, pause: pause, isReady)
+        return stopwatch.seconds
+    }
+
+    /// Sends SIGKILL, and does not wait for the end. `crash` must follow.
+    func kill() { if let process { Glibc.kill(process.processIdentifier, SIGKILL) } }
+
+    /// Kills the process with SIGKILL. What was not durable is lost.
+    func crash() {
+        connection = nil
+        if let process = process.take() { fleet.end(process) }
+    }
+
+    /// Sends SIGTERM and waits for the end, for 10 s at most. Then kills the process.
+    func stop() {
+        connection = nil
+        guard let process = process.take() else { return }
+        process.terminate()
+        fleet.end(process, after: 10)
+    }
+
+    /// Stops the node, and removes its database.
+    func wipe() {
+        stop()
+        for suffix in ["", "-wal", "-shm"] { unlink(databasePath + suffix) }
+    }
+
+    /// Runs the command `import` with these arguments, and returns its seconds.
+    func runImport(_ arguments: [String]) throws(BenchmarkError) -> Double {
+        let stopwatch: Stopwatch = Stopwatch()
+        let process: Process? = try? fleet.start(
+            ["import", "--url", "http://127.0.0.1:\(httpPort)"] + arguments, log: logPath)
+        if let process { fleet.end(process, after: 3_600) }
+        guard process?.terminationStatus == 0 else { throw .node("the import has failed", log: logEnd) }
+        return stopwatch.seconds
+    }
+
+    // MARK: Requests
+
+    func ask(_ request: [UInt8]) throws(BenchmarkError) -> HTTPConnection.Answer {
+        if let kept = connection {
+            connection = nil
+            // A node closes connections that were idle for long.
+            if let answer = try? kept.ask(request) {
+                connection = kept
+                return answer
+            }
+        }
+        let new = try HTTPConnection(port: httpPort, isWaiting: true)
+        let answer = try new.ask(request)
+        connection = new
+        return answer
+    }
+
+    /// Returns `false` also while the node does not listen yet. Throws when the process has ended.
+    func isReady() throws(BenchmarkError) -> Bool {
+        guard process?.isRunning == true else { throw .node("\(name) ended", log: logEnd) }
+        return (try? ask(HTTPRequestText.get("/health/ready")))?.status == 200
+    }
+
+    func waitUntilReady() throws(BenchmarkError) { try waitUntil(30, "\(name) ready", isReady) }
+
+    func info() throws(BenchmarkError) -> Info {
+        let answer = try ask(HTTPRequestText.get("/health/info"))
+        do {
+            return try JSONDecoder().decode(Info.self, from: Data(answer.body))
+        } catch {
+            throw .unreadableAnswer
+        }
+    }
+
+    func isFounded() throws(BenchmarkError) -> Bool {
+        try ask(HTTPRequestText.get("/metrics")).body.contains(Array("\nacs_store_cluster_founded 1\n".utf8))
+    }
+
+    func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") throws(BenchmarkError) {
+        let answer = try ask(HTTPRequestText.create(externID, text))
+        guard answer.status == 201 else { throw .node("\(name) answered \(answer.status) to a POST", log: logEnd) }
+    }
+
+    func has(_ externID: String) throws(BenchmarkError) -> Bool {
+        try ask(HTTPRequestText.get("/todos/by-extern-id/\(externID)")).status == 200
+    }
+
+    // MARK: Its log
+
+    /// The last lines, for the message of an error.
+    var logEnd: String { Self.contents(logPath).split(separator: "\n").suffix(5).joined(separator: "\n") }
+
+    var logBytes: Int { Self.contents(logPath).utf8.count }
+
+    /// The last figure with this name in the log, not counting the first `offset` bytes.
+    func loggedFigure(_ key: String, from offset: Int) -> Double? {
+        let text = String(decoding: Self.contents(logPath).utf8.dropFirst(offset), as: UTF8.self)
+        guard let range = text.range(of: key + "=", options: .backwards) else { return nil }
+        return Double(text[range.upperBound...].prefix { $0.isNumber })
+    }
+
+    private static func contents(_ path: String) -> String {
+        (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
+    }
+
+    private var configuration: String {
+        let limits = options.connectionLimit.map { ", limits: { connections: \($0) }" } ?? ""
+        var text = """
+            log_level: \(options.logLevel)
+            node:
+              name: \(name)
+              http: { host: 127.0.0.1, port: \(httpPort)\(limits) }
+              database: { path: "\(databasePath)", synchronous: full }
+
+            """
+        if let seeds = options.seeds {
+            let list = seeds.map { "\"127.0.0.1:\($0)\"" }.joined(separator: ", ")
+            text += "  transport: { kind: \(options.transport), bind_addr: \"127.0.0.1:\(port)\" }\n"
+            text += "cluster:\n  seeds: [\(list)]\n"
+            if !options.key.isEmpty { text += "  encrypt_key: \"\(options.key)\"\n" }
+        }
+        if !options.collections.isEmpty { text += "collections: \(options.collections)\n" }
+        return text
+    }
+}

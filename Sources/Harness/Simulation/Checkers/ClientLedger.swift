@@ -1,0 +1,285 @@
+internal import ACSReplication
+internal import Transport
+
+/// What clients did and were told. The checkers of data rely on nothing else.
+///
+/// The ledger keeps every write to every register, and judges replicas by one rule: the write with the greatest (time,
+/// origin) stands. The rule is written out here again, so that a mistake in `Row.merged` does not hide itself.
+package struct ClientLedger: Sendable {
+    /// One write to one register.
+    struct Version<Value: Hashable & Sendable>: Sendable {
+        var value: Value
+        var stamp: Stamp
+        var span: Span
+        /// The client was told that the write is done.
+        var isAcknowledged: Bool
+
+        func isLater(than other: Stamp) -> Bool {
+            (stamp.time.rawValue, stamp.origin.rawValue) > (other.time.rawValue, other.origin.rawValue)
+        }
+    }
+
+    /// When a write was made, in virtual time.
+    struct Span: Sendable {
+        var askedAt: EngineInstant
+        var answeredAt: EngineInstant
+        /// The stamp is close to the true time, or its node heard so many right clocks that it had to be.
+        var isTimely: Bool
+        /// No clock had shown a later time when the write was asked for, in milliseconds. A write with a later stamp is
+        /// newer for certain, however wrong the clocks are. `nil`: unknown.
+        var horizon: Int64?
+    }
+
+    /// Every write to one todo, by register.
+    struct Todo: Sendable {
+        var presence: [Version<Presence>] = []
+        var text: [Version<ByteString>] = []
+        var completed: [Version<Bool>] = []
+    }
+
+    private(set) var todos: [ByteString: Todo] = [:]
+    /// Writes that clients were told are done.
+    package private(set) var acknowledgedCount = 0
+
+    /// A bit was flipped on some disk. The store gives damaged registers the least stamp, so that those are no invented
+    /// writes.
+    var allowsDamage = false
+
+    /// The latest time that a write has arrived at or was stamped with, in milliseconds.
+    private(set) var latestMilliseconds: Int64 = 0
+
+    /// The writes of other programs, and the nodes that stamp them. A restored backup may stamp one a second time.
+    private var outside: [ByteString: [(kind: WriteKind, origin: NodeID)]] = [:]
+
+    init() {}
+
+    /// The values of this write are no invention, whatever time their stamps have.
+    mutating func allow(_ write: OutsideWrite, by origin: NodeID) {
+        outside[write.key, default: []].append((write.kind, origin))
+    }
+
+    mutating func noteTime(_ milliseconds: Int64) { latestMilliseconds = max(latestMilliseconds, milliseconds) }
+
+    /// Records a client's write that a node has committed. `row` is the todo after it; the write is those registers
+    /// that have the latest stamp of the row.
+    mutating func committed(_ row: Row, _ span: Span, isAcknowledged: Bool) {
+        if isAcknowledged { acknowledgedCount += 1 }
+        let stamp = row.latestStamp
+        noteTime(stamp.time.milliseconds)
+        func version<Value>(_ register: Register<Value>?) -> Version<Value>? {
+            guard let register, register.stamp == stamp else { return nil }
+            return Version(value: register.value, stamp: stamp, span: span, isAcknowledged: isAcknowledged)
+        }
+        if let new = version(row.presence) { todos[row.key, default: Todo()].presence.append(new) }
+        if let new = version(row.text) { todos[row.key, default: Todo()].text.append(new) }
+        if let new = version(row.completed) { todos[row.key, default: Todo()].completed.append(new) }
+    }
+
+    /// Whether `row` shows an acknowledged write, and `held` has neither that write nor a later one that replaces it.
+    func isLacking(_ row: Row, in held: Row?) -> Bool {
+        guard let todo = todos[row.key] else { return false }
+        let end = held.flatMap { $0.isDeleted ? $0.presence.stamp : nil }
+        func isLacking<Value>(_ versions: [Version<Value>], _ stamp: Stamp?, _ heldStamp: Stamp?) -> Bool {
+            guard let stamp, versions.contains(where: { $0.isAcknowledged && $0.stamp == stamp }) else { return false }
+            return ![heldStamp, end].contains { $0.map { $0 >= stamp } ?? false }
+        }
+        return isLacking(todo.presence, row.presence.stamp, held?.presence.stamp)
+            || isLacking(todo.text, row.text?.stamp, held?.text?.stamp)
+            || isLacking(todo.completed, row.completed?.stamp, held?.completed?.stamp)
+    }
+
+    /// A database is thrown away. Writes that it held and that none of `survivors` has are no longer expected,
+    /// whichever node acknowledged them. Returns those writes.
+    mutating func exempt(_ discarded: any Replica, survivors: [any Replica]) -> Set<ExcuseLedger.Write> {
+        var exempted: Set<ExcuseLedger.Write> = []
+        let survivors = survivors.map(\.rows)
+        for (key, discarded) in discarded.rows {
+            guard var todo = todos[key] else { continue }
+            let held = survivors.compactMap { $0[key]?.todo }
+            func exempt<Value>(_ versions: inout [Version<Value>], _ stamp: (Row) -> Stamp) {
+                for (index, version) in versions.enumerated() where version.isAcknowledged {
+                    guard stamp(discarded.todo) >= version.stamp, !held.contains(where: { stamp($0) >= version.stamp })
+                    else { continue }
+                    versions[index].isAcknowledged = false
+                    exempted.insert(.init(key: key, stamp: version.stamp))
+                }
+            }
+            exempt(&todo.presence) { $0.presence.stamp }
+            exempt(&todo.text) { $0.text?.stamp ?? $0.presence.stamp }
+            exempt(&todo.completed) { $0.completed?.stamp ?? $0.presence.stamp }
+            todos[key] = todo
+        }
+        return exempted
+    }
+}
+
+// What a replica must hold in the end.
+extension ClientLedger {
+    /// What is wrong with a replica: the first fault of each kind.
+    func faults(of replica: any Replica, _ graveyard: Graveyard = Graveyard()) -> [(
+        checker: Violation.Checker, detail: String
+    )] {
+        var faults: [(checker: Violation.Checker, detail: String)] = []
+        func report(_ checker: Violation.Checker, _ detail: String) {
+            if !faults.contains(where: { $0.checker == checker }) { faults.append((checker, detail)) }
+        }
+        let rows = replica.rows
+        for key in todos.keys.sorted() {
+            guard let todo = todos[key], !graveyard.isContested(key, Self.latest(todo.presence)?.stamp ?? .least) else {
+                continue
+            }
+            // A collected delete that stands has taken the later registers of its row along.
+            if rows[key]?.todo.isDeleted != false, graveyard.hasEnded(key, Self.latest(todo.presence)?.stamp ?? .least)
+            {
+                continue
+            }
+            if let fault = Self.loss(todo, rows[key]?.todo) { report(fault, "\(key)") }
+        }
+        for row in replica.sortedRows {
+            if let fault = invention(row.todo) { report(.inventedWrite, "\(row.key): \(fault)") }
+        }
+        return faults
+    }
+
+    /// The last acknowledged write of each contested todo that the replica lacks.
+    func contestedLosses(in replica: any Replica, _ graveyard: Graveyard) -> [(ExcuseLedger.Write, Excuse)] {
+        let rows: [ByteString: EncodedRow] = replica.rows
+        return graveyard.contested.compactMap { key, contest in
+            guard let todo = todos[key], case let presence = Self.latest(todo.presence)?.stamp ?? .least,
+                graveyard.isContested(key, presence),
+                rows[key]?.todo.isDeleted == false || !graveyard.hasEnded(key, presence),
+                Self.loss(todo, rows[key]?.todo) != nil
+            else { return nil }
+            let last: Stamp = max(
+                presence, Self.latest(todo.text)?.stamp ?? .least, Self.latest(todo.completed)?.stamp ?? .least)
+            return (.init(key: key, stamp: last), contest.excuse)
+        }
+    }
+
+    private static func loss(_ todo: Todo, _ row: Row?) -> Violation.Checker? {
+        let needed = (latest(todo.presence), latest(todo.text), latest(todo.completed))
+        if needed.0 == nil && needed.1 == nil && needed.2 == nil { return nil }
+        guard let row else { return .lostWrite }
+        if let presence = needed.0, presence.isLater(than: row.presence.stamp) {
+            return presence.value == .deleted && row.presence.value != .deleted ? .resurrection : .lostWrite
+        }
+        // A delete also ends earlier writes to the other registers.
+        let end = row.presence.value == .deleted ? row.presence.stamp : nil
+        if let text = needed.1, end.map(text.isLater) ?? true, row.text.map({ text.isLater(than: $0.stamp) }) ?? true {
+            return .lostWrite
+        }
+        if let tick = needed.2, end.map(tick.isLater) ?? true,
+            row.completed.map({ tick.isLater(than: $0.stamp) }) ?? true
+        {
+            return .lostWrite
+        }
+        return nil
+    }
+
+    private func invention(_ row: Row) -> String? {
+        guard var todo = todos[row.key] ?? outside[row.key].map({ _ in Todo() }) else { return "nobody wrote it" }
+        func allow<Value>(
+            _ value: Value?, as register: Register<Value>?, by origin: NodeID, _ all: inout [Version<Value>]
+        ) {
+            guard let value, let stamp = register?.stamp, stamp.origin == origin else { return }
+            let span = Span(askedAt: .zero, answeredAt: .zero, isTimely: false)
+            all.append(Version(value: value, stamp: stamp, span: span, isAcknowledged: false))
+        }
+        for (kind, origin) in outside[row.key] ?? [] {
+            let (presence, text, completed): (Presence?, String?, Bool?) =
+                switch kind {
+                case .create(let text): (row.isDeleted ? nil : row.presence.value, text, false)
+                case .update(let text, let completed): (nil, text, completed)
+                case .delete: (.deleted, nil, nil)
+                }
+            allow(presence, as: row.presence, by: origin, &todo.presence)
+            allow(text.map { ByteString($0) }, as: row.text, by: origin, &todo.text)
+            allow(completed, as: row.completed, by: origin, &todo.completed)
+        }
+        if !contains(todo.presence, row.presence) { return "its presence" }
+        if let text = row.text, !contains(todo.text, text) { return "its text" }
+        if let completed = row.completed, !contains(todo.completed, completed) { return "its tick" }
+        if row.presence.value != .deleted, row.text == nil || row.completed == nil { return "it is not whole" }
+        return nil
+    }
+
+    private static func latest<Value>(_ versions: [Version<Value>]) -> Version<Value>? {
+        var latest: Version<Value>?
+        for version in versions where version.isAcknowledged {
+            if latest.map({ version.isLater(than: $0.stamp) }) ?? true { latest = version }
+        }
+        return latest
+    }
+
+    private func contains<Value>(_ versions: [Version<Value>], _ register: Register<Value>) -> Bool {
+        if allowsDamage, register.stamp == .least { return true }
+        return versions.contains { $0.stamp == register.stamp && $0.value == register.value }
+    }
+}
+
+// The order of writes as clients saw it.
+extension ClientLedger {
+    /// If two writes are further apart than this, the later one has the later stamp, whichever nodes made them. This
+    /// covers the difference of two clocks, and how far a stamp may be ahead of its clock.
+    static let longestDisorder: Duration = .seconds(20)
+
+    /// Todos whose writes were made in another order than their stamps say. A todo with a write under a wrong clock is
+    /// left out.
+    var disorders: [String] {
+        todos.keys.sorted().flatMap { key -> [String] in
+            guard let todo = todos[key], todo.isTimely else { return [] }
+            return [
+                Self.disorder(todo.presence).map { "\(key), its presence: \($0)" },
+                Self.disorder(todo.text).map { "\(key), its text: \($0)" },
+                Self.disorder(todo.completed).map { "\(key), its tick: \($0)" },
+            ].compactMap { $0 }
+        }
+    }
+
+    /// Todos where a write that waited has won over a newer one that was acknowledged. The client of the first write may
+    /// have given it up, and made the newer one.
+    var overtakings: [String] {
+        todos.keys.sorted().compactMap { key in
+            guard let todo = todos[key] else { return nil }
+            let found = Self.overtaking(todo.presence) ?? Self.overtaking(todo.text) ?? Self.overtaking(todo.completed)
+            return found.map { "\(key): \($0)" }
+        }
+    }
+
+    private static func overtaking<Value>(_ versions: [Version<Value>]) -> String? {
+        for old in versions {
+            guard let horizon = old.span.horizon, old.stamp.time.milliseconds > horizon else { continue }
+            let newer = versions.first {
+                $0.isAcknowledged && $0.span.askedAt > old.span.askedAt && $0.stamp.time.milliseconds > horizon
+                    && old.isLater(than: $0.stamp)
+            }
+            if let newer { return "a write of \(old.span.askedAt) has won over one of \(newer.span.askedAt)" }
+        }
+        return nil
+    }
+
+    private static func disorder<Value>(_ versions: [Version<Value>]) -> String? {
+        let ended = versions.filter(\.isAcknowledged).sorted { $0.span.answeredAt < $1.span.answeredAt }
+        var begun = ended
+        begun.sort { $0.span.askedAt < $1.span.askedAt }
+        var greatest: Version<Value>?
+        var next = ended.startIndex
+        for version in begun {
+            while next < ended.endIndex, ended[next].span.answeredAt + longestDisorder < version.span.askedAt {
+                if greatest.map({ ended[next].isLater(than: $0.stamp) }) ?? true { greatest = ended[next] }
+                next += 1
+            }
+            if let greatest, greatest.isLater(than: version.stamp) {
+                return "asked at \(version.span.askedAt), after the answer at \(greatest.span.answeredAt)"
+            }
+        }
+        return nil
+    }
+}
+
+extension ClientLedger.Todo {
+    fileprivate var isTimely: Bool {
+        presence.allSatisfy(\.span.isTimely) && text.allSatisfy(\.span.isTimely)
+            && completed.allSatisfy(\.span.isTimely)
+    }
+}

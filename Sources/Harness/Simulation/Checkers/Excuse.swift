@@ -1,0 +1,102 @@
+internal import ACSReplication
+internal import Transport
+
+/// A limit that the manual tells users. It is the only reason for which a checker lets an acknowledged write go.
+package enum Excuse: String, Sendable, CaseIterable {
+    case lostDisk = "lost disk"
+    case damage
+    case oldFile = "old file"
+    case snapshot
+    case rescued
+    case unknownCreate = "unknown create"
+    case wrongClock = "wrong clock"
+    case evictedRenewal = "evicted renewal"
+    case secondCreate = "second create"
+    case partOfBatch = "part of a batch"
+
+    /// The words of the manual. A test looks for them there.
+    package var limit: (page: String, words: String) {
+        switch self {
+        case .lostDisk: ("README.md", "It is lost if that disk fails before the write is replicated.")
+        case .damage: ("docs/consistency.md", "A token promises nothing after damage to a disk")
+        case .oldFile: ("docs/consistency.md", "or for a node that was put back to an older copy of its own file")
+        case .snapshot: ("docs/repair.md", "deleted todos, which the snapshot has brought back")
+        case .rescued: ("docs/operations.md", "quarantined if the cluster deleted a later todo from the same node")
+        case .unknownCreate:
+            ("docs/operations.md", "even if the cluster has deleted and garbage-collected another todo with its id")
+        case .wrongClock: ("README.md", "The nodes' clocks should agree within 2 s.")
+        case .evictedRenewal: ("docs/consistency.md", "No sweep waits for an evicted node")
+        case .secondCreate: ("docs/collections.md", "the later create replaces the whole record")
+        case .partOfBatch: ("docs/collections.md", "peers can keep a part of a batch whose writer is lost")
+        }
+    }
+}
+
+/// Which keys and databases a fault has touched, and which writes the checkers have let go for that.
+struct ExcuseLedger {
+    /// A write, by its key and its stamp.
+    struct Write: Hashable {
+        let key: ByteString
+        let stamp: Stamp
+    }
+
+    /// The keys that a database has forgotten while it kept its id. It vouches for writes that it lacks.
+    var forgottenKeys: [ByteString: Excuse] = [:]
+    /// The records that a sweep has ended although it should not.
+    var sweptKeys: [ByteString: Excuse] = [:]
+    /// The databases that were damaged, copied, or put back to an earlier state.
+    var unreliable: [NodeID: Excuse] = [:]
+    /// The databases that were thrown away without a hand-over.
+    var lost: Set<NodeID> = []
+    /// The writes that one database was left with when another one was thrown away.
+    var lastCopies: Set<Write> = []
+    private(set) var exempted: [Write: Excuse] = [:]
+
+    /// The number of acknowledged writes that each excuse has exempted.
+    var counts: [Excuse: Int] { exempted.values.reduce(into: [:]) { $0[$1, default: 0] += 1 } }
+
+    /// The first excuse of a write stays.
+    mutating func exempt(_ write: Write, _ excuse: Excuse) { exempted[write] = exempted[write] ?? excuse }
+
+    func isRewound(_ node: NodeID) -> Bool { unreliable[node] == .oldFile }
+}
+
+extension EncodedRow {
+    /// The latest write that the row shows.
+    var latestWrite: ExcuseLedger.Write { ExcuseLedger.Write(key: key.text, stamp: header.latestStamp) }
+
+    /// Whether this row has all that `other` has, or later writes.
+    func includes(_ other: EncodedRow) -> Bool { bytes == other.bytes || todo.merged(with: other.todo) == todo }
+}
+
+extension World {
+    /// A promise about this write is broken. That is a violation, unless there is an excuse.
+    func violate(_ checker: Violation.Checker, _ detail: String, of row: EncodedRow, unless excuse: Excuse?) {
+        guard let excuse else { return violate(checker, detail) }
+        say("excused by \(excuse.rawValue): \(detail)")
+        excuses.exempt(row.latestWrite, excuse)
+    }
+
+    /// The database `lost` is thrown away or damaged. The checkers no longer expect the writes that it alone holds.
+    func exempt(_ lost: any Replica, of index: Int, replacement: (any Replica)? = nil) {
+        let node: SimulatedNode = nodes[index]
+        node.discardedAt = now
+        let others: [any Replica] = nodes.filter { $0.index != index && !$0.isLost }.map(\.replica)
+        noteLoss(of: node)
+        for write in ledger.exempt(lost, survivors: others + [replacement].compactMap { $0 }) {
+            excuses.exempt(write, .lostDisk)
+        }
+        excuses.lost.insert(node.nodeID)
+        let (copies, kept): ([[ByteString: EncodedRow]], [ByteString: EncodedRow]?) = (
+            others.map(\.rows), replacement?.rows
+        )
+        for (key, row) in lost.rows where kept?[key]?.includes(row) != true {
+            if copies.count(where: { $0[key]?.includes(row) == true }) < 2 {
+                excuses.lastCopies.insert(row.latestWrite)
+            }
+            if node.disk.isDamaged { excuses.forgottenKeys[key] = .damage }
+            if kept != nil, !node.disk.isDamaged { excuses.forgottenKeys[key] = .oldFile }
+        }
+        (lastTimes[index], lastStarts[index]) = (nil, nil)
+    }
+}

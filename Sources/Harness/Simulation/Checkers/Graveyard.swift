@@ -1,0 +1,60 @@
+internal import ACSReplication
+internal import Transport
+
+/// Every tombstone that a round has collected. The checkers judge a replica as if it still had them.
+struct Graveyard {
+    /// One create of one todo.
+    struct Create: Hashable {
+        let key: ByteString
+        let stamp: Stamp
+    }
+
+    /// By key the collected tombstone with the latest delete, and the floor of its round.
+    private(set) var graves: [ByteString: (tombstone: Row, floor: Floor)] = [:]
+    /// Creates that a replica of a round had stored, and that the round's tombstones ended: the floor of that round.
+    private(set) var buried: [Create: Floor] = [:]
+    /// Todos for which the greatest stamp need not stand. A stranger made them before a collected delete, or a guest
+    /// rescued a write to them, or the only floor over them was thrown away. They still have to be equal everywhere.
+    /// A create or a delete after the stamp ends the contest.
+    private(set) var contested: [ByteString: (upTo: Stamp, excuse: Excuse)] = [:]
+    /// Each round: its floor, the keys of its tombstones, and the databases that took part and have not been damaged or
+    /// replaced since.
+    var rounds: [(floor: Floor, keys: Set<ByteString>, databases: Set<NodeID>)] = []
+    /// An operator or a fault has given some node a reason to be a guest with old rows.
+    var expectsGuests = false
+
+    /// `creates`: those of this key that a replica of the round had stored.
+    mutating func bury(_ tombstone: Row, with creates: [Create], under floor: Floor) {
+        if !hasEnded(tombstone.key, tombstone.presence.stamp) { graves[tombstone.key] = (tombstone, floor) }
+        // Two parts of a cluster may collect one delete, each with other edits.
+        if let grave = graves[tombstone.key], grave.tombstone.presence == tombstone.presence {
+            graves[tombstone.key]?.tombstone = grave.tombstone.merged(with: tombstone)
+        }
+        for create in creates where create.stamp < tombstone.presence.stamp && buried[create] == nil {
+            buried[create] = floor
+        }
+    }
+
+    /// Whether a collected delete of this todo is at least as late as the stamp.
+    func hasEnded(_ key: ByteString, _ stamp: Stamp) -> Bool {
+        graves[key].map { stamp <= $0.tombstone.presence.stamp } ?? false
+    }
+
+    /// The contest reaches up to the stamp, and up to the collected delete.
+    mutating func contest(_ key: ByteString, upTo stamp: Stamp, _ excuse: Excuse) {
+        let end: Stamp = max(stamp, contested[key]?.upTo ?? stamp, graves[key]?.tombstone.latestStamp ?? stamp)
+        contested[key] = (end, contested[key]?.excuse ?? excuse)
+    }
+
+    func isContested(_ key: ByteString, _ presence: Stamp) -> Bool {
+        contested[key].map { presence <= $0.upTo } ?? false
+    }
+
+    /// Why the row is contested; `nil`: it is not.
+    func excuse(for row: Row) -> Excuse? { isContested(row.key, row.presence.stamp) ? contested[row.key]?.excuse : nil }
+
+    /// Whether a replica may lack the row with this stamp of presence.
+    func excuses(_ key: ByteString, _ presence: Stamp) -> Bool { hasEnded(key, presence) || isContested(key, presence) }
+
+    func excuses(_ row: Row) -> Bool { excuses(row.key, row.presence.stamp) }
+}

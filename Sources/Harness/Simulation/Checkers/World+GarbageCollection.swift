@@ -1,0 +1,175 @@
+internal import ACSReplication
+internal import Transport
+
+/// Garbage collection brings no deleted todo back, takes no living one away, and leaves no tombstone for ever.
+extension World {
+    /// Checks a result that is durable now. A commit that failed may be durable too.
+    func noteGC(_ result: DatabaseResult, on node: SimulatedNode) {
+        switch (result.work, result.outcome) {
+        case (.write, .written(let encoded, let before)):
+            guard before?.presence != encoded.todo.presence else { return }
+            checkCreate(encoded.todo, on: node)
+            noteStored(encoded.todo, on: node)
+        case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
+            for (row, isNews) in zip(rows, outcome.isNews) where isNews { noteStored(row.todo, on: node) }
+        case (.adopt, _): noteAdoption(on: node)
+        case (.collect(.select, _), _): node.roundBeganAt = now
+        case (.collect(.collect(let proposal, _), _), .collected(.done)): noteRound(proposal, of: node)
+        case (.collect(.collect(let proposal, _), _), .failed): noteRound(proposal, of: node)
+        case (.collect(.forget, _), .collected(.done(let removed))),
+            (.collect(.dispute, _), .collected(.done(let removed))):
+            for row in removed { noteForgotten(row, by: node) }
+        case (.collect(.forget(let refused), _), .failed):
+            // The commit may have reached the disk. Its rows are among the rescued ones then.
+            if graveyard.expectsGuests || hasShortRetention {
+                for row in refused {
+                    graveyard.contest(
+                        row.key.text, upTo: (node.replica.rows[row.key.text] ?? row).todo.latestStamp, .rescued)
+                }
+            }
+        case (.collect(.enter, _), .collected(.done(let removed))):
+            for row in removed { noteForgotten(row, by: node) }
+            stats.entries += 1
+            say("\(node.name) enters as a guest")
+            if options.faults.onlyCollect { violate(.guest, "\(node.name) is a guest, though nothing went wrong") }
+        default: break
+        }
+    }
+
+    /// A node that joins a founded cluster gives up its own floor, and with it the deletes that no other floor has.
+    /// Only an old file or an eviction can have let it collect them apart.
+    private func noteAdoption(on node: SimulatedNode) {
+        guard !node.replica.gc.state.floor.includes(node.floorBeforeCommit) else { return }
+        node.floorBeforeCommit = Floor()
+        if excuses.isRewound(node.nodeID) || dismissed.contains(node.nodeID) { noteLoss(of: node) }
+    }
+
+    private func noteRound(_ proposal: Proposal, of leader: SimulatedNode) {
+        stats.rounds += 1
+        checkVersions(inRoundOf: leader)
+        say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
+        let roster = Set(leader.replica.gc.state.roster.replicas.map(\.nodeID))
+        // Version 1 has no roster, so an upgraded cluster does not know of a node that had left.
+        if nodes.contains(where: \.hadNoRoster), nodes.contains(where: { !roster.contains($0.nodeID) }) {
+            graveyard.expectsGuests = true
+        }
+        // The round stands for all members, whether or not it has waited for them. An old file may not know them.
+        let awaited: Set<NodeID> = roster.union(excuses.isRewound(leader.nodeID) ? [] : members.map(\.nodeID))
+        let replicas = nodes.filter { node in
+            node === leader
+                || (awaited.contains(node.nodeID) && !nodes.contains { $0.isCopy && $0.nodeID == node.nodeID })
+        }
+        let whole = replicas.filter {
+            !$0.disk.isDamaged && !$0.isCopy && $0.discardedAt ?? .zero < leader.roundBeganAt
+        }
+        graveyard.rounds.append((proposal.floor, Set(proposal.tombstones.map(\.key.text)), Set(whole.map(\.nodeID))))
+        for tombstone in proposal.tombstones {
+            let creates = (ledger.todos[tombstone.key.text]?.presence ?? []).map {
+                Graveyard.Create(key: tombstone.key.text, stamp: $0.stamp)
+            }
+            // After a wrong clock, the floor covers only those creates of an evicted node that the leader saw end.
+            let held = creates.filter { create in
+                replicas.contains { $0.heldCreates.contains(create) }
+                    && (proposal.floor.covers(create.stamp) || !isAheadAndOut(create.stamp.origin, on: leader))
+            }
+            graveyard.bury(tombstone.todo, with: held, under: proposal.floor)
+        }
+    }
+
+    private func isAheadAndOut(_ origin: NodeID, on leader: SimulatedNode) -> Bool {
+        let state = leader.replica.gc.state
+        return state.roster.isOut(origin) && state.buried[origin].map(reading(leader).isAhead) == true
+    }
+
+    /// A node stamps a create after every delete under its own floor, unless a wrong clock has led a floor ahead.
+    private func checkCreate(_ row: Row, on node: SimulatedNode) {
+        guard !row.isDeleted, let grave = graveyard.graves[row.key], node.floorBeforeCommit.includes(grave.floor),
+            row.presence.stamp <= grave.tombstone.presence.stamp, !isFloorAhead(of: reading(node), on: node)
+        else { return }
+        violate(.clock, "\(node.name) creates \(row.key) before its collected delete")
+    }
+
+    /// A database has stored a row. It must not take back a create that its floor has ended.
+    func noteStored(_ row: Row, on node: SimulatedNode) {
+        guard !row.isDeleted else { return }
+        let create = Graveyard.Create(key: row.key, stamp: row.presence.stamp)
+        if !node.disk.isDamaged { node.heldCreates.insert(create) }
+        // A tombstone may have taken an edit along that is later than a stranger's create.
+        guard let grave = graveyard.graves[row.key], create.stamp <= grave.tombstone.latestStamp,
+            node.replica.visible(row.key)?.presence == row.presence
+        else { return }
+        if let floor = graveyard.buried[create] {
+            if node.floorBeforeCommit.includes(floor), !graveyard.isContested(row.key, create.stamp) {
+                violate(.resurrection, "\(node.name) takes \(row.key) back")
+            }
+        } else {
+            graveyard.contest(row.key, upTo: row.latestStamp, .unknownCreate)
+        }
+    }
+
+    /// A guest has given up a row. A node that every round has waited for has no todo to give up.
+    private func noteForgotten(_ row: RowHeader, by node: SimulatedNode) {
+        node.view.forget(row.key.text)
+        if !row.isDeleted { node.rescuedCount += 1 }
+        let isEnded = graveyard.hasEnded(row.key.text, row.presenceStamp)
+        guard !row.isDeleted || !isEnded else { return }
+        if node.rescued.insert(row.key.text).inserted { stats.rescued += 1 }
+        say("\(node.name) gives up \(row.key.text), which \(isEnded ? "was" : "was not") deleted")
+        // A round without the node may have collected the delete, and the floor of another round covers the row.
+        // The tombstone of a sweep is as old as its record, so the floor of an earlier round may cover it.
+        let isSwept: Bool =
+            row.isDeleted && sessions.sweeps.contains(.init(key: row.key.text, stamp: row.presenceStamp))
+        let wasAwaited =
+            !node.isCopy && !isSwept
+            && graveyard.rounds.allSatisfy { round in
+                round.databases.contains(node.nodeID)
+                    || !(round.floor.covers(row) || (isEnded && round.keys.contains(row.key.text)))
+            }
+        let isRobbed = options.faults.onlyRevert && !isEnded && !node.isReverted && !node.isOverruled
+        if wasAwaited || isRobbed || !(graveyard.expectsGuests || hasShortRetention) {
+            violate(.guest, "\(node.name) gives up \(row.key.text)")
+        }
+        if !graveyard.hasEnded(row.key.text, row.latestStamp) {
+            graveyard.contest(row.key.text, upTo: row.latestStamp, .rescued)
+        }
+    }
+
+    /// The node's database, or a part of it, is thrown away. Deletes are lost with it if no other floor stands for them.
+    func noteLoss(of lost: SimulatedNode) {
+        graveyard.expectsGuests = true
+        lost.heldCreates = []
+        for index in graveyard.rounds.indices { graveyard.rounds[index].databases.remove(lost.nodeID) }
+        let floors = nodes.filter { $0 !== lost && !$0.isLost }.map(\.replica.gc.state.floor)
+        for (key, grave) in graveyard.graves where !floors.contains(where: { $0.includes(grave.floor) }) {
+            graveyard.contest(key, upTo: .least, .lostDisk)
+        }
+    }
+
+    /// Whether creates may have to follow a floor that a wrong clock has led ahead.
+    func isFloorAhead(of wall: WallReading, on node: SimulatedNode) -> Bool {
+        graveyard.graves.values.contains { wall.isAhead($0.floor.time) }
+            || (!wall.isConfirmed && wall.isAhead(node.replica.gc.state.proposed))
+    }
+
+    /// After the healing: the operator evicts the nodes that are gone, and all tombstones go. Those of a clock that was
+    /// ahead wait for their time.
+    func checkTombstones() {
+        guard hasQuickGC else { return }
+        upgradeAll()
+        let limit = present.map { min(reading($0).milliseconds, $0.clock.milliseconds(at: now)) }.min() ?? 0
+        func isCollected() -> Bool {
+            areEqual && areSynced && isQuiet
+                && !present[0].replica.rows.values.contains {
+                    $0.todo.isDeleted && $0.todo.latestStamp.time.milliseconds < limit - 3_000
+                }
+        }
+        for _ in 0..<240 {
+            if isCollected() { return }
+            let gone = Set(present.flatMap { $0.replica.gc.state.roster.replicas.map(\.nodeID) })
+                .subtracting(present.map(\.nodeID))
+            for node in gone.sorted() { evict(node, on: present[0].index) }
+            run(until: now + .milliseconds(250))
+        }
+        violate(.tombstones, "\(present[0].replica.gc.tombstoneCount) are left after a minute")
+    }
+}

@@ -1,0 +1,120 @@
+internal import ACSCluster
+internal import ACSReplication
+internal import Transport
+
+/// The open requests of `Sessions`, and what the checkers of tokens, write concern and expiry remember.
+struct SessionLedger {
+    /// Sessions draw from a generator of their own, so that their rate changes no other random choice.
+    var generator: SeededGenerator
+    var waits: [UInt64: (World, Wait.End) -> Void] = [:]
+    var answers: [UInt64: (World, DatabaseResult.Outcome) -> Void] = [:]
+    /// The checks of `Stories`, for the time after the healing.
+    var endings: [(World) -> Void] = []
+    /// The true time of each write with a time to live.
+    var renewals: [Stamp: Int64] = [:]
+    /// The tombstones that sweeps have made.
+    var sweeps: Set<Graveyard.Create> = []
+    private var requestCount: UInt64 = 0
+
+    init(generator: SeededGenerator) { self.generator = generator }
+
+    mutating func nextRequest() -> UInt64 {
+        requestCount += 1
+        return requestCount
+    }
+
+    mutating func pick(_ count: Int) -> Int { Int.random(in: 0..<count, using: &generator) }
+}
+
+/// The promises of docs/consistency.md.
+extension World {
+    /// The node serves a request with the token of this chain now.
+    func checkToken(of chain: Sessions.Chain, on node: SimulatedNode) {
+        for row in chain.rows {
+            guard let found = node.replica.read(row.key.text), !has(row, found.row) else { continue }
+            let excuse: Excuse? =
+                excuses.unreliable[row.header.latestStamp.origin] ?? excuses.forgottenKeys[row.key.text]
+                ?? (node.disk.isDamaged ? .damage : node.isCopy ? .oldFile : graveyard.excuse(for: row.todo))
+            violate(.token, "\(node.name) takes a token, and lacks its write of \(row.key)", of: row, unless: excuse)
+        }
+    }
+
+    /// A write that has waited for replicas gets its answer. The ledger shows that a write survives while one database
+    /// has it.
+    func checkConcern(
+        _ concern: WriteConcern, _ end: Wait.End, of row: EncodedRow, since began: EngineInstant, on node: SimulatedNode
+    ) {
+        func holds(_ other: SimulatedNode) -> Bool {
+            other.discardedAt ?? .zero >= began || has(row, other.replica.rows[row.key.text])
+        }
+        let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds), members)
+        let excuse: Excuse? = excuses.unreliable[node.nodeID] ?? graveyard.excuse(for: row.todo)
+        if holders < end.replicaCount {
+            let isDamaged: Bool = nodes.count { holds($0) || $0.disk.isDamaged } >= end.replicaCount
+            let detail: String = "\(node.name) says that \(end.replicaCount) have \(row.key), and \(holders) have it"
+            violate(.concern, detail, of: row, unless: isDamaged ? .damage : excuse)
+        }
+        guard end.cause == .met,
+            concern == .all ? end.replicaCount < members.count : end.replicaCount * 2 <= members.count
+        else { return }
+        let detail: String = "\(node.name) takes \(end.replicaCount) of \(members.count) members for \(concern)"
+        violate(.concern, detail, of: row, unless: excuses.isRewound(node.nodeID) ? .oldFile : nil)
+    }
+
+    private func has(_ written: EncodedRow, _ found: EncodedRow?) -> Bool {
+        found?.includes(written) == true || graveyard.hasEnded(written.key.text, written.header.presenceStamp)
+    }
+
+    func noteRenewal(_ row: EncodedRow) {
+        if row.record?.renewalStamp == row.header.latestStamp {
+            sessions.renewals[row.header.latestStamp] = trueMilliseconds
+        }
+    }
+
+    /// The tombstones of a sweep are no invention, and no client was told of them.
+    func noteSweep(_ result: DatabaseResult, on node: SimulatedNode) {
+        var tombstones = result.attempts
+        if case .swept(let records) = result.outcome {
+            tombstones += records.map { EncodedRow($0.swept(by: node.nodeID)).todo }
+        }
+        for tombstone in tombstones {
+            sessions.sweeps.insert(Graveyard.Create(key: tombstone.key, stamp: tombstone.presence.stamp))
+            ledger.committed(tombstone, .init(askedAt: now, answeredAt: now, isTimely: false), isAcknowledged: false)
+        }
+    }
+
+    /// The node has replaced this record by a tombstone.
+    func checkSweep(of record: UserRecord, on node: SimulatedNode) {
+        say("\(node.name) sweeps \(record.key)")
+        guard let expiry = record.expiresAtMilliseconds else { return }
+        func fail(_ detail: String, of ended: UserRecord, unless excuse: Excuse?) {
+            excuses.sweptKeys[record.key.text] = excuse
+            violate(.expiry, "\(node.name) sweeps \(record.key)\(detail)", of: EncodedRow(ended), unless: excuse)
+        }
+        // A node without other replicas has only its own clock, and two wrong clocks may agree.
+        let count: Int = members.count
+        let isOutvoted: Bool =
+            astray.count * 2 >= count && (astray.count > 1 || (count < 2 && astray.contains(node.index)))
+        if expiry > trueMilliseconds {
+            return fail(" before its time", of: record, unless: isOutvoted ? .wrongClock : nil)
+        }
+        for other in present {
+            guard let theirs = other.replica.rows[record.key.text]?.record, theirs.presence == record.presence,
+                case let merged = record.merged(with: theirs), merged.isAlive(at: trueMilliseconds),
+                merged.renewalStamp.flatMap({ sessions.renewals[$0] }) ?? .max < expiry
+            else { continue }
+            let isOld: Bool = other.isCopy || [node, other].contains { excuses.isRewound($0.nodeID) }
+            let excuse: Excuse? =
+                dismissed.contains(other.nodeID)
+                ? .evictedRenewal
+                : isOutvoted
+                    ? .wrongClock : isOld ? .oldFile : [node, other].contains(where: \.disk.isDamaged) ? .damage : nil
+            fail(", which \(other.name) has renewed", of: merged, unless: excuse)
+        }
+    }
+}
+
+extension UserRecord {
+    /// The stamp of the write that has set the record's end.
+    fileprivate var renewalStamp: Stamp? { fields.first { $0.name == Self.expiryName }?.stamp }
+}

@@ -1,0 +1,163 @@
+internal import ACSMembership
+internal import ACSReplication
+internal import ACSStore
+internal import DequeModule
+internal import Transport
+
+/// A database that is a dictionary in memory, for large runs.
+final class MemoryDatabase: NodeDatabase {
+    private static let maxWaiting = 1_024
+    /// The limits of the store's queue.
+    private static let maxCommittedBytes = 16 << 20
+    private static let maxCommittedRows = 65_536
+
+    private(set) var replica: MemoryReplica
+    private(set) var committed = makeQueue()
+    var faults = DiskFaults()
+    private var members: [KnownMember] = []
+    private var locals = Deque<DatabaseWork>()
+    /// Without a limit: every caller waits for its merge, so there are few. Each with the number of writes that were
+    /// queued before it, which it must not overtake.
+    private var merges = Deque<(work: DatabaseWork, localsBefore: Int)>()
+    private var localCount = 0
+    private var batch: [DatabaseWork] = []
+    private var stall = StallWatch()
+
+    init(_ replica: MemoryReplica) { self.replica = replica }
+
+    var nodeID: NodeID { replica.nodeID }
+    var cluster: ClusterIdentity { replica.cluster }
+    var gc: (state: GCState, tombstoneCount: Int) { (replica.fence.state, replica.tombstoneKeys.count) }
+    var rows: [ByteString: EncodedRow] { replica.rows }
+    var summary: TreeSummary { replica.summary }
+
+    func open(_ wall: WallReading, forgetsBound: Bool) -> UInt64 {
+        committed = Self.makeQueue()
+        return replica.restart(wall, forgetsBound: forgetsBound)
+    }
+
+    var damageCount: Int { 0 }
+    var hasRecords: Bool { replica.hasRecords }
+    var nextExpiry: Int64? { replica.expiries.values.min() }
+
+    var isBulkLoading: Bool { replica.resumeKey != nil }
+
+    func knownMembers() -> [KnownMember] { members }
+
+    func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer { replica.answer(question, at: wall) }
+
+    func read(_ key: ByteString) -> FoundRow? { FoundRow(row: replica.rows[key]) }
+
+    func submit(_ work: DatabaseWork) -> DatabaseResult? {
+        guard !stall.isStalled else { return DatabaseResult(work: work, outcome: .failed(.diskHangs)) }
+        switch work {
+        case .write:
+            guard locals.count < Self.maxWaiting else {
+                return DatabaseResult(work: work, outcome: .failed(.overloaded))
+            }
+            locals.append(work)
+            localCount += 1
+        case .save(let members): self.members = members
+        case .merge, .walkMerge, .adopt, .collect, .sweep, .endBulkLoad: merges.append((work, localCount))
+        }
+        return nil
+    }
+
+    var isBusy: Bool { !locals.isEmpty || !merges.isEmpty || !batch.isEmpty }
+
+    func beginTransaction(_ size: TransactionSize) -> Bool {
+        guard batch.isEmpty else { return false }
+        while batch.count < size.localRequests, let work = locals.popFirst() { batch.append(work) }
+        while let first = merges.first, first.localsBefore <= localCount - locals.count {
+            batch.append(merges.removeFirst().work)
+        }
+        return !batch.isEmpty
+    }
+
+    func watchDisk() -> [DatabaseResult] {
+        guard !stall.isStalled else { return [] }
+        stall.look(progress: batch.isEmpty ? nil : 0)
+        guard stall.isStalled else { return [] }
+        defer { (locals, merges) = ([], []) }
+        let failed = batch.filter(Self.isGivenUpWhenBegun) + Array(locals) + merges.map(\.work)
+        return failed.map { DatabaseResult(work: $0, outcome: .failed(.diskHangs)) }
+    }
+
+    /// As in the store's queue.
+    private static func isGivenUpWhenBegun(_ work: DatabaseWork) -> Bool {
+        switch work {
+        case .write, .merge, .walkMerge: true
+        case .collect, .save, .adopt, .sweep, .endBulkLoad: false
+        }
+    }
+
+    func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
+        let results = batch.flatMap { work in
+            (faults.isFull ? [.failed(.diskFull(path: ""))] : applyAll(work, wall)).map {
+                DatabaseResult(work: work, outcome: $0, isLate: stall.isStalled && Self.isGivenUpWhenBegun(work))
+            }
+        }
+        (batch, stall) = ([], StallWatch())
+        if faults.isFull { return results }
+        replica.commit()
+        for result in results {
+            if case .written(let row, _) = result.outcome { committed.append([row]) }
+            if case .swept(let records) = result.outcome {
+                committed.append(records.map { EncodedRow($0.swept(by: nodeID)) })
+            }
+        }
+        return results
+    }
+
+    func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult] {
+        defer { (batch, locals, merges, stall) = ([], [], [], StallWatch()) }
+        guard case .whole = rest else { return [] }
+        return commitTransaction(at: wall)
+    }
+
+    func copy(seed: UInt64) -> any NodeDatabase { MemoryDatabase(replica) }
+
+    /// A batch has an outcome for each of its records.
+    private func applyAll(_ work: DatabaseWork, _ wall: WallReading) -> [DatabaseResult.Outcome] {
+        guard case .write(let write) = work, Things.key(write.key).kind == .record else { return [apply(work, wall)] }
+        let rows = replica.write(write.recordWrites, at: wall.forWrite(arrivedAt: write.arrival))
+        return rows.isEmpty ? [.refused(replica.rows[write.key])] : rows.map { .written($0.new, before: $0.old?.todo) }
+    }
+
+    private func apply(_ work: DatabaseWork, _ wall: WallReading) -> DatabaseResult.Outcome {
+        switch work {
+        case .write(let write):
+            let before = replica.rows[write.key]?.todo
+            guard let row = apply(write, wall.forWrite(arrivedAt: write.arrival)) else {
+                return .refused(replica.rows[write.key])
+            }
+            return .written(row, before: before)
+        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, isBulk: false):
+            return .merged(replica.merge(rows, from: floor, at: wall))
+        case .walkMerge(_, let rows, let floor, isBulk: true):
+            return .merged(replica.bulkLoad(rows, from: floor, at: wall))
+        case .endBulkLoad:
+            replica.endBulkLoad()
+            return .indexed
+        case .collect(let request, _): return .collected(replica.collect(request, at: wall))
+        case .save: return .saved
+        case .sweep(let time): return .swept(replica.sweep(upTo: time, at: wall))
+        case .adopt(let cluster, _):
+            replica.adopt(cluster)
+            return .adopted
+        }
+    }
+
+    private func apply(_ write: ClientWrite, _ wall: WallReading) -> EncodedRow? {
+        switch write.kind {
+        case .create(let text): replica.create(write.key, text: ByteString(text), at: wall)
+        case .update(let text, let completed):
+            replica.update(write.key, text: text.map { ByteString($0) }, completed: completed, at: wall)
+        case .delete: replica.delete(write.key, at: wall)
+        }
+    }
+
+    private static func makeQueue() -> BatchQueue<EncodedRow> {
+        BatchQueue(maxBytes: maxCommittedBytes, maxCount: maxCommittedRows, size: { $0.bytes.count })
+    }
+}

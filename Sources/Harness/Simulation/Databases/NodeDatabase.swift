@@ -1,0 +1,207 @@
+internal import ACSCluster
+internal import ACSMembership
+package import ACSReplication
+internal import ACSStore
+internal import Transport
+
+/// The part of a database that checkers see.
+package protocol Replica {
+    /// By key, tombstones included.
+    var rows: [ByteString: EncodedRow] { get }
+    /// Root and count of the hash tree.
+    var summary: TreeSummary { get }
+}
+
+extension Replica {
+    /// All rows in key order.
+    package var sortedRows: [EncodedRow] { rows.values.sorted { $0.key < $1.key } }
+
+    /// The todo with this key; `nil` where there is none or it is deleted.
+    package func visible(_ key: ByteString) -> Row? {
+        guard let row = rows[key]?.todo, !row.isDeleted else { return nil }
+        return row
+    }
+}
+
+/// The contents of a database at one moment.
+struct ReplicaContents: Replica {
+    let rows: [ByteString: EncodedRow]
+    let summary: TreeSummary
+
+    init(_ replica: any Replica) {
+        rows = replica.rows
+        summary = replica.summary
+    }
+}
+
+/// The kind of database that simulated nodes have.
+package enum StoreKind: String, Sendable, CaseIterable {
+    /// A dictionary.
+    case memory
+    /// The store of the service, on a simulated disk.
+    case sqlite
+}
+
+/// The database of one node, which outlives the node's processes.
+///
+/// Work waits until a transaction begins with some of it. The transaction becomes durable later, when it is committed.
+protocol NodeDatabase: Replica, AnyObject {
+    var nodeID: NodeID { get }
+    /// The identity that the current process works with.
+    var cluster: ClusterIdentity { get }
+    /// Roster and floor, and the number of tombstones, as the last process had them.
+    var gc: (state: GCState, tombstoneCount: Int) { get }
+    /// See `Moment.damageCount`.
+    var damageCount: Int { get }
+    /// See `Moment.hasRecords`.
+    var hasRecords: Bool { get }
+    /// See `Moment.nextExpiry`.
+    var nextExpiry: Int64? { get }
+    /// See `Store.isBulkLoading`.
+    var isBulkLoading: Bool { get }
+    /// The faults of the disk under the database.
+    var faults: DiskFaults { get set }
+
+    /// A process starts. Gives the number of this start, which is greater than all earlier ones.
+    func open(_ wall: WallReading, forgetsBound: Bool) throws(StoreError) -> UInt64
+    /// The members that were saved last.
+    func knownMembers() -> [KnownMember]
+    /// Answers a question of a walk that changes nothing.
+    func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer
+    /// A client reads a todo. The result holds `nil` where there is no row, and is `nil` where the read fails.
+    func read(_ key: ByteString) -> FoundRow?
+    /// Rows of local commits that the peers have not been told of yet.
+    var committed: BatchQueue<EncodedRow> { get }
+
+    /// Queues work for a transaction. Gives a result only where the work is refused at once.
+    func submit(_ work: DatabaseWork) -> DatabaseResult?
+    /// Whether any work waits or is under way.
+    var isBusy: Bool { get }
+    /// Begins a transaction with at most this much work. `false` where none waits.
+    func beginTransaction(_ size: TransactionSize) -> Bool
+    /// Makes the transaction under way durable, and gives the result of each piece of its work.
+    func commitTransaction(at wall: WallReading) -> [DatabaseResult]
+
+    /// See `Store.watchDisk`; the transaction under way hangs. Gives the work that has failed for that reason.
+    func watchDisk() -> [DatabaseResult]
+
+    /// The process has ended. Gives the results of the last transaction, which no caller has learned.
+    func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult]
+    /// A database with a copy of the current files.
+    func copy(seed: UInt64) -> any NodeDatabase
+}
+
+/// The result of a read.
+struct FoundRow {
+    var row: EncodedRow?
+}
+
+/// One piece of work for a transaction.
+enum DatabaseWork {
+    case write(ClientWrite)
+    case merge(ReplicationEngine.MergeToken, [EncodedRow], from: Floor)
+    /// Rows from a walk of the process.
+    case walkMerge(ExchangeID, [EncodedRow], from: Floor, isBulk: Bool)
+    case endBulkLoad
+    /// A request of a walk, or of the process itself.
+    case collect(GCRequest, for: ExchangeID?)
+    case save([KnownMember])
+    case sweep(upTo: Int64)
+    /// Another identity, which a walk or the process itself has asked for.
+    case adopt(ClusterIdentity, for: ExchangeID?)
+}
+
+/// The result of one piece of work.
+struct DatabaseResult {
+    enum Outcome {
+        /// The row after the write, and the row before it.
+        case written(EncodedRow, before: Row?)
+        /// There was nothing to write, or the condition of the write did not hold. With the row that the write has met.
+        case refused(EncodedRow?)
+        case merged(MergeOutcome)
+        case collected(GCAnswer)
+        case saved
+        case indexed
+        /// The expired records that have become tombstones.
+        case swept([UserRecord])
+        case adopted
+        case failed(StoreError)
+    }
+
+    var work: DatabaseWork
+    var outcome: Outcome
+    /// Rows that failed transactions tried to write. They may be in the database.
+    var attempts: [Row] = []
+    /// The caller has an answer already: that the disk hangs.
+    var isLate = false
+}
+
+/// Limits for the work of one transaction.
+struct TransactionSize: Sendable {
+    var localRequests: Int
+    var mergeRows: Int
+}
+
+/// How a process ends.
+enum ProcessEnd: Sendable {
+    /// The process says farewell, writes the work that waits and closes the database.
+    case closed
+    /// The process dies. The kernel still writes what it was given.
+    case killed
+    /// The machine loses power.
+    case powerCut
+}
+
+/// What becomes of the transaction under way when a process ends.
+enum LastCommit: Sendable {
+    case notBegun
+    case whole
+    /// The transaction is cut off after this many changes of files.
+    case after(Int)
+}
+
+/// A write that a client has asked for.
+struct ClientWrite: Sendable {
+    var key: ByteString
+    var kind: WriteKind
+    /// The write has a condition: the todo still has the version that the client has just read.
+    var isConditional: Bool
+    /// When the client asked for it.
+    var askedAt: EngineInstant
+    /// The wall time of its node at that moment; `nil` with the mechanism `arrivalStamps` off.
+    var arrival: Int64?
+    /// See `ClientLedger.Span.horizon`.
+    var horizon: Int64?
+    /// That of the process that takes the write.
+    var declaration = Things.Declaration.whole
+    /// See `Mechanism.unknownFields`.
+    var clearsUnknownFields = false
+    /// For a record.
+    var timeToLive: TimeToLive?
+    /// All keys of a batch that begins with `key`; empty for a single write. Each of its records gets a result.
+    var batch: [ByteString] = []
+    /// The number under which a session awaits the answer.
+    var request: UInt64?
+
+    /// The writes of records, as the REST API would give them to the store.
+    var recordWrites: [RecordWrite] {
+        let action: RecordWrite.Action =
+            switch kind {
+            case .create: .create
+            case .update: .patch
+            case .delete: .delete
+            }
+        return (batch.isEmpty ? [key] : batch).map { key in
+            var write = RecordWrite(action, Things.key(key), Things.values(of: self))
+            write.timeToLive = timeToLive
+            return write
+        }
+    }
+}
+
+/// The kinds of writes that clients ask for.
+package enum WriteKind: Sendable {
+    case create(text: String)
+    case update(text: String?, completed: Bool?)
+    case delete
+}

@@ -1,0 +1,403 @@
+internal import ACSMembership
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
+internal import CACSSQLite
+internal import Transport
+
+/// The store of the service, on a simulated disk. Each process of the node opens the same files.
+final class SQLiteDatabase: NodeDatabase {
+    /// Work that the store has got. It may answer more than once if the disk hangs.
+    private final class Request {
+        let work: DatabaseWork
+        var isAnswered = false
+
+        init(_ work: DatabaseWork) { self.work = work }
+    }
+
+    private let disk: VirtualDisk
+    let nodeID: NodeID
+    /// The identity that the first process gives the new database.
+    private let firstCluster: ClusterIdentity
+    private let clusterName: String
+    private let wall = LockedBox(WallReading(milliseconds: 0))
+    private let checkpointPages: Int
+    /// The mechanisms that are off. Without `checksums`, each process finds the rows without them.
+    private let without: Set<Mechanism>
+    /// What the next process declares, and what the last one has made the table for.
+    var declaration = (next: Things.Declaration.none, made: Things.Declaration.none)
+    private var store: SteppedStore?
+    private var hadRecords = false
+    /// Results of work, in the order in which the store gave them.
+    private var results: [DatabaseResult] = []
+    private var lastGC = (state: GCState(), tombstoneCount: 0)
+    private var contents = DatabaseContents()
+    /// Work was given up since the last commit.
+    private var hasHung = false
+    /// Writes of other programs that the store has not taken over, and its counts at their time; `nil`: the store of
+    /// that time has ended.
+    private var outside: (writes: [OutsideWrite], counts: OutsideChanges?) = ([], nil)
+    private let none = BatchQueue<EncodedRow>(maxCount: 1)
+
+    /// `nodeID` and `cluster` are those that the first process gives the new database, or those of the database on
+    /// `disk`.
+    init(
+        nodeID: NodeID, cluster: ClusterIdentity, of clusterName: String, on disk: VirtualDisk, checkpointPages: Int,
+        without: Set<Mechanism> = []
+    ) {
+        (firstCluster, self.clusterName) = (cluster, clusterName)
+        self.without = without
+        self.nodeID = nodeID
+        self.disk = disk
+        self.checkpointPages = checkpointPages
+    }
+
+    var faults: DiskFaults {
+        get { disk.faults }
+        set { disk.faults = newValue }
+    }
+
+    // MARK: Processes
+
+    func open(_ wall: WallReading, forgetsBound: Bool) throws(StoreError) -> UInt64 {
+        self.wall.value = wall
+        contents.forget()
+        contents.isKept = true
+        outside.counts = nil
+        if without.contains(.checksums) { forgetChecksums() }
+        do throws(StoreError) {
+            // A failed start may have changed the table.
+            declaration.made = .none
+            let store = try SteppedStore(configuration(disk))
+            (self.store, declaration.made) = (store, declaration.next)
+            return store.streamStart
+        } catch {
+            disk.endProcess()
+            throw error
+        }
+    }
+
+    /// A process begins to open the database, and dies after this many changes of files.
+    func openAndDie(after changes: Int, _ wall: WallReading) {
+        self.wall.value = wall
+        contents.forget()
+        disk.endProcess(after: changes)
+        // The connections must not close first: SQLite would tidy up the files.
+        withExtendedLifetime(try? SteppedStore(configuration(disk))) { disk.endProcess() }
+    }
+
+    private func forgetChecksums() {
+        guard disk.take() else { return }
+        defer { disk.giveBack(process: disk.process) }
+        _ = run("UPDATE stamps SET checksum = NULL; UPDATE tombstones SET checksum = NULL")
+    }
+
+    // MARK: Other programs
+
+    private func run(_ sql: String) -> Bool {
+        disk.undisturbed {
+            var connection: OpaquePointer?
+            defer { sqlite3_close(connection) }
+            sqlite3_open_v2(disk.path, &connection, SQLITE_OPEN_READWRITE, VirtualFileSystem.registeredName)
+            return sqlite3_exec(connection, sql, nil, nil, nil) == SQLITE_OK
+        }
+    }
+
+    /// Runs SQL as another program; `false`: it has failed. `milliseconds`: the machine's own clock; `nil`: as the store
+    /// last read it.
+    func runOutside(_ sql: String, at milliseconds: Int64? = nil, making writes: [OutsideWrite]) -> Bool {
+        let time: Int64 = milliseconds ?? wall.value.milliseconds
+        guard VirtualFileSystem.$wallMilliseconds.withValue(time, operation: { run(sql) }) else { return false }
+        outside = (outside.writes + writes, store?.outsideChanges)
+        if store == nil { contents.forget() }
+        return true
+    }
+
+    var hasOutsideWrites: Bool { !outside.writes.isEmpty }
+    func hasOutsideWrite(to key: ByteString) -> Bool { outside.writes.contains { $0.key == key } }
+    var readingCount: Int { store?.readingCount ?? 0 }
+
+    /// The outside writes that the store has taken over since the last call.
+    func takeStampedWrites() -> [OutsideWrite] {
+        guard hasOutsideWrites, let store, store.outsideChanges != outside.counts else { return [] }
+        for write in outside.writes { contents.noteChange(of: write.key) }
+        defer { outside.writes = [] }
+        return outside.writes
+    }
+
+    private func configuration(_ disk: VirtualDisk) -> StoreConfiguration {
+        var configuration = StoreConfiguration(path: disk.path)
+        let (wall, nodeID) = (wall, nodeID)
+        configuration.files = VirtualFiles()
+        configuration.wallClock = { wall.value }
+        configuration.newNodeID = { nodeID }
+        configuration.newCluster = { [firstCluster] _ in firstCluster }
+        configuration.place = ClusterPlace(name: clusterName, leads: "")
+        configuration.checkpointPages = checkpointPages
+        configuration.collections = declaration.next.layouts
+        configuration.hasAudit = !without.contains(.audit)
+        // The tree is saved often, so that crashes, full disks and flipped bits meet it.
+        configuration.minUnsavedRows = checkpointPages / 2
+        return configuration
+    }
+
+    func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult] {
+        self.wall.value = wall
+        contents.forget()
+        if case .after(let changes) = rest { disk.endProcess(after: changes) }
+        switch (end, rest) {
+        case (.closed, _): store?.close()
+        case (_, .notBegun): break
+        case (_, .whole), (_, .after): store?.commitTransaction()
+        }
+        // The connections must not close first: SQLite would tidy up the files.
+        if end == .powerCut { disk.cutPower() } else { disk.endProcess() }
+        (lastGC, store) = (gc, nil)
+        return takeResults()
+    }
+
+    func copy(seed: UInt64) -> any NodeDatabase {
+        SQLiteDatabase(
+            nodeID: nodeID, cluster: firstCluster, of: clusterName, on: disk.copy(seed: seed),
+            checkpointPages: checkpointPages, without: without)
+    }
+
+    // MARK: Reading
+
+    var cluster: ClusterIdentity { store?.cluster ?? firstCluster }
+
+    var gc: (state: GCState, tombstoneCount: Int) { store?.gc ?? lastGC }
+
+    var damageCount: Int { store?.damageCount ?? 0 }
+
+    var nextExpiry: Int64? { store?.nextExpiry }
+    var isBulkLoading: Bool { store?.isBulkLoading == true }
+    /// See `VirtualDisk.writtenBytes`.
+    var writtenBytes: Int { disk.writtenBytes }
+    var hasRecords: Bool {
+        hadRecords = store?.hasRecords ?? (hadRecords || rows.values.contains { $0.record != nil })
+        return hadRecords
+    }
+
+    /// Whether the running process has a table of `Things` with other rows than its records.
+    func tableDiffers() -> Bool {
+        guard let store, let layout = declaration.made.layouts.first else { return false }
+        var query = RecordQuery(layout)
+        (query.columns, query.limit) = ([.id] + layout.fields, .max - 1)
+        let expected = sortedRows.compactMap(\.record).filter { !$0.isDeleted }.map { record in
+            [.string(record.key.id)] + layout.fields.map { record[$0.storedName].content(as: $0.type) }
+        }
+        return disk.undisturbed { try? store.page(query).rows } != expected
+    }
+
+    func knownMembers() -> [KnownMember] { (try? store?.knownMembers()) ?? [] }
+
+    func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer {
+        guard let store else { throw .closed }
+        return try store.answer(question)
+    }
+
+    func read(_ key: ByteString) -> FoundRow? {
+        guard let store, !hasOutsideWrite(to: key) else { return nil }
+        do throws(StoreError) { return FoundRow(row: try store.row(Things.key(key))) } catch {
+            return nil
+        }
+    }
+
+    var committed: BatchQueue<EncodedRow> { store?.committed ?? none }
+
+    /// The rows in the file, whether or not a process runs. Where the file cannot be read, the rows of the last time.
+    var rows: [ByteString: EncodedRow] {
+        disk.undisturbed {
+            // Rows count as they were until the store has stamped their outside writes.
+            if let store, hasOutsideWrites, store.outsideChanges == outside.counts { return contents.rows }
+            if store != nil || contents.isRead && contents.isKept {
+                contents.refresh(store)
+            } else {
+                // A second store reads a copy, so that this look changes nothing on the node's disk.
+                let copy = disk.copy(seed: 0)
+                withExtendedLifetime(copy) { contents.refresh(try? SteppedStore(configuration(copy))) }
+            }
+            return contents.rows
+        }
+    }
+
+    var summary: TreeSummary {
+        if let store { return store.summary }
+        _ = rows
+        return contents.summary
+    }
+
+    /// Flips one bit of the files. `false` where they are empty.
+    func flipBit() -> Bool {
+        contents.isKept = false
+        return disk.flipBit()
+    }
+
+    /// Flips one bit in the text of a todo. `false` where the files do not hold the text.
+    func flipBit(ofText key: ByteString) -> Bool {
+        guard let text = rows[key]?.todo.text?.value else { return false }
+        contents.isKept = false
+        return disk.flipLastBit(of: Array(text.utf8))
+    }
+
+    /// Lets the store of the running process do upkeep, which may repair rows.
+    func keepUp(at wall: WallReading, _ body: (SteppedStore) throws(StoreError) -> Void) throws(StoreError) {
+        guard let store else { return }
+        self.wall.value = wall
+        let before = store.summary
+        defer { if store.summary != before || !contents.isKept { contents.forget() } }
+        try body(store)
+    }
+
+    /// Damage in the files of the running process; `nil` for none.
+    func integrityFault() -> String? {
+        disk.undisturbed {
+            contents.forget()
+            do throws(StoreError) { return try store?.integrityFault() } catch {
+                return VirtualDisk.unnumbered(error.description)
+            }
+        }
+    }
+
+    // MARK: Writing
+
+    var isBusy: Bool { store?.isBusy == true }
+
+    func beginTransaction(_ size: TransactionSize) -> Bool {
+        store?.beginTransaction(maxLocalRequests: size.localRequests, maxMergeRows: size.mergeRows) ?? false
+    }
+
+    func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
+        self.wall.value = wall
+        store?.commitTransaction()
+        // A part of a merge that was given up has no answer that names its rows.
+        if hasHung { contents.forget() }
+        hasHung = false
+        return takeResults()
+    }
+
+    func watchDisk() -> [DatabaseResult] {
+        store?.watchDisk()
+        hasHung = hasHung || !results.isEmpty
+        return takeResults()
+    }
+
+    func submit(_ work: DatabaseWork) -> DatabaseResult? {
+        guard let store else { return DatabaseResult(work: work, outcome: .failed(.closed)) }
+        let request = Request(work)
+        switch work {
+        case .write(let write): submit(write, as: request, to: store)
+        case .collect(let gc, _):
+            store.collect(gc) { [unowned self] result in
+                if case .success(.done(let removed)) = result {
+                    for row in removed { contents.noteChange(of: row.key.text) }
+                }
+                note(request, result) { .collected($0) }
+            }
+        case .endBulkLoad: store.endBulkLoad { [unowned self] result in note(request, result) { _ in .indexed } }
+        case .merge(_, let rows, let floor), .walkMerge(_, let rows, let floor, _):
+            let isBulk: Bool = if case .walkMerge(_, _, _, isBulk: true) = work { true } else { false }
+            store.merge(rows, from: floor, isBulk: isBulk) { [unowned self] result in
+                for row in rows { contents.noteChange(of: row.todo.key) }
+                note(request, result) { .merged($0) }
+            }
+        case .adopt(let cluster, _):
+            store.adopt(cluster) { [unowned self] result in
+                contents.forget()
+                note(request, result) { _ in .adopted }
+            }
+        case .sweep(let time):
+            store.sweep(upTo: time) { [unowned self] result, attempts in
+                for row in attempts.compactMap(\.after) { contents.noteChange(of: row.key.text) }
+                switch result {
+                case .success: note(request, .swept(attempts.compactMap { $0.before?.record }))
+                case .failure(let error): note(request, .failed(error), attempts)
+                }
+            }
+        case .save(let members):
+            store.saveKnownMembers(members) { [unowned self] result in note(request, result) { _ in .saved } }
+        }
+        // A result at this moment can only be a refusal: accepted work has to wait for its commit.
+        return takeResults().first
+    }
+
+    /// Calls the store in the same way as the REST API.
+    private func submit(_ write: ClientWrite, as request: Request, to store: SteppedStore) {
+        let (externID, arrival) = (write.key.string, write.arrival)
+        guard Things.key(write.key).kind == .todo else {
+            return store.write(write.recordWrites, arrival: arrival) { [unowned self] result, attempts in
+                for key in write.batch { contents.noteChange(of: key) }
+                note(request, write.key, result.map { _ in }, attempts)
+            }
+        }
+        switch write.kind {
+        case .create(let text):
+            store.create(externID: externID, text: text, arrival: arrival) { [unowned self] in
+                note(request, write.key, $0.map { _ in }, $1)
+            }
+        case .update(let text, let completed):
+            store.update(
+                externID: externID, text: text, isCompleted: completed, if: condition(of: write, store),
+                arrival: arrival
+            ) {
+                [unowned self] in note(request, write.key, $0.map { _ in }, $1)
+            }
+        case .delete:
+            store.delete(externID: externID, if: condition(of: write, store), arrival: arrival) { [unowned self] in
+                note(request, write.key, $0.map { _ in }, $1)
+            }
+        }
+    }
+
+    private func condition(of write: ClientWrite, _ store: SteppedStore) -> TodoCondition? {
+        guard write.isConditional, let todo = try? store.todo(externID: write.key.string) else { return nil }
+        return TodoCondition(demanded: .some([todo.version]))
+    }
+
+    private func note<Value>(
+        _ request: Request, _ result: Result<Value, StoreError>, _ outcome: (Value) -> DatabaseResult.Outcome
+    ) {
+        switch result {
+        case .success(let value): note(request, outcome(value))
+        case .failure(let error): note(request, .failed(error))
+        }
+    }
+
+    private func note(
+        _ request: Request, _ key: ByteString, _ result: Result<Void, StoreError>, _ attempts: [SteppedStore.Attempt]
+    ) {
+        contents.noteChange(of: key)
+        switch result {
+        case .success:
+            // The last attempts are those of the transaction that was committed, one for each row.
+            let count: Int = if case .write(let write) = request.work { max(write.batch.count, 1) } else { 1 }
+            let (wasAnswered, written) = (request.isAnswered, attempts.suffix(count).filter { $0.after != nil })
+            guard !written.isEmpty else {
+                return note(request, .refused(attempts.suffix(count).first?.before), attempts)
+            }
+            for (index, attempt) in written.enumerated() {
+                request.isAnswered = wasAnswered
+                guard let after = attempt.after else { continue }
+                note(request, .written(after, before: attempt.before?.todo), index == 0 ? attempts.dropLast(count) : [])
+            }
+        case .failure(.refused): note(request, .refused(nil), attempts)
+        case .failure(let error): note(request, .failed(error), attempts)
+        }
+    }
+
+    private func note(
+        _ request: Request, _ outcome: DatabaseResult.Outcome, _ attempts: some Collection<SteppedStore.Attempt> = []
+    ) {
+        results.append(
+            DatabaseResult(
+                work: request.work, outcome: outcome, attempts: attempts.compactMap { $0.after?.todo },
+                isLate: request.isAnswered))
+        request.isAnswered = true
+    }
+
+    private func takeResults() -> [DatabaseResult] {
+        defer { results = [] }
+        return results
+    }
+}

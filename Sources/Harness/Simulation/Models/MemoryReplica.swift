@@ -1,0 +1,377 @@
+package import ACSReplication
+internal import ACSStore
+package import Transport
+
+/// The rows of one node in memory, with the answers of a store in their simplest form. Tests compare the real
+/// store with it, and simulated nodes use it as their database.
+package struct MemoryReplica: Replica, Sendable {
+    /// The node that its writes are stamped with.
+    package let nodeID: NodeID
+    /// All rows by the text of their keys, tombstones included. No todo may have the text of a record's key.
+    package private(set) var rows: [ByteString: EncodedRow] = [:]
+    /// Whether a record was ever stored.
+    package private(set) var hasRecords = false
+    /// When the records with a time to live expire.
+    private(set) var expiries: [RowKey: Int64] = [:]
+    /// The hash tree over all rows.
+    package private(set) var tree = HashTree()
+    /// The clock for the stamps of writes.
+    package private(set) var clock = HybridClock(bound: .zero)
+    /// The bound of the clock that survives a restart.
+    package private(set) var durableBound = HybridTime.zero
+    /// The number of the last start: the wall time in milliseconds, or one more than the last number if that is
+    /// greater.
+    private var lastStart: UInt64 = 0
+    private var buckets: [UInt16: Set<RowKey>] = [:]
+    /// The cluster's identity, with the key of the hash tree.
+    package private(set) var cluster: ClusterIdentity
+    private var hasher: RowHasher
+    /// Keeps collected rows out.
+    package private(set) var fence = Fence()
+    /// The keys of the deleted rows.
+    private(set) var tombstoneKeys: Set<RowKey> = []
+    /// See `TopSums.resumeKey`.
+    private(set) var resumeKey: RowKey?
+    private var isBulkLoadOver: Bool = false
+    /// Mechanisms that are switched off.
+    private let without: Set<Mechanism>
+
+    /// An empty replica.
+    package init(
+        nodeID: NodeID, cluster: ClusterIdentity = ClusterIdentity(madeAt: 0, key0: 1, key1: 2),
+        without: Set<Mechanism> = []
+    ) {
+        (self.nodeID, self.without) = (nodeID, without)
+        self.cluster = cluster
+        hasher = cluster.hasher
+    }
+
+    private subscript(key: RowKey) -> EncodedRow? {
+        get { rows[key.text] }
+        set {
+            (rows[key.text], hasRecords) = (newValue, hasRecords || key.kind == .record)
+            if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
+        }
+    }
+
+    /// Root and count of the hash tree.
+    package var summary: TreeSummary { tree.summary }
+
+    /// Starts a new process: the rows stay, and the clock continues from its durable bound, or from zero with
+    /// `forgetsBound`. Gives the number of this start.
+    package mutating func restart(_ wall: WallReading, forgetsBound: Bool = false) -> UInt64 {
+        clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
+        (fence, isBulkLoadOver) = (Fence(fence.state), false)
+        lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
+        return lastStart
+    }
+
+    /// Makes the bound of the clock durable, as the store does in the transaction that needs it.
+    package mutating func commit() {
+        if let bound = clock.reserve() { durableBound = bound }
+    }
+
+    /// Creates a todo and gives its row; `nil` where the todo exists already.
+    package mutating func create(_ key: ByteString, text: ByteString, at wall: WallReading) -> EncodedRow? {
+        guard visible(key) == nil else { return nil }
+        let earlier = max(rows[key]?.row.latestStamp.time ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
+        let stamp = Stamp(time: clock.next(wall, after: earlier), origin: nodeID)
+        var row = Row.created(key: key, text: text, atMilliseconds: wall.shownMilliseconds, stamp: stamp)
+        if let old = rows[key]?.row { row = old.merged(with: row) }
+        return put(EncodedRow(row))
+    }
+
+    /// Changes the given fields of a todo and gives its row; `nil` where the todo does not exist.
+    package mutating func update(
+        _ key: ByteString, text: ByteString? = nil, completed: Bool? = nil, at wall: WallReading
+    ) -> EncodedRow? {
+        guard var row = visible(key) else { return nil }
+        guard text != nil || completed != nil else { return rows[key] }
+        let stamp = nextStamp(after: row, at: wall)
+        if let text { row.text = Register(text, stamp) }
+        if let completed { row.completed = Register(completed, stamp) }
+        return put(EncodedRow(row))
+    }
+
+    /// Deletes a todo and gives its tombstone; `nil` where the todo does not exist.
+    package mutating func delete(_ key: ByteString, at wall: WallReading) -> EncodedRow? {
+        guard let row = visible(key) else { return nil }
+        fence.bury(row.header, at: wall)
+        return put(EncodedRow(row.deleted(at: nextStamp(after: row, at: wall))))
+    }
+
+    /// Carries out the writes as one batch, and gives the rows that have changed.
+    mutating func write(_ writes: [RecordWrite], at wall: WallReading) -> [(old: EncodedRow?, new: EncodedRow)] {
+        let writer = Planner(self, wall)
+        let mode: RecordWrite.Mode = without.contains(.batchStamp) ? .separate : .atomic
+        let planned = (try? writer.plan(writes.compactMap { mutated($0, at: wall) }, mode: mode))?.rows ?? []
+        (clock, writer.rows) = (writer.clock, [:])
+        for (old, new) in planned {
+            if let old, old.header.presenceStamp != new.header.presenceStamp { fence.bury(old.header, at: wall) }
+            put(new)
+        }
+        return planned
+    }
+
+    /// The write without the stamps of the mechanisms that are off.
+    private func mutated(_ write: RecordWrite, at wall: WallReading) -> RecordWrite? {
+        guard !without.isEmpty, let old = self[write.key]?.record else { return write }
+        if without.contains(.hiddenDelete), write.action == .delete, !old.isAlive(at: wall.milliseconds) { return nil }
+        var write: RecordWrite = write
+        write.keepsExpiry =
+            without.contains(.neverStamp) && write.timeToLive == .never && old.expiresAtMilliseconds == nil
+        return write
+    }
+
+    /// Replaces the records that expired up to `time` by tombstones, and gives them.
+    mutating func sweep(upTo time: Int64, at wall: WallReading) -> [UserRecord] {
+        let expired = expiries.filter { $0.value <= time }.keys.sorted().compactMap { self[$0]?.record }
+        for record in expired {
+            fence.bury(record.header, at: wall)
+            put(EncodedRow(record.swept(by: nodeID)))
+        }
+        return expired
+    }
+
+    /// Answers any question of a walk.
+    package mutating func answer(_ question: WalkQuestion, at wall: WallReading) -> WalkAnswer {
+        switch question {
+        case .merge(let incoming, let floor): return .merge(merge(incoming, from: floor, at: wall))
+        case .bulkLoad(let incoming, let floor): return .merge(bulkLoad(incoming, from: floor, at: wall))
+        case .collect(let request): return .collect(collect(request, at: wall))
+        case .adopt(let cluster):
+            adopt(cluster)
+            return .adopted
+        case .topSums: return .topSums(topSums)
+        case .bucketSums(let tops): return .bucketSums(bucketSums(tops: tops))
+        case .digests(let wanted, let limit): return .digests(digests(buckets: wanted, limit: limit))
+        case .compare(let theirs, let limit): return .compare(compare(theirs, limit: limit))
+        case .rows(let wants, let limit): return .rows(rows(wants, limit: limit))
+        case .rest(let places, let limit): return .rest(rows(at: places, limit: limit))
+        case .page(let after, let maxBytes): return .page(page(after: after, maxBytes: maxBytes))
+        }
+    }
+
+    /// Takes over the identity of another cluster where this one gives way to it. With another key all rows are hashed
+    /// anew.
+    package mutating func adopt(_ other: ClusterIdentity) {
+        let ignoresBranch = without.contains(.branches) && cluster.key0 == other.key0 && cluster.givesWay(to: other)
+        guard let other = ignoresBranch ? other : cluster.taking(over: other) else { return }
+        let isSame = cluster.isSameCluster(as: other)
+        if !without.contains(.floorDrop) { fence.noteAdoption(of: other, after: cluster) }
+        cluster = other
+        guard !isSame else { return }
+        hasher = other.hasher
+        (tree, buckets) = (HashTree(), [:])
+        for row in rows.values { index(row) }
+    }
+
+    /// The sums below the root, and the identity whose key they were made with.
+    package var topSums: TopSums {
+        TopSums(summary: tree.summary, sums: tree.topSums, cluster: cluster, fence: fence, resumeKey: resumeKey)
+    }
+
+    /// The 256 sums of the buckets below each of these tops.
+    package func bucketSums(tops: [UInt8]) -> [[UInt64]] { tops.map { tree.bucketSums(top: $0) } }
+
+    /// Digests of the rows in the first of these buckets: of at least one bucket, and then within `limit`.
+    package func digests(buckets: [UInt16], limit: WalkLimit) -> [BucketDigests] {
+        var answer: [BucketDigests] = []
+        var budget = WalkBudget(limit)
+        for bucket in buckets where answer.isEmpty || !budget.isSpent {
+            answer.append(digests(bucket, &budget))
+        }
+        return answer
+    }
+
+    /// The wanted rows of the first of these buckets, within `limit`.
+    package func rows(_ wants: [BucketWant], limit: WalkLimit) -> RowBatch {
+        var batch = RowBatch()
+        var budget = WalkBudget(limit)
+        for want in wants where batch.bucketCount == 0 || !budget.isSpent {
+            _ = digests(want.bucket, &budget)
+            add(want.bucket, Set(want.keyHashes), to: &batch, &budget)
+        }
+        return batch
+    }
+
+    /// The first of the rows that did not fit into an earlier answer, at least one.
+    package func rows(at places: [RowPlace], limit: WalkLimit) -> RowBatch {
+        var batch = RowBatch()
+        var budget = WalkBudget(limit)
+        for (index, place) in places.enumerated() {
+            let found = rows(in: UInt16(place.keyHash >> 48), with: [place.keyHash])
+            guard budget.hold(found.reduce(0) { $0 + $1.bytes.count }) || batch.rows.isEmpty else {
+                batch.rest = Array(places[index...])
+                break
+            }
+            batch.rows += found
+        }
+        return batch
+    }
+
+    private func add(
+        _ bucket: UInt16, _ hashes: Set<UInt64>, to batch: inout RowBatch, _ budget: inout WalkBudget
+    ) {
+        for row in rows(in: bucket, with: hashes) {
+            if budget.hold(row.bytes.count) {
+                batch.rows.append(row)
+            } else {
+                batch.rest.append(RowPlace(keyHash: hasher.keyHash(row.key), reference: 0))
+            }
+        }
+        batch.bucketCount += 1
+    }
+
+    /// Merges rows. The outcome tells for each of them whether it changed anything.
+    package mutating func merge(_ incoming: [EncodedRow], from floor: Floor = Floor(), at wall: WallReading)
+        -> MergeOutcome
+    {
+        let trust = fence.trust(in: floor)
+        var outcome = MergeOutcome(isNews: [])
+        for encoded in incoming {
+            let (header, old) = (encoded.header, self[encoded.key])
+            guard !fence.refuses(header, over: old?.header, trust) else {
+                outcome.isNews.append(false)
+                outcome.refused.append(header)
+                continue
+            }
+            var merged = old.map { $0.bytes == encoded.bytes ? $0 : $0.merged(with: encoded) } ?? encoded.compacted
+            if without.contains(.fieldDrop) { merged = merged.keepingFields(of: old) }
+            let isNews = merged.bytes != old?.bytes
+            outcome.isNews.append(isNews)
+            guard isNews else { continue }
+            fence.noteMerge(of: header, over: old?.header, trust, at: wall)
+            clock.observe(header.latestStamp.time, at: wall)
+            outcome.noteNews(header.latestStamp, over: old?.header.latestStamp, at: wall)
+            put(merged)
+        }
+        return outcome
+    }
+
+    /// See `WalkQuestion.bulkLoad`.
+    mutating func bulkLoad(_ incoming: [EncodedRow], from floor: Floor, at wall: WallReading) -> MergeOutcome {
+        if !isBulkLoadOver, let last = incoming.last { resumeKey = last.key }
+        return merge(incoming, from: floor, at: wall)
+    }
+
+    mutating func endBulkLoad() { (resumeKey, isBulkLoadOver) = (nil, true) }
+
+    private mutating func nextStamp(after old: Row?, at wall: WallReading) -> Stamp {
+        Stamp(time: clock.next(wall, after: old?.latestStamp.time ?? .zero), origin: nodeID)
+    }
+
+    @discardableResult
+    private mutating func put(_ row: EncodedRow) -> EncodedRow {
+        if let old = self[row.key] { tree.remove(hasher.digest(old)) }
+        self[row.key] = row
+        index(row)
+        if row.header.isDeleted { tombstoneKeys.insert(row.key) } else { tombstoneKeys.remove(row.key) }
+        return row
+    }
+
+    private mutating func index(_ row: EncodedRow) {
+        let digest = hasher.digest(row)
+        tree.insert(digest)
+        buckets[digest.bucket, default: []].insert(row.key)
+    }
+
+    private func digests(_ bucket: UInt16, _ budget: inout WalkBudget) -> BucketDigests {
+        let found = (buckets[bucket] ?? []).compactMap { self[$0] }
+        for row in found { budget.noteRead(row.bytes.count) }
+        let entries = found.map { row in
+            let digest = hasher.digest(row)
+            return BucketDigests.Entry(keyHash: digest.keyHash, rowHash: digest.shortRowHash)
+        }
+        return BucketDigests(bucket: bucket, entries: entries.sorted { $0.keyHash < $1.keyHash })
+    }
+
+    /// Compares a peer's digests with the rows here: which rows to send, and which to ask for.
+    package func compare(_ theirs: [BucketDigests], limit: WalkLimit) -> Comparison {
+        var comparison = Comparison(ours: RowBatch(), wanted: [])
+        var budget = WalkBudget(limit)
+        for their in theirs where comparison.ours.bucketCount == 0 || !budget.isSpent {
+            let our = digests(their.bucket, &budget).entries.filter { their.span.contains($0.keyHash) }
+            let theirHashes = Dictionary(their.entries.map { ($0.keyHash, $0.rowHash) }) { first, _ in first }
+            let ourHashes = Dictionary(our.map { ($0.keyHash, $0.rowHash) }) { first, _ in first }
+            let send = our.filter { theirHashes[$0.keyHash] != $0.rowHash }.map(\.keyHash)
+            add(their.bucket, Set(send), to: &comparison.ours, &budget)
+            let want = their.entries.filter { ourHashes[$0.keyHash] != $0.rowHash }.map(\.keyHash)
+            if !want.isEmpty { comparison.wanted.append(BucketWant(bucket: their.bucket, keyHashes: want)) }
+        }
+        return comparison
+    }
+
+    private func rows(in bucket: UInt16, with hashes: Set<UInt64>) -> [EncodedRow] {
+        (buckets[bucket] ?? []).filter { hashes.contains(hasher.keyHash($0)) }.sorted().compactMap { self[$0] }
+    }
+
+    /// Rows with keys after `after`, in key order, up to `maxBytes`, but at least one.
+    package func page(after: RowKey?, maxBytes: Int) -> RowPage {
+        let later = sortedRows.drop { row in after.map { row.key <= $0 } ?? false }
+        var page: [EncodedRow] = []
+        var bytes = 0
+        for row in later {
+            bytes += row.bytes.count
+            if !page.isEmpty && bytes > maxBytes { break }
+            page.append(row)
+        }
+        return RowPage(rows: page, isLast: page.count == later.count)
+    }
+}
+
+/// The replica as the rules for writes of records see it.
+private final class Planner: RecordWriter {
+    let wallReading: WallReading
+    private(set) var clock: HybridClock
+    var rows: [ByteString: EncodedRow]
+    private let node: NodeID
+    private let timeBeforeCreate: HybridTime
+
+    init(_ replica: MemoryReplica, _ wall: WallReading) {
+        (wallReading, clock, rows, node) = (wall, replica.clock, replica.rows, replica.nodeID)
+        timeBeforeCreate = replica.fence.timeBeforeCreate(by: replica.nodeID, at: wall)
+    }
+
+    func record(_ key: RowKey) throws(StoreError) -> (stored: EncodedRow, row: EncodedRow)? {
+        rows[key.text].map { ($0, $0) }
+    }
+
+    func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
+        Stamp(time: clock.next(wallReading, after: earlier), origin: node)
+    }
+
+    func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
+        (atMilliseconds ?? wallReading.shownMilliseconds, try stamp(after: max(earlier ?? .zero, timeBeforeCreate)))
+    }
+
+    func tooLarge(bytes: Int, limit: Int) -> StoreError { .tooLarge(bytes: bytes, limit: limit) }
+}
+
+extension MemoryReplica: FencedRows {
+    /// Carries out a request of garbage collection.
+    package mutating func collect(_ request: GCRequest, at wall: WallReading) -> GCAnswer {
+        var fence = fence
+        defer { self.fence = fence }
+        return fence.carryOut(request, on: &self, at: wall)
+    }
+
+    /// In key order.
+    package func tombstones(upTo time: HybridTime, _ take: (EncodedRow) -> Bool) {
+        for key in tombstoneKeys.sorted() {
+            if let row = self[key], row.header.latestStamp.time <= time, !take(row) { return }
+        }
+    }
+
+    /// Keeps no rescued todos: the checkers get them from the answer.
+    package mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? {
+        guard let row = self[key], condition(row) else { return nil }
+        let digest = hasher.digest(row)
+        tree.remove(digest)
+        buckets[digest.bucket]?.remove(key)
+        if buckets[digest.bucket]?.isEmpty == true { buckets[digest.bucket] = nil }
+        tombstoneKeys.remove(key)
+        self[key] = nil
+        return row.header
+    }
+}

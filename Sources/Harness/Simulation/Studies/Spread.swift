@@ -1,0 +1,47 @@
+internal import ACSReplication
+internal import Transport
+
+/// How long writes take to reach the nodes of a cluster. Only todos that are written once are measured.
+package struct Spread: Sendable {
+    private struct Write: Sendable {
+        var committedAt: EngineInstant
+        var count = 1
+        var half: Duration?
+        var most: Duration?
+        var all: Duration?
+    }
+
+    private let nodeCount: Int
+    private var writes: [ByteString: Write] = [:]
+
+    /// For a cluster of `nodeCount` nodes.
+    package init(nodeCount: Int) { self.nodeCount = nodeCount }
+
+    mutating func committed(_ key: ByteString, at now: EngineInstant) {
+        // Clients write shared todos again and again.
+        guard writes[key] == nil, !key.string.hasPrefix("shared") else { return }
+        writes[key] = Write(committedAt: now)
+    }
+
+    mutating func merged(_ key: ByteString, at now: EngineInstant) {
+        guard var write = writes[key] else { return }
+        write.count += 1
+        let time = now - write.committedAt
+        if write.half == nil, write.count * 2 >= nodeCount { write.half = time }
+        if write.most == nil, write.count * 100 >= nodeCount * 99 { write.most = time }
+        if write.count == nodeCount { write.all = time }
+        writes[key] = write
+    }
+
+    /// Writes that were measured.
+    package var count: Int { writes.count }
+    /// Writes that have not reached every node yet.
+    package var unfinishedCount: Int { writes.values.count { $0.all == nil } }
+    /// For each write the time until half of the nodes had it, in ascending order. Writes that got less far are left
+    /// out.
+    package var halfTimes: [Duration] { writes.values.compactMap(\.half).sorted() }
+    /// The same for 99 % of the nodes.
+    package var mostTimes: [Duration] { writes.values.compactMap(\.most).sorted() }
+    /// The same for all nodes.
+    package var allTimes: [Duration] { writes.values.compactMap(\.all).sorted() }
+}

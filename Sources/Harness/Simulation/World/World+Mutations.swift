@@ -1,0 +1,108 @@
+internal import ACSCluster
+internal import ACSMembership
+internal import ACSReplication
+internal import Transport
+
+/// Mechanisms that are switched off here: the world drops effects of the core or lets them fail, and the core does not
+/// know.
+extension World {
+    /// Whether to carry out an effect.
+    func permits(_ effect: NodeCore.Effect, of index: Int) -> Bool {
+        guard !options.without.isEmpty else { return true }
+        switch effect {
+        case .send(let message, .membership, _), .broadcast(let message, .membership, _):
+            return permits(membership: message, of: index)
+        case .broadcast(let message, .replication, let options):
+            return permits(replication: message, options)
+        case .dial(let id, let address): return permits(dial: id, address, of: index)
+        default: return true
+        }
+    }
+
+    /// The switches of an engine's configuration that have the names of mechanisms that are off.
+    func disabledRules<Switch: RawRepresentable<String> & Hashable>() -> Set<Switch> {
+        Set(options.without.compactMap { Switch(rawValue: $0.rawValue) })
+    }
+
+    /// With `fence` off, every sender counts as having the receiver's floor.
+    func trusted(_ floor: Floor, by node: SimulatedNode) -> Floor {
+        options.without.contains(.fence) ? node.replica.gc.state.floor : floor
+    }
+
+    /// The request as the store gets it.
+    func mutated(_ request: GCRequest) -> GCRequest {
+        switch request {
+        case .forget where options.without.contains(.guests): .forget([])
+        case .select where options.without.contains(.gc): .select(age: .seconds(86_400))
+        case .prepare where options.without.contains(.proposals): .amend(Roster())
+        default: request
+        }
+    }
+
+    private func permits(membership message: [UInt8], of index: Int) -> Bool {
+        switch try? MemberlistCodec.decode(message) {
+        case .indirectPing: !options.without.contains(.indirectProbes)
+        case .alive(let body) where body.node == nodes[index].name && isServing(index):
+            !options.without.contains(.refutation)
+        default: true
+        }
+    }
+
+    private func permits(replication message: [UInt8], _ broadcast: BroadcastOptions) -> Bool {
+        // Only a relayed message names peers to skip, which have it already.
+        if options.without.contains(.relays), !broadcast.skipping.isEmpty { return false }
+        let isHeartbeat = ReplicationMessage.number(of: message[...]) == nil
+        return !options.without.contains(isHeartbeat ? .heartbeats : .eagerBroadcast)
+    }
+
+    /// With `failover` off, a node that starts may dial only the first donor that it has tried.
+    private func permits(dial id: ExchangeID, _ address: PeerAddress, of index: Int) -> Bool {
+        guard options.without.contains(.failover), id.channel == .replication, let process = nodes[index].process,
+            !process.core.isReady
+        else { return true }
+        let first = process.firstDonor ?? address
+        process.firstDonor = first
+        if first == address { return true }
+        perform(in: .milliseconds(100), whileRunning: index) { $0.order(.exchange(id, .ended(.noAnswer)), on: index) }
+        return false
+    }
+
+    /// Whether to send a message of an exchange. Where it is `false`, the exchange was broken here.
+    func permits(_ message: [UInt8], on id: ExchangeID, _ number: Int, of index: Int) -> Bool {
+        if options.without.contains(.parts), id.channel == .replication, hasPart(message, of: index) {
+            breakExchange(number, side: id.isDialled ? 0 : 1, seen: .noAnswer)
+            return false
+        }
+        guard !options.without.isEmpty, id.isDialled else { return true }
+        switch id.channel {
+        case .replication:
+            let isOff =
+                options.without.contains(.walks)
+                || (options.without.contains(.handOver) && nodes[index].process?.isLeaving == true)
+            guard isOff, case .open? = try? WalkMessage.decode(message) else { return true }
+            answerFalsely(
+                [.accepted(wallMilliseconds: 0), .done(isSynced: false)].map { (message: WalkMessage) in
+                    message.encoded()
+                },
+                number)
+            return true
+        case .membership:
+            let isOff =
+                switch try? MemberlistCodec.decodeStream(message) {
+                case .ping: options.without.contains(.indirectProbes)
+                // An open node sends a join only to find lost members again.
+                case .pushPull(let state):
+                    state.isJoin && options.without.contains(.rejoining) && isServing(index)
+                default: false
+                }
+            if isOff { breakExchange(number, side: 0, seen: .noAnswer) }
+            return !isOff
+        }
+    }
+
+    /// Whether the message has a part of a record that is too large for the transports, which take 1 MiB.
+    private func hasPart(_ message: [UInt8], of index: Int) -> Bool {
+        guard case .rows(let rows)? = try? WalkMessage.decode(message) else { return false }
+        return rows.contains { nodes[index].replica.rows[$0.key.text]?.bytes.count ?? 0 > 1 << 20 }
+    }
+}
