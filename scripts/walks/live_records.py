@@ -59,6 +59,7 @@ def records(walk: Any) -> None:
     page.expect("markup stays text", "#page-grid-rows .string", "<img src=x")
     page.run("document.getElementById('page-grid').scrollTop = 1e9")
     page.expect("the table scrolls to its last record", IDS, f"{COUNT - 1}")
+    scroll_back(page, node)
     page.fill('[aria-label="Filter by order"]', "< 3")
     page.click('[title="order: integer"]')
     page.click('[title="order: integer"]')
@@ -116,6 +117,22 @@ def records(walk: Any) -> None:
     page.check_quiet("422", "409", "503", "net::ERR_")
     page.close()
     node.kill()
+
+
+def scroll_back(page: Any, node: Any) -> None:
+    """The middle of the long table has left the page's memory."""
+    page.run("document.getElementById('page-grid').scrollTop /= 2")
+    expect("and back to its middle", lambda: page.shown(IDS),
+           lambda ids: 10 < len(ids) < 40 and abs(int(ids[0]) - COUNT / 2) < 40)
+    ids = page.shown(IDS)
+    page.run(f"document.querySelectorAll('{IDS}')[10].focus()")
+    page.press("ArrowDown")
+    check("an arrow moves to the next record", page.focus() == ids[11], page.focus())
+    place = "document.activeElement.getBoundingClientRect().top"
+    before = page.run(place)
+    node.ask("DELETE", f"/api/products/{ids[0]}")
+    page.expect("a delete above the reader is counted", "#page-records-count", f"{COUNT - 1:,} records")
+    check("and moves neither the rows nor the focus", (page.focus(), page.run(place)) == (ids[11], before))
 
 
 def expiry(walk: Any) -> None:

@@ -38,16 +38,18 @@ static const unsigned char live_style[] = {
     0};
 static const unsigned char live_script[] = {
 #embed "live/live-view.js" suffix(,)
-#embed "live/live-record-pages.js" suffix(,)
 #embed "live/live-node.js" suffix(,)
 #embed "live/live-cluster.js" suffix(,)
 #embed "live/live-rates.js" suffix(,)
-#embed "live/live-range.js" suffix(,)
+#embed "live/live-loader.js" suffix(,)
+#embed "live/live-list.js" suffix(,)
 #embed "live/live-writes.js" suffix(,)
 #embed "live/live-editor.js" suffix(,)
-#embed "live/live-list.js" suffix(,)
+#embed "live/live-todos.js" suffix(,)
+#embed "live/live-record-access.js" suffix(,)
 #embed "live/live-record-form.js" suffix(,)
-#embed "live/live-records.js" suffix(,)
+#embed "live/live-record-table.js" suffix(,)
+#embed "live/live-record-tabs.js" suffix(,)
 #embed "live/live-page.js" suffix(,)
     0};
 const acs_page acs_live_page = {live_body, live_style, live_script};

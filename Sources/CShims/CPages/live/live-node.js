@@ -1,7 +1,5 @@
 // Talks to the node of the page: requests, the polls of its health, and the stream of its events.
 
-import { parseExactly } from "./live-record-pages.js";
-
 /** The page is the root of the API, with a trailing slash or without. */
 export const apiRoot = location.origin + location.pathname.replace(/\/+$/, "");
 
@@ -25,6 +23,12 @@ export function todoPath(todo) {
 
 export function bearer(token) {
     return token ? { Authorization: `Bearer ${token}` } : {};
+}
+
+/** Keeps the digits of each number, since a double cannot hold all integers. `JSON.stringify` writes them again. */
+export function parseExactly(text) {
+    return JSON.parse(text, (_, value, context) =>
+        (typeof value === "number" && context?.source && JSON.rawJSON ? JSON.rawJSON(context.source) : value));
 }
 
 /** A failed request. Without a `status` the node did not answer, and a write may have taken place. */

@@ -3,12 +3,11 @@
 import { byID, embeddedDocument, onShortcut } from "../frame/page.js";
 import { memberLink, showCluster } from "./live-cluster.js";
 import { TodoEditor } from "./live-editor.js";
-import { TodoList } from "./live-list.js";
 import { apiRoot, NodeLink } from "./live-node.js";
-import { TodoSource } from "./live-range.js";
 import { showRates } from "./live-rates.js";
-import { RecordTabs } from "./live-records.js";
-import { momentText, notice, patch, pill, showLength, speak } from "./live-view.js";
+import { RecordTabs } from "./live-record-tabs.js";
+import { TodoList } from "./live-todos.js";
+import { momentText, notice, onSubmit, patch, pill, showLength, speak } from "./live-view.js";
 import { TodoWrites } from "./live-writes.js";
 
 function showHealth(node) {
@@ -48,28 +47,14 @@ function banner({ contact, info, heardAt }) {
     return !info.ready && notice("warn", `${info.node_name} is not ready:`, `${info.activity}.`, others);
 }
 
-function onSubmit(name, action) {
-    byID(name).addEventListener("submit", (event) => {
-        event.preventDefault();
-        action();
-    });
-}
-
 function connectTodos(node, state) {
-    const source = new TodoSource(node, state?.todos, state?.todos?.length === state?.info.todo_count);
     const writes = new TodoWrites(node);
-    const list = new TodoList(source, writes, new TodoEditor(node));
-    const filter = () => source.restart({
-        completed: byID("kinds").querySelector(":checked").value,
-        words: byID("filter").value.toLowerCase().split(/\s+/).filter(Boolean),
-    });
-    byID("kinds").addEventListener("change", filter);
-    byID("filter").addEventListener("input", filter);
+    const { list } = new TodoList(node, writes, new TodoEditor(node));
     const typed = () => byID("new").value.trim();
     const add = async (text) => {
         if (typed() === text) byID("new").value = "";
         showLength("new", typed());
-        if (await writes.add(text, () => add(text))) list.showNewest();
+        if (await writes.add(text, () => add(text))) list.scrollToTop();
         else byID("new").value ||= text;
         showLength("new", typed());
     };
@@ -77,7 +62,7 @@ function connectTodos(node, state) {
     onSubmit("add", () => typed() && showLength("new", typed()) && add(typed()));
     onShortcut("/", () => byID("filter").focus());
     onShortcut("n", () => byID("new").focus());
-    list.draw();
+    if (state?.todos) list.restart(state.todos, state.todos.length === state.info.todo_count);
 }
 
 function startPage(state) {
@@ -89,10 +74,11 @@ function startPage(state) {
         patch(byID("refusal"));
         const token = byID("token").value.trim();
         const status = await node.unlock(token);
-        const refusal = status === 403 ? await tabs.openAsRole(token) : status && "The node does not accept this token.";
+        const refusal = status === 403 ? await tabs.openAsRole(token)
+            : status && "The node does not accept this token.";
         if (!refusal) byID("token").value = "";
-        patch(byID("refusal"), refusal
-            ?? (status === 403 && "Your token is a role's, and opens collections only. The cluster and the todos need the node's own token."));
+        patch(byID("refusal"), refusal ?? (status === 403 && "Your token is a role's, and opens collections only. "
+            + "The cluster and the todos need the node's own token."));
     });
     byID("docs").href = `${apiRoot}/docs`;
     // A link cannot carry a token.

@@ -1,8 +1,8 @@
 // The dialog that creates, changes and deletes a record. Its fields come from the declaration.
 
 import { button, byID, make } from "../frame/page.js";
-import { parseExactly, valueText } from "./live-record-pages.js";
-import { durationText, patch } from "./live-view.js";
+import { parseExactly } from "./live-node.js";
+import { durationText, onSubmit, patch, valueText } from "./live-view.js";
 
 function control(name, rule, text) {
     const attributes = { id: `page-field-${name}`, "aria-describedby": `page-fault-${name}` };
@@ -43,10 +43,7 @@ export class RecordForm {
     /** `access` is the `RecordAccess`. `onWritten` gets the answer. */
     constructor(access, onWritten) {
         Object.assign(this, { access, onWritten });
-        byID("record-form").addEventListener("submit", (event) => {
-            event.preventDefault();
-            this.#save();
-        });
+        onSubmit("record-form", () => this.#save());
         byID("record-delete").addEventListener("click", () => this.#delete());
         byID("record-cancel").addEventListener("click", () => byID("record").close());
     }
@@ -79,16 +76,18 @@ export class RecordForm {
 
     /** Sends only the fields that the reader has changed, so that other writes to the record stay. */
     async #save() {
-        const changed = this.#fields.filter(({ element }) => element.value !== (this.#record ? element.dataset.shown : ""));
+        const changed = this.#fields.filter(({ element }) =>
+            element.value !== (this.#record ? element.dataset.shown : ""));
         const values = changed.map(({ name, rule, element }) => [name, typedValue(element.value, rule.type)]);
-        const unreadable = values.filter(([, value]) => value === undefined);
-        if (unreadable.length > 0) {
-            return this.#showFaults(unreadable.map(([name]) => ({ location: `body.${name}`, message: "expected JSON" })));
-        }
+        const faults = values.filter(([, value]) => value === undefined)
+            .map(([name]) => ({ location: `body.${name}`, message: "expected JSON" }));
+        if (faults.length > 0) return this.#showFaults(faults);
         if (!this.#record) return this.#send("POST", this.#path, Object.fromEntries(values));
         // A patch would merge an object into the old one, so the batch clears such a field first.
-        const cleared = changed.filter(({ rule }) => rule.type === "json").map(({ name, rule }) => [name, rule.required ? 0 : null]);
-        const requests = [cleared, values].map((body) => ({ method: "PATCH", url: this.#path, body: Object.fromEntries(body) }));
+        const cleared = changed.filter(({ rule }) => rule.type === "json")
+            .map(({ name, rule }) => [name, rule.required ? 0 : null]);
+        const requests = [cleared, values]
+            .map((body) => ({ method: "PATCH", url: this.#path, body: Object.fromEntries(body) }));
         await this.#send("POST", "/api/_batch", { requests });
     }
 

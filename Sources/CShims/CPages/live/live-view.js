@@ -17,6 +17,13 @@ export function patch(parent, ...children) {
     while (parent.childNodes.length > wanted.length) parent.lastChild.remove();
 }
 
+export function onSubmit(name, action) {
+    byID(name).addEventListener("submit", (event) => {
+        event.preventDefault();
+        action();
+    });
+}
+
 /** A tone is a class of live.css: good, warn, bad, calm, plain or remote. */
 export function pill(tone, text) {
     return make("span", { class: `pill ${tone}` }, text);
@@ -39,6 +46,12 @@ export function showLength(name, text) {
     patch(counter, fits ? length > 0.8 * maximumTextLength && `${length} of ${maximumTextLength} characters`
         : `At most ${maximumTextLength} characters; this has ${length}.`);
     return fits;
+}
+
+/** A value as the reader sees and types it. */
+export function valueText(value, type) {
+    if (value === null || value === undefined) return "";
+    return typeof value === "string" && type !== "json" ? value : JSON.stringify(value);
 }
 
 export function shortened(text, length) {

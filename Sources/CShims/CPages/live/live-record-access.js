@@ -1,0 +1,98 @@
+// The collections that the reader may see, and the token of the reader's role.
+
+import { byID } from "../frame/page.js";
+import { bearer } from "./live-node.js";
+import { onSubmit, patch } from "./live-view.js";
+
+export class RecordAccess {
+    /** `undefined` until the node has answered. */
+    collections;
+    /** The node has collections that the reader's tokens do not open. */
+    hasMore = false;
+    /** The node has stopped accepting the token of the role. */
+    wasRevoked = false;
+    /** The last attempt to read the collections has failed. */
+    isStale = false;
+    #token;
+    /** The names of the collections that the role may read. The others get the node's general token. */
+    #ofRole = new Set();
+    #lastRead;
+
+    constructor(node, onChange) {
+        Object.assign(this, { node, onChange });
+        byID("role-cancel").addEventListener("click", () => byID("role").close());
+        byID("role").addEventListener("close", () => { byID("role-token").value = ""; });
+        onSubmit("role-form", async () => {
+            patch(byID("role-refusal"));
+            const refusal = await this.use(byID("role-token").value.trim());
+            if (refusal) patch(byID("role-refusal"), refusal);
+            else byID("role").close();
+        });
+    }
+
+    get hasToken() {
+        return this.#token !== undefined;
+    }
+
+    ask() {
+        patch(byID("role-refusal"));
+        byID("role").showModal();
+    }
+
+    /** Takes the token of a role. Returns the reason if it is of no use. */
+    async use(token) {
+        const { fault } = await this.#list(token);
+        if (fault?.status === 401) return "The node does not accept this token.";
+        if (fault?.status === 403) return "The node knows this token, but it may not read any collection.";
+        if (fault) return fault.message;
+        this.#token = token;
+        this.wasRevoked = false;
+        await this.read();
+    }
+
+    /** A node may have other declarations after each start, and other tokens at any time. */
+    async read() {
+        this.isStale = false;
+        const read = this.#lastRead = Promise.all([this.#list(), this.hasToken ? this.#list(this.#token) : undefined]);
+        const [general, role] = await read;
+        if (read !== this.#lastRead) return;
+        this.isStale = [general, role].some((list) => list?.fault && !list.fault.isDenial);
+        if (this.isStale) return;
+        if (role?.fault?.status === 401) [this.#token, this.wasRevoked] = [undefined, true];
+        this.#ofRole = new Set(role?.collections.map(({ name }) => name));
+        const others = general.collections.filter(({ name }) => !this.#ofRole.has(name));
+        this.collections = [...others, ...role?.collections ?? []]
+            .map(({ name, fields, ttl }) => ({ name, fields, ttl })).sort((a, b) => (a.name < b.name ? -1 : 1));
+        this.hasMore = general.hasMore && (role?.hasMore ?? true);
+        this.onChange();
+    }
+
+    headers({ name }) {
+        return bearer(this.#ofRole.has(name) && this.#token);
+    }
+
+    request(collection, method, path, body) {
+        return this.node.request(method, path, body, this.headers(collection));
+    }
+
+    /** Words for a 401 or a 403. `action` is "read" or "write". */
+    denial({ name }, action, { status }) {
+        if (!this.#ofRole.has(name)) return `To ${action} ${name}, you need the token of a role that may do so.`;
+        if (status === 403) return `Your token's role may not ${action} ${name}.`;
+        return "The node no longer accepts your token.";
+    }
+
+    async #list(token) {
+        try {
+            const { value, headers } = await this.node.request("GET", "/api", undefined, bearer(token));
+            const challenge = headers.get("WWW-Authenticate");
+            // A wrong token still gets the open collections, so only the challenge tells that it is wrong.
+            if (token && challenge?.includes('"invalid_token"')) {
+                return { collections: [], hasMore: true, fault: { status: 401, isDenial: true } };
+            }
+            return { collections: value, hasMore: challenge !== null };
+        } catch (fault) {
+            return { collections: [], hasMore: true, fault };
+        }
+    }
+}
