@@ -54,7 +54,8 @@ extension World {
             let detail: String = "\(node.name) says that \(end.replicaCount) have \(row.key), and \(holders) have it"
             violate(.concern, detail, of: row, unless: isDamaged ? .damage : excuse)
         }
-        guard end.cause == .met,
+        // Version 1 stands for release 0.1.0, which has neither a roster nor write concern.
+        guard end.cause == .met, node.versions.hasGC,
             concern == .all ? end.replicaCount < members.count : end.replicaCount * 2 <= members.count
         else { return }
         let detail: String = "\(node.name) takes \(end.replicaCount) of \(members.count) members for \(concern)"
