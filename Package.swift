@@ -224,7 +224,7 @@ let package = Package(
             swiftSettings: strict),
         .target(
             name: "ACSSimulationSupport",
-            dependencies: ["ACSCluster", "ACSReplication", "ACSSimulation", "ACSTestSupport", "Transport"],
+            dependencies: ["ACSCluster", "ACSReplication", "ACSSimulation", "ACSStore", "ACSTestSupport", "Transport"],
             path: "Tests/SimulationSupport", swiftSettings: strict),
         // `scripts/check-library` runs this program, and compares it with the manual's text.
         .executableTarget(
@@ -237,7 +237,7 @@ let package = Package(
         tests("FuzzTests", ["ACSExecutable", "ACSSimulationSupport"]),
         tests("HummingbirdSupportTests", ["ACSTestSupport", "AutoClusterSyncHummingbird", httpClient, nioHTTP1]),
         tests("MembershipTests", ["ACSMembership", "ACSTestSupport"], resources: [.copy("Fixtures")]),
-        tests("NodeTests", ["ACSTestSupport", "AutoClusterSyncNode", "TransportInMemory"]),
+        tests("NodeTests", ["ACSTestSupport", "AutoClusterSyncNode", "TransportInMemory", "TransportUDP"]),
         tests("OperationsTests", ["ACSServer", inMemoryTracing]),
         tests(
             "ProcessTests", ["ACSExecutable", "ACSTestSupport"],
@@ -246,7 +246,7 @@ let package = Package(
         tests("RecordFilesTests", ["AutoClusterSync"]),
         tests("ReplicationTests", ["ACSSimulationSupport"]),
         tests("SerfRPCTests", ["AutoClusterSync"]),
-        tests("SimulationTests", ["ACSSimulation", "ACSTestSupport"], exclude: ["regressions.txt"]),
+        tests("SimulationTests", ["ACSSimulationSupport"], exclude: ["regressions.txt"]),
         tests("StoreTests", ["ACSSimulationSupport"]),
         tests(
             "TransportConformanceTests",

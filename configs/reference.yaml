@@ -96,7 +96,7 @@ node:
       header_field_bytes: 16384
       # Header fields: 16 to 1000.
       header_count: 100
-      # A request's body: 1024 to 16777216 bytes. A todo takes 7 KiB at most. /api takes at least 8 MiB, imports 1 MiB.
+      # A request's body: 1024 to 16777216 bytes. A todo takes 7 KiB at most. /api and imports take at least 8 MiB.
       body_bytes: 65536
       # Seconds until the body of a request is complete.
       body_timeout: 30

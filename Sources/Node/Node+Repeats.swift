@@ -14,7 +14,4 @@ extension Node {
         guard outcomes.last?.isFailure != true else { return await cover(writes.map(\.key)) }
         await cover(zip(writes, outcomes).compactMap { if case .unchanged = $1 { $0.key } else { nil } })
     }
-
-    /// Makes `finishWrite` cover the writes of this node's earlier starts, for a write whose key is unknown.
-    package func coverEarlierStarts() async { await driver?.skipFirstNumber() }
 }

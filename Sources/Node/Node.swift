@@ -3,7 +3,7 @@ internal import ACSMembership
 package import ACSNodeConfiguration
 internal import ACSReplication
 internal import ACSRuntime
-package import ACSStore
+internal import ACSStore
 package import Logging
 internal import ServiceLifecycle
 internal import Synchronization
@@ -33,6 +33,10 @@ public final class Node: Sendable {
     let subscriptions: ChangeSubscriptions = ChangeSubscriptions()
     /// The collections that the library was asked for, by name.
     let shapes: LockedBox<[String: CollectionShape]> = LockedBox([:])
+    /// The store makes one backup at a time, and the core one change of keys.
+    let turns: (backups: AsyncSemaphore, keys: AsyncSemaphore) = (
+        .init(1, maximumWaiting: 8), .init(1, maximumWaiting: 8)
+    )
     private let settings: NodeSettings
     private let clock = HeldClock()
     private let scrubPasses = AtomicCount()
@@ -49,7 +53,7 @@ public final class Node: Sendable {
     /// Whether the settings have no cluster.
     package var standsAlone: Bool { settings.cluster == nil }
     /// `nil` until the database is open.
-    package var store: Store? { parts.load()?.store }
+    var store: Store? { parts.load()?.store }
     /// `nil` until the database is open, and for a node that stands alone.
     package var transport: (any Transport)? { parts.load()?.member?.transport }
     /// `nil` until the node has begun to look for others.
@@ -155,9 +159,9 @@ public final class Node: Sendable {
             tags[MemberTags.Key.declaration] = digest
             return tags
         }
-        hooks.onRecordChanges = { [subscriptions] in
-            own.onRecordChanges($0)
-            subscriptions.note($0)
+        hooks.onChanges = { [subscriptions] in
+            own.onChanges($0)
+            subscriptions.note($0[.record])
         }
         return hooks
     }
@@ -174,8 +178,7 @@ public final class Node: Sendable {
         configuration.collections = settings.database.collections
         configuration.admitsRecords = { [admitsRecords, standsAlone] in standsAlone || admitsRecords.isSet }
         configuration.onCommit = hooks.onCommit
-        configuration.onTodoChanges = hooks.onTodoChanges
-        configuration.onRecordChanges = hooks.onRecordChanges
+        configuration.onChanges = hooks.onChanges
         configuration.onOutsideChanges = { [logger] in logger.note($0) }
         let final = configuration
         do {

@@ -26,7 +26,7 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         public static let unavailable: Code = Code("unavailable")
         /// A record, a condition or a cursor breaks the rules of the declaration. See ``NodeError/faults``.
         public static let invalid: Code = Code("invalid")
-        /// No record has the id.
+        /// No record has the id, or no replica has the name.
         public static let notFound: Code = Code("notFound")
         /// A record has the id already.
         public static let alreadyExists: Code = Code("alreadyExists")
@@ -46,6 +46,8 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         public static let unusableToken: Code = Code("unusableToken")
         /// The disk is full or has failed. A write may still appear later.
         public static let storage: Code = Code("storage")
+        /// The cluster refuses an eviction, a leave or a change of keys in its present state. Nothing has changed.
+        public static let refused: Code = Code("refused")
         /// The calling task was cancelled.
         public static let cancelled: Code = Code("cancelled")
     }

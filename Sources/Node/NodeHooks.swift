@@ -10,10 +10,8 @@ package struct NodeHooks: Sendable {
     package var tags: @Sendable (PeerAddress) -> [String: String] = { _ in [:] }
     /// See `StoreConfiguration.onCommit`.
     package var onCommit: @Sendable (CommitReport) -> Void = { _ in }
-    /// See `StoreConfiguration.onTodoChanges`.
-    package var onTodoChanges: @Sendable ([TodoChange]?) -> Void = { _ in }
-    /// See `StoreConfiguration.onRecordChanges`.
-    package var onRecordChanges: @Sendable ([RecordChange]?) -> Void = { _ in }
+    /// See `StoreConfiguration.onChanges`.
+    package var onChanges: @Sendable (ItemChanges) -> Void = { _ in }
     /// The driver calls this with each event, in their order.
     package var onMembershipEvent: @Sendable (MembershipEvent) -> Void = { _ in }
 

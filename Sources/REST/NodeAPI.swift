@@ -35,21 +35,24 @@ package struct NodeAPI: Sendable {
         let health: HealthEndpoints = HealthEndpoints(
             readiness: { parts.readiness }, status: { await status.report() }, transport: kind)
         unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
-        let records: RecordEndpoints = RecordEndpoints(
-            settings.collections, parts: parts, unsent: unsent, basePath: basePath)
+        let (node, lists): (Node, Lists) = (parts.node, Lists(unsent: unsent))
+        let records: RecordEndpoints = RecordEndpoints(node, lists: lists, basePath: basePath)
         let feed: EventFeed = EventFeed(
             nodeName: settings.nodeName, limits: EventLimits(limits), resources: records.resources)
-        let operators: AdminEndpoints = AdminEndpoints(
-            parts: parts, collections: settings.collections, logger: logger, feed: feed)
+        let imports: ImportEndpoints = ImportEndpoints(node, feed: feed)
         var api: API = API.node(
-            parts, health: health, further: [feed.endpoint] + operators.all, unsent: unsent, basePath: basePath,
+            TodoEndpoints(service: node, isBalanced: parts.isBalanced, lists: lists, basePath: basePath),
+            health: health,
+            further: [feed.endpoint] + AdminEndpoints(parts: parts).all + [imports.ofTodos]
+                + RosterEndpoints(parts: parts).all,
             isReady: { parts.isServing })
-        api.endpoints = parts.isEmbedded ? health.all : api.endpoints + KeyEndpoints(parts: parts).all + pages(health)
+        api.endpoints = parts.isEmbedded ? health.all : api.endpoints + KeyEndpoints(node: node).all + pages(health)
         let consistency: Consistency = Consistency(parts: parts, logger: logger)
         api.endpoints = api.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
         api.endpoints +=
-            records.all(consistency) + records.resources.map { consistency.around(feed.endpoint(of: $0, parts)) }
-        api.endpoints += CollectionEndpoints(parts: parts, collections: settings.collections, basePath: basePath).all
+            records.all(consistency, imports)
+            + records.resources.map { consistency.around(feed.endpoint(of: $0, node)) }
+        api.endpoints += CollectionEndpoints(node: node, basePath: basePath).all
         api.endpoints = api.endpoints.map(AdminGuard(settings.collections).around)
         api.tags = records.tags + api.tags + [AdminEndpoints.tag]
         (api.adminTokens, api.roles) = (tokens.admin, tokens.roles)
@@ -79,8 +82,7 @@ extension NodeHooks {
     fileprivate init(_ feed: EventFeed, _ commits: CommitMetrics) {
         self.init()
         onCommit = { commits.record($0) }
-        onTodoChanges = { feed.note($0) }
-        onRecordChanges = { feed.note(records: $0) }
+        onChanges = { feed.note($0) }
         onMembershipEvent = { feed.note($0) }
     }
 }

@@ -1,5 +1,4 @@
 internal import ACSNodeConfiguration
-package import ACSStore
 package import AutoClusterSyncNode
 
 /// The stop of the process that serves a node's API.
@@ -14,7 +13,7 @@ package protocol ProcessStop: Sendable {
 
 /// The node as its listeners see it: with the signals that stop its process.
 package final class NodeParts: Sendable {
-    /// All reads and writes of records go through it.
+    /// All reads and writes go through it.
     package let node: Node
     /// See `Settings.HTTP.isBalanced`.
     let isBalanced: Bool
@@ -27,9 +26,6 @@ package final class NodeParts: Sendable {
     }
 
     var isEmbedded: Bool { signals == nil }
-
-    /// `nil` until the database is open.
-    package var store: Store? { node.store }
 
     /// Whether the node serves todos. It still does while it drains.
     package var isServing: Bool { node.isServing }

@@ -1,5 +1,6 @@
 package import ACSAPIValues
 internal import ACSOperations
+internal import ACSRuntime
 internal import ACSStore
 package import AutoClusterSyncNode
 internal import HTTPTypes
@@ -42,7 +43,7 @@ extension Problem {
             self =
                 switch error.code {
                 case .notFound: Problem(status: .notFound, detail: detail)
-                case .alreadyExists: Problem(status: .conflict, detail: detail)
+                case .alreadyExists, .refused: Problem(status: .conflict, detail: detail)
                 case .versionMismatch: Problem(status: .preconditionFailed, detail: detail)
                 case .tooLarge: Problem(status: .contentTooLarge, detail: detail)
                 case .unusableToken: Problem(status: .gone, detail: detail)
@@ -61,13 +62,12 @@ extension Problem {
             self.init(error)
             return
         }
-        if failure is CancellationError {
+        if failure is CancellationError || failure is AsyncSemaphore.Crowded {
             self = .unavailable
             return
         }
         guard let error = failure as? StoreError else { return nil }
         switch error {
-        case .refused, .unlike: self = .preconditionFailed
         case .diskFull: self = .storageFull
         case .overloaded, .closed, .cancelled, .busy, .recordsNotAdmitted: self = .unavailable
         case .cannotOpen, .notADatabase, .inUse, .ioError, .diskHangs, .corrupt, .rowChanged: self = .storageFailed
@@ -77,7 +77,7 @@ extension Problem {
 }
 
 extension Todo {
-    /// The same members as in any answer. `ByteBuffer.json` is faster.
+    /// The same members as in any answer. `RecordForm` is faster.
     package var json: JSONValue {
         [
             "id": .number(String(id)), "extern_id": .string(externID), "todo": .string(text),

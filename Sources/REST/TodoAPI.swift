@@ -4,13 +4,9 @@ internal import ACSOperations
 
 extension API {
     /// The REST API of a node, without the endpoints that describe it.
-    ///
-    /// - Parameters:
-    ///   - further: endpoints besides those of todos and health.
-    ///   - unsent: the room for lists that clients have not taken yet.
     static func node(
-        _ service: some TodoService, health: HealthEndpoints, further: [Endpoint] = [], unsent: SharedRoom,
-        basePath: String = "", isReady: @escaping @Sendable () -> Bool
+        _ todos: TodoEndpoints<some TodoService>, health: HealthEndpoints, further: [Endpoint] = [],
+        isReady: @escaping @Sendable () -> Bool
     ) -> API {
         var api = API(
             title: "auto-cluster-sync", version: BuildInfo.version,
@@ -22,8 +18,8 @@ extension API {
                 API.Tag(Operation.todosTag, "The todos, the same on every node of the cluster."),
                 API.Tag(Operation.healthTag, "How the node is. These operations answer from the first moment."),
             ],
-            endpoints: TodoEndpoints(service: service, unsent: unsent, basePath: basePath).all + health.all + further)
-        api.basePath = basePath
+            endpoints: todos.all + health.all + further)
+        api.basePath = todos.basePath
         api.refusal = { isReady() ? nil : .notReady }
         api.problem = { Problem(failure: $0) }
         api.commonProblems = [.storageFailed, .notReady, .unavailable, .storageFull]

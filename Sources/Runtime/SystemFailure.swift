@@ -7,6 +7,9 @@ package struct SystemFailure: Error, CustomStringConvertible {
     /// One sentence for the operator.
     package let description: String
 
+    /// A failure that the program has foreseen.
+    package init(code: Int32, _ description: String) { (self.code, self.description) = (code, description) }
+
     /// The failure of the last call. `action` is a phrase such as `write a.db`.
     package init(cannot action: @autoclosure () -> String) {
         let code = errno

@@ -55,14 +55,14 @@ package final class SteppedStore {
 
     // MARK: Reading
 
-    /// See `Store.todo(externID:)`.
-    package func todo(externID: String) throws(StoreError) -> Todo? { try reader.todo(externID: externID) }
+    /// See `Store.todo`.
+    package func todo(externID: String) throws(StoreError) -> Todo? { try reader.todo(.externID(externID)) }
 
     /// See `Store.knownMembers()`.
     package func knownMembers() throws(StoreError) -> [KnownMember] { try reader.knownMembers() }
 
     /// A row as the database has it, which may be a tombstone. Not to be called while a transaction is being made.
-    package func row(_ key: RowKey) throws(StoreError) -> EncodedRow? { try opened.core.rows.row(key) }
+    package func row(_ key: RowKey) throws(StoreError) -> EncodedRow? { try opened.core.rows.row(key)?.encoded }
 
     /// See `Store.page(_:timeLimit:)`.
     package func page(_ query: RecordQuery) throws(StoreError) -> RecordQuery.Page {
@@ -84,36 +84,16 @@ package final class SteppedStore {
     // MARK: Writing. Each request waits for a transaction, or fails at once with `overloaded` or `tooLarge`.
     // A request that `watchDisk` has given up may get further answers.
 
-    /// See `Store.create`. `reply` also gets the attempts, one for each transaction that tried the write.
+    /// See `Store.write`. `reply` also gets the attempts, one for each transaction that tried the write.
     /// `arrival`: the wall time in milliseconds at which the write has arrived; `nil`: that of its commit counts.
-    package func create(
-        externID: String, text: String, arrival: Int64? = nil,
-        then reply: @escaping (Result<CreateOutcome, StoreError>, [Attempt]) -> Void
+    package func write(
+        _ write: TodoWrite, arrival: Int64? = nil,
+        then reply: @escaping (Result<TodoOutcome, StoreError>, [Attempt]) -> Void
     ) {
-        submit([RowKey(.todo, ByteString(externID))], arrival, reply) { () throws(StoreError) in
-            try .create(externID: externID, text: text)
-        }
+        submit(write.key.map { [$0] } ?? [], arrival, reply) { () throws(StoreError) in try .todo(write) }
     }
 
-    /// See `Store.update`. `reply` also gets the attempts, as for `create`.
-    package func update(
-        externID: String, text: String?, isCompleted: Bool?, if condition: TodoCondition?, arrival: Int64? = nil,
-        then reply: @escaping (Result<Todo?, StoreError>, [Attempt]) -> Void
-    ) {
-        submit([RowKey(.todo, ByteString(externID))], arrival, reply) { () throws(StoreError) in
-            try .update(.externID(externID), text: text, isCompleted: isCompleted, if: condition)
-        }
-    }
-
-    /// See `Store.delete`. `reply` also gets the attempts, as for `create`.
-    package func delete(
-        externID: String, if condition: TodoCondition?, arrival: Int64? = nil,
-        then reply: @escaping (Result<Bool, StoreError>, [Attempt]) -> Void
-    ) {
-        submit([RowKey(.todo, ByteString(externID))], arrival, reply) { .delete(.externID(externID), if: condition) }
-    }
-
-    /// See `Store.write(_:mode:)`. `reply` also gets the attempts, as for `create`: one for each write.
+    /// The same for records. Each transaction has an attempt for each write.
     package func write(
         _ writes: [RecordWrite], arrival: Int64? = nil,
         then reply: @escaping (Result<[RecordOutcome], StoreError>, [Attempt]) -> Void
@@ -154,7 +134,7 @@ package final class SteppedStore {
                 let count = core.rows.changes.local.count
                 _ = try core.rows.sweep(after: start, upTo: time)
                 attempts += core.rows.changes.local[count...].map { row in
-                    Attempt(before: before.first { $0.record.key == row.key }?.encoded, after: row)
+                    Attempt(before: before.first { $0.encoded.key == row.key }?.encoded, after: row)
                 }
             })
     }
@@ -179,14 +159,14 @@ package final class SteppedStore {
     /// after an `ioError` their writes may be in the file.
     private func submit<Value: Sendable>(
         _ keys: [RowKey], _ arrival: Int64?, _ reply: @escaping (Result<Value, StoreError>, [Attempt]) -> Void,
-        _ make: () throws(StoreError) -> TodoWrite<Value>
+        _ make: () throws(StoreError) -> WriteRequest<Value>
     ) {
-        let write: TodoWrite<Value>
+        let write: WriteRequest<Value>
         do throws(StoreError) { write = try make() } catch { return reply(.failure(error), []) }
         var attempts: [Attempt] = []
         let request = LocalWrite(bytes: write.bytes, arrival: arrival ?? .max, reply: { reply($0, attempts) }) {
             (core: WriterCore) throws(StoreError) -> Value in
-            let before: [EncodedRow?] = try keys.map { (key) throws(StoreError) in try core.rows.row(key) }
+            let before: [EncodedRow?] = try keys.map { (key) throws(StoreError) in try core.rows.row(key)?.encoded }
             let count = core.rows.changes.local.count
             let value = try write.body(core)
             for (key, before) in zip(keys, before) {

@@ -9,7 +9,7 @@ extension Store {
     /// The wall time by which reads judge expiry.
     package var wallMilliseconds: Int64 { wallClock().milliseconds }
 
-    /// Reports the records that have expired since the last call to `StoreConfiguration.onRecordChanges`.
+    /// Reports the records that have expired since the last call to `StoreConfiguration.onChanges`.
     package func reportExpiries() async throws(StoreError) {
         guard nextExpiry != nil else { return }
         while try await chore({ (core) throws(StoreError) in try core.reportExpiries() }) {
@@ -38,12 +38,12 @@ extension Store {
     /// Discards the rescued records that expired up to `now`. Returns the earliest expiry of the others; `.max`: there is
     /// none.
     package func dropRescued(expiredUpTo now: Int64) async throws(StoreError) -> Int64 {
-        var (next, last): (Int64, RowKey?) = (.max, nil)
+        var (next, last): (Int64, RowKey) = (.max, RowKey(.record, ""))
         while true {
-            let page: [UserRecord] = try await rescuedRecords(after: last, maxBytes: 64 << 10).compactMap(\.record)
+            let page: [UserRecord] = try await items(of: .rescued, after: last, maxBytes: 64 << 10).compactMap(\.record)
             guard let end = page.last else { return next }
             let expired: [RowKey] = page.filter { !$0.isAlive(at: now) }.map(\.key)
-            if !expired.isEmpty { _ = try await releaseRescuedRecords(expired, restores: false) }
+            if !expired.isEmpty { _ = try await releaseRescued(expired, restores: false) }
             (next, last) = (page.compactMap(\.expiresAtMilliseconds).filter { $0 > now }.reduce(next, min), end.key)
         }
     }

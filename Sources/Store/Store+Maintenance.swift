@@ -77,15 +77,4 @@ extension Store {
             return try Snapshot(of: core.database.files, label: label)
         }
     }
-
-    /// The todos after `externID`, in the order of their keys' bytes: about `maxBytes` of them. Empty at the end.
-    package func todos(afterExternID externID: String?, maxBytes: Int) async throws(StoreError) -> [Todo] {
-        try await readers.read(.list) { (reader) throws(StoreError) in
-            try reader.todos(afterExternID: externID, maxBytes: maxBytes)
-        }
-    }
-
-    /// Creates the todos in one transaction, as new writes of this node. A todo whose `externID` exists stays as it is.
-    /// Returns the number of created todos.
-    package func create(_ todos: [ImportedTodo]) async throws(StoreError) -> Int { try await write(.create(todos)) }
 }

@@ -9,13 +9,7 @@ extension Store {
         try await write { (core) throws(StoreError) in
             var (seen, bytes): (Set<RowKey>, Int) = ([], 0)
             for key in keys where bytes <= Self.maxResentBytes && seen.insert(key).inserted {
-                let stored: EncodedRow? =
-                    if key.kind == .todo {
-                        try core.rows.table.row(key: key.text).map { EncodedRow($0.row) }
-                    } else {
-                        try core.rows.table.records.record(key: key)?.encoded
-                    }
-                guard let stored else { continue }
+                guard let stored = try core.rows.row(key)?.encoded else { continue }
                 bytes += stored.bytes.count
                 core.rows.changes.local.append(stored)
             }

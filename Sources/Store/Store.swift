@@ -3,7 +3,7 @@ package import ACSReplication
 internal import ACSRuntime
 package import Transport
 
-/// The todos of this node in one SQLite file. Every write is durable before it is acknowledged.
+/// The todos and records of this node in one SQLite file. Every write is durable before it is acknowledged.
 ///
 /// One thread writes, and shares each commit among all waiting requests. Other threads read, and never wait for the
 /// writer. A write is carried out even if its task is cancelled. It is stamped with the time of its arrival.
@@ -43,21 +43,8 @@ package final class Store: Sendable {
     // MARK: Reading
 
     /// `nil`: there is no such todo.
-    package func todo(id: Int64) async throws(StoreError) -> Todo? {
-        try await readers.read(.short) { (reader) throws(StoreError) in try reader.todo(id: id) }
-    }
-
-    /// `nil`: there is no such todo. Ids are compared byte for byte.
-    package func todo(externID: String) async throws(StoreError) -> Todo? {
-        try await readers.read(.short) { (reader) throws(StoreError) in try reader.todo(externID: externID) }
-    }
-
-    /// The todo that a request names; `nil`: there is none.
     package func todo(_ address: TodoAddress) async throws(StoreError) -> Todo? {
-        switch address {
-        case .id(let id): try await todo(id: id)
-        case .externID(let externID): try await todo(externID: externID)
-        }
+        try await readers.read(.short) { (reader) throws(StoreError) in try reader.todo(address) }
     }
 
     /// At most `limit` todos after `cursor`, newest first; those of one moment by `ties`. `isCompleted`: only
@@ -65,10 +52,8 @@ package final class Store: Sendable {
     package func page(
         after cursor: TodoCursor? = nil, limit: Int, isCompleted: Bool? = nil, ties: TodoCursor.Ties = .byID
     ) async throws(StoreError) -> [Todo] {
-        guard limit > 0 else { return [] }
-        return try await readers.read(.list) { (reader) throws(StoreError) in
-            guard ties == .byID else { return try reader.todosByExternID(after: cursor, limit, isCompleted) }
-            return try reader.todos(after: cursor, limit: limit, isCompleted: isCompleted)
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            try reader.todos(after: cursor, limit: limit, isCompleted: isCompleted, ties: ties)
         }
     }
 
@@ -86,33 +71,17 @@ package final class Store: Sendable {
 
     // MARK: Writing
 
-    /// `externID` is compared byte for byte. Only `Row.maxKeyBytes` and `Row.maxTextBytes` are checked here: REST
-    /// checks its own limits.
-    package func create(externID: String, text: String, isCompleted: Bool = false) async throws(StoreError)
-        -> CreateOutcome
-    {
-        try await write(.create(externID: externID, text: text, isCompleted: isCompleted))
-    }
-
-    /// Writes the given registers, even if their values stay the same. Without any register it only reads the todo.
-    /// `nil`: there is no such todo. Throws `refused` or `unlike` if the todo does not meet `condition`.
-    package func update(
-        _ address: TodoAddress, text: String? = nil, isCompleted: Bool? = nil, if condition: TodoCondition? = nil
-    ) async throws(StoreError) -> Todo? {
-        if text == nil && isCompleted == nil {
-            let todo = try await todo(address)
-            if let todo { try condition?.check(todo) }
-            return todo
+    /// Only `Row.maxKeyBytes` and `Row.maxTextBytes` are checked here: REST checks its own limits. An update without values
+    /// only reads.
+    package func write(_ write: TodoWrite) async throws(StoreError) -> TodoOutcome {
+        guard write.action == .update, write.text == nil, write.isCompleted == nil else {
+            return try await self.write(.todo(write))
         }
-        return try await write(.update(address, text: text, isCompleted: isCompleted, if: condition))
+        return try await todo(write.address).flatMap(write.idleOutcome) ?? .missing
     }
 
-    /// `false`: there is no such todo. Throws `refused` or `unlike` if the todo does not meet `condition`.
-    package func delete(
-        _ address: TodoAddress, if condition: TodoCondition? = nil
-    ) async throws(StoreError) -> Bool {
-        try await write(.delete(address, if: condition))
-    }
+    /// Carries out the writes in one transaction. Returns the number of those that have changed a todo.
+    package func write(_ writes: [TodoWrite]) async throws(StoreError) -> Int { try await write(.todos(writes)) }
 
     // MARK: Members, counters, end
 
@@ -146,10 +115,8 @@ package final class Store: Sendable {
     package var waitingWriteCount: Int { writer.queue.waitingCount }
 
     /// Bytes of the database file and of the log beside it, as the file system tells; 0: there is no such file. Asks
-    /// the disk, so do not call it from the cooperative pool.
-    package func fileSizes() -> (database: Int64, log: Int64) {
-        (files.size(of: path), files.size(of: path + "-wal"))
-    }
+    /// the disk, so do not read it from the cooperative pool.
+    package var fileSizes: (database: Int64, log: Int64) { (files.size(of: path), files.size(of: path + "-wal")) }
 
     /// Answers all waiting requests, moves the log into the database, and closes the file. Later reads and writes throw
     /// `closed`. May be called more than once.
@@ -160,7 +127,7 @@ package final class Store: Sendable {
         committed.finish()
     }
 
-    func write<Value>(_ write: TodoWrite<Value>) async throws(StoreError) -> Value {
+    func write<Value>(_ write: WriteRequest<Value>) async throws(StoreError) -> Value {
         try await self.write(bytes: write.bytes, arrival: wallClock().milliseconds, write.body)
     }
 

@@ -35,11 +35,8 @@ package struct StoreConfiguration: Sendable {
     package var isCancelled: @Sendable () -> Bool = { false }
     /// Called after every commit that changed a row. The writer thread waits for it, so it must return at once.
     package var onCommit: @Sendable (CommitReport) -> Void = { _ in }
-    /// Called after every commit that changed todos, in the order of the commits. `nil`: any todo may have changed.
-    /// Must return at once, like `onCommit`.
-    package var onTodoChanges: @Sendable ([TodoChange]?) -> Void = { _ in }
-    /// The same for records.
-    package var onRecordChanges: @Sendable ([RecordChange]?) -> Void = { _ in }
+    /// Called with what readers see of each commit, in their order. Must return at once, like `onCommit`.
+    package var onChanges: @Sendable (ItemChanges) -> Void = { _ in }
     /// Called with the numbers of rows that were found not to be as this node wrote them while the store is open. Must
     /// return at once, like `onCommit`.
     package var onOutsideChanges: @Sendable (OutsideChanges) -> Void = { _ in }

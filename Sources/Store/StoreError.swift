@@ -36,10 +36,6 @@ package enum StoreError: Error, Hashable, Sendable {
     /// A key or text is longer than `Row.maxKeyBytes` or `Row.maxTextBytes`. Nothing has
     /// changed. A retry does not help.
     case tooLarge(bytes: Int, limit: Int)
-    /// The todo does not meet the condition of the write. Nothing has changed.
-    case refused
-    /// The write names another value for a member that cannot change. This is the todo as it is. Nothing has changed.
-    case unlike(Todo)
     /// A declared collection has the name of a table that is not this node's. Nothing has changed.
     case nameTaken(path: String, name: String)
     /// Some replica may not be able to carry records. Nothing has changed. A retry helps once all replicas can.
@@ -53,12 +49,6 @@ package enum StoreError: Error, Hashable, Sendable {
     /// Any other error of SQLite, with its extended result code. Nothing has changed.
     case failed(path: String, code: Int32, reason: String)
 
-    /// Whether the todo did not meet the condition of the write.
-    var isRefusal: Bool {
-        if case .unlike = self { return true }
-        return self == .refused || self == .recordsNotAdmitted
-    }
-
     /// Whether the file holds something that this program has not written.
     var isDamage: Bool {
         switch self {
@@ -71,7 +61,7 @@ package enum StoreError: Error, Hashable, Sendable {
     /// Damage may concern a single request.
     var concernsAllRequests: Bool {
         switch self {
-        case .tooLarge, .refused, .unlike, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt,
+        case .tooLarge, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt,
             .recordsNotAdmitted:
             false
         case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .busy, .diskFull, .ioError, .overloaded,
@@ -111,8 +101,6 @@ extension StoreError: CustomStringConvertible {
         case .diskHangs: "the disk of the database does not answer"
         case .corrupt(let path, let reason): "\(path) is damaged: \(reason)"
         case .tooLarge(let bytes, let limit): "\(bytes) bytes are more than the limit of \(limit)"
-        case .refused: "the todo is not as the write wants it"
-        case .unlike: "the write names another value of a member that cannot change"
         case .nameTaken(let path, let name):
             "\(path) already has a table, view or index '\(name)' that is no collection; rename it or the collection"
         case .recordsNotAdmitted: "records cannot be written until every replica can carry them"

@@ -69,7 +69,7 @@ struct AccessTokensTests {
         let fixture = try RESTFixture(tokens: [Self.token])
         let endpoints =
             HealthEndpoints(readiness: { .ready }, status: { .sample }).all
-            + TodoEndpoints(service: MemoryTodoService(), unsent: SharedRoom(maximum: 1), basePath: "").all
+            + MemoryTodoService().endpoints(unsent: SharedRoom(maximum: 1)).all
         var requests = endpoints.map { ($0.operation.method, $0.operation.path) }
             .filter { !["/health/ready", "/health/live"].contains($0.1) }
         requests += [

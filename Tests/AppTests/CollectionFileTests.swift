@@ -24,7 +24,7 @@ struct CollectionFileTests {
         var file = CollectionFile(
             try reader(text, names), fields: declaration.fields.map { ($0.name, $0.type) }, idColumn: id, dateOrder: nil
         )
-        (file.collection, file.decimalMark) = ("things", mark)
+        (file.collection, file.conversion.decimalMark) = ("things", mark)
         var all: [JSONValue] = []
         while let record = try file.next() { all.append(record.json) }
         return all

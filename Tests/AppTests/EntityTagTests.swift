@@ -41,18 +41,12 @@ struct EntityTagTests {
         #expect(!composed.isStronglyEqual(to: decomposed) && !composed.isWeaklyEqual(to: decomposed))
     }
 
-    @Test("The tag of a digest is its 32 digits, strong, and read back; nothing else is a digest's tag")
+    @Test("The tag of a digest is its 32 digits, and a todo has the tag that release 0.3.0 gave it")
     func ofDigest() {
-        for digest in [0, 1, 0xabc_def0, UInt128(UInt64.max) + 1, .max] as [UInt128] {
-            let tag = EntityTag(digest: digest)
-            #expect(tag.description.utf8.count == 34 && !tag.isWeak && tag.digest == digest)
-            #expect(EntityTag(isWeak: true, opaque: String(tag.description.dropFirst().dropLast())).digest == digest)
-        }
         #expect(EntityTag(digest: 0xabc).description == "\"00000000000000000000000000000abc\"")
-        let digits = String(repeating: "a", count: 31)
-        for opaque in ["", "a", digits, digits + "A", digits + "g", digits + "é", digits + "aa", " \(digits)"] {
-            #expect(EntityTag(isWeak: false, opaque: opaque).digest == nil, "\(opaque)")
-        }
+        let todo = Todo(
+            id: 1, externID: "\u{e9}", text: "milk", isCompleted: true, createdAtMilliseconds: 1_767_323_045_678)
+        #expect(TodoScope.node(1).tag(of: todo).description == "\"0bae4a0ad2cf9e9944f0d0564ebe1756\"")
     }
 
     @Test("Two todos have one tag when their JSON is the same, and not else", arguments: [false, true])
@@ -72,7 +66,7 @@ struct EntityTagTests {
                 }
             }
         }
-        func tags(_ todos: [Todo]) -> [String] { todos.map { EntityTag($0.version).description } }
+        func tags(_ todos: [Todo]) -> [String] { todos.map { TodoScope.node(1).tag(of: $0).description } }
         #expect(Set(tags(todos)).count == todos.count && tags(todos) == tags(todos))
         let others = todos.map {
             Todo(

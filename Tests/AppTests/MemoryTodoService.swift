@@ -1,5 +1,6 @@
 import ACSStore
 import NIOConcurrencyHelpers
+import Transport
 
 @testable import ACSAPIValues
 @testable import ACSOperations
@@ -28,52 +29,48 @@ struct MemoryTodoService: TodoService {
     var pageCount: Int { state.withLockedValue { $0.pageCount } }
     var todos: [Todo] { state.withLockedValue { $0.todos } }
 
-    func todo(id: Int64) throws -> Todo? { try locked { $0.todos.first { $0.id == id } } }
+    func todo(_ address: TodoAddress) throws -> Todo? { try locked { $0.todos.first { $0.isAt(address) } } }
 
-    func todo(externID: String) throws -> Todo? { try locked { $0.todos.first { $0.externID.isSame(as: externID) } } }
-
-    func create(externID: String, text: String, isCompleted: Bool = false) throws -> CreateOutcome {
+    @discardableResult
+    func write(_ write: TodoWrite) throws -> TodoOutcome {
         try locked { state in
-            if let todo = state.todos.first(where: { $0.externID.isSame(as: externID) }) { return .exists(todo) }
-            state.lastID += 1
-            state.clock += 1
-            let todo = Todo(
-                id: state.lastID, externID: externID, text: text, isCompleted: isCompleted,
-                createdAtMilliseconds: state.clock
-            )
-            state.todos.append(todo)
-            return .created(todo)
-        }
-    }
-
-    func update(_ address: TodoAddress, text: String?, isCompleted: Bool?, if condition: TodoCondition?) throws -> Todo?
-    {
-        try locked { state in
-            guard let index = state.todos.firstIndex(where: { $0.isAt(address) }) else { return nil }
+            guard let index = state.todos.firstIndex(where: { $0.isAt(write.address) }) else {
+                guard write.action == .create, case .externID(let externID) = write.address else { return .missing }
+                state.lastID += 1
+                state.clock += 1
+                let todo = Todo(
+                    id: state.lastID, externID: externID, text: write.text ?? "",
+                    isCompleted: write.isCompleted == true,
+                    createdAtMilliseconds: state.clock)
+                state.todos.append(todo)
+                return .created(todo)
+            }
             let old = state.todos[index]
-            try condition?.check(old)
+            if let outcome = write.idleOutcome(for: old) { return outcome }
+            guard write.action == .update else {
+                state.todos.remove(at: index)
+                return .deleted
+            }
             state.todos[index] = Todo(
-                id: old.id, externID: old.externID, text: text ?? old.text,
-                isCompleted: isCompleted ?? old.isCompleted, createdAtMilliseconds: old.createdAtMilliseconds)
-            return state.todos[index]
+                id: old.id, externID: old.externID, text: write.text ?? old.text,
+                isCompleted: write.isCompleted ?? old.isCompleted, createdAtMilliseconds: old.createdAtMilliseconds)
+            return .updated(state.todos[index])
         }
     }
 
-    func delete(_ address: TodoAddress, if condition: TodoCondition?) throws -> Bool {
-        try locked { state in
-            guard let index = state.todos.firstIndex(where: { $0.isAt(address) }) else { return false }
-            try condition?.check(state.todos[index])
-            state.todos.remove(at: index)
-            return true
-        }
+    func create(externID: String, text: String) throws -> TodoOutcome {
+        try write(TodoWrite(.create, .externID(externID), text: text))
     }
 
-    /// Changes with every call that may change something.
-    var scope: TodoScope { .node(1) }
+    var nodeID: NodeID { NodeID(1) }
 
-    var version: String { state.withLockedValue { "\($0.clock)-\($0.todos.hashValue)" } }
+    func endpoints(unsent: SharedRoom, basePath: String = "") -> TodoEndpoints<Self> {
+        TodoEndpoints(service: self, isBalanced: false, lists: Lists(unsent: unsent), basePath: basePath)
+    }
 
-    func page(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?) throws -> [Todo] {
+    var fingerprint: String { state.withLockedValue { "\($0.clock)-\($0.todos.hashValue)" } }
+
+    func page(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?, ties: TodoCursor.Ties) throws -> [Todo] {
         try locked { state in
             state.pageCount += 1
             // They are kept in the order of creation, which is that of the clock and of the ids.

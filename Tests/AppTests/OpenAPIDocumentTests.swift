@@ -11,8 +11,8 @@ import Testing
 @Suite("The OpenAPI document")
 struct OpenAPIDocumentTests {
     private static let api = API.node(
-        MemoryTodoService(), health: HealthEndpoints(readiness: { .ready }, status: { .sample }),
-        unsent: SharedRoom(maximum: 1)
+        MemoryTodoService().endpoints(unsent: SharedRoom(maximum: 1)),
+        health: HealthEndpoints(readiness: { .ready }, status: { .sample })
     ) { true }
     private static let operations = api.endpoints.map(\.operation)
 

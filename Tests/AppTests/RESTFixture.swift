@@ -35,7 +35,7 @@ struct RESTFixture {
             readiness: { isReady.withLockedValue { $0 } ? .ready : .closed(.syncing) },
             status: { status.withLockedValue { $0 } }
         )
-        api = API.node(service, health: health, further: further, unsent: unsent, basePath: basePath) {
+        api = API.node(service.endpoints(unsent: unsent, basePath: basePath), health: health, further: further) {
             isReady.withLockedValue { $0 }
         }
         metrics = HTTPMetrics(api, wantsToken: tokens != nil)

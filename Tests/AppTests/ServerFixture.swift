@@ -16,7 +16,7 @@ func application(
 ) throws -> HTTPServer {
     let unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
     let health = HealthEndpoints(readiness: { .ready }, status: { .sample })
-    let api = API.node(service, health: health, unsent: unsent) { true }.documented(limits: limits)
+    let api = API.node(service.endpoints(unsent: unsent), health: health) { true }.documented(limits: limits)
     return HTTPServer(
         api, host: host, port: port, limits: limits, tls: tls,
         tokens: tokens, unsent: unsent, observer: observer, logger: .silent, onListening: onListening)

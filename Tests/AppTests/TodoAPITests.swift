@@ -79,8 +79,8 @@ struct TodoAPITests {
         let answer = try await api.get("/todos")
         let list = try #require(answer.json as? [[String: Any]])
         #expect(list.compactMap { $0["id"] as? Int } == Array((1...count).reversed()))
-        #expect(api.service.pageCount == count / 256 + 1)
-        #expect((answer.headers[.contentLength] == nil) == (count >= 256))
+        #expect(api.service.pageCount == (count + 255) / 256)
+        #expect((answer.headers[.contentLength] == nil) == (count > 256))
     }
 
     @Test("A list that fails on its first page is a 500, later it breaks off")

@@ -30,7 +30,7 @@ struct TodoJSONTests {
                 id: id, externID: externID, text: text, isCompleted: id % 2 == 0,
                 createdAtMilliseconds: 1_767_323_045_678)
             var buffer = ByteBuffer()
-            buffer.writeJSON(todo)
+            RecordForm.write(todo, to: &buffer)
             let shown = try JSONDecoder().decode(Shown.self, from: Data(buffer.readableBytesView))
             #expect(shown.id == id && shown.completed == todo.isCompleted)
             #expect(Array(shown.extern_id.utf8) == Array(externID.utf8) && Array(shown.todo.utf8) == Array(text.utf8))

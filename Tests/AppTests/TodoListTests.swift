@@ -34,7 +34,7 @@ struct TodoListTests {
     func completed() async throws {
         api.service.fill(600, text: "x")
         for id in stride(from: Int64(2), through: 600, by: 2) {
-            _ = try api.service.update(.id(id), text: nil, isCompleted: true, if: nil)
+            try api.service.write(TodoWrite(.update, .id(id), isCompleted: true))
         }
         let even = Array(stride(from: 600, through: 2, by: -2))
         #expect(try await pages("/todos?completed=true") == [even])
@@ -46,7 +46,7 @@ struct TodoListTests {
     func cursorAlone() async throws {
         api.service.fill(600, text: "x")
         let cursor = TodoCursor(after: api.service.todos[590])
-        let answer = try await api.get("/todos?cursor=\(api.service.scope.text(of: cursor))")
+        let answer = try await api.get("/todos?cursor=\(TodoScope.node(1).text(of: cursor))")
         #expect((answer.json as? [[String: Any]])?.compactMap { $0["id"] as? Int } == Array((1...590).reversed()))
     }
 

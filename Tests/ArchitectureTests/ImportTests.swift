@@ -139,6 +139,16 @@ struct ImportTests {
         for line in lines { #expect(!words.contains { line.code.contains($0) }, "\(line)") }
     }
 
+    @Test("The REST API reaches data only through the node", arguments: ["REST", "HummingbirdSupport"])
+    func sideDoors(module: String) throws {
+        let lines = try Sources.lines(of: module)
+        #expect(!lines.isEmpty)
+        for line in lines {
+            let code = line.code.replacing(/"[^"]*"/, with: "")
+            #expect(!code.contains(/\b(Store|NodeDriver)\b|\.(store|driver)\b/.wordBoundaryKind(.simple)), "\(line)")
+        }
+    }
+
     /// `.now` of a type or of a call's result reads a clock. `.now` of a value is a time that the engine was given.
     private static func asksForTime(_ code: Substring) -> Bool {
         code.ranges(of: ".now").contains { place in

@@ -29,7 +29,9 @@ struct StoreLayerTests {
     func tree() throws {
         let lines = try Sources.lines(of: "Store").filter { $0.file.hasPrefix("Store/Tree/") }
         #expect(!lines.isEmpty)
-        let names = ["Row", "Register", "Presence", "Todo", "StoredRow", "storedRow", "todoRow", "tombstoneRow"]
+        let names = [
+            "Row", "Register", "Presence", "Todo", "StoredRow", "StoredTodo", "storedRow", "todoRow", "tombstoneRow",
+        ]
         for line in lines { #expect(!words(line).contains(where: names.contains), "\(line)") }
     }
 

@@ -25,8 +25,8 @@ struct ClusterOfNodesTests {
                 try await second.update("1", set: ["price": 2])
                 try await a.wait(for: b.syncToken())
                 #expect(try await first.get("1")?.price == 2)
-                _ = try await b.store?.create(externID: "2", text: "from b", isCompleted: false)
-                try await eventually("a has b's todo") { try await a.store?.todo(externID: "2")?.text == "from b" }
+                _ = try await b.write(TodoWrite(.create, .externID("2"), text: "from b"))
+                try await eventually("a has b's todo") { try await a.todo(.externID("2"))?.text == "from b" }
             }
             try await eventually("a knows that b has left") { await a.status.members.map(\.state) == [.alive, .left] }
             try await first.put(Item(id: "while b is down"))

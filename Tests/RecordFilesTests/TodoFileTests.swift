@@ -16,7 +16,7 @@ struct TodoFileTests {
         init(_ bytes: [UInt8], encoding: TextEncoding = .utf8, order: FieldTime.DateOrder? = nil) {
             do {
                 var file = try TodoFile(encoding: encoding, dateOrder: order, source: source(bytes))
-                while case .object(let todo) = try file.next() {
+                while case .object(let todo)? = try file.next()?.json {
                     let completed = todo.boolean("completed").map { "\($0)" }
                     let values = [todo.string("extern_id"), todo.string("todo"), completed, todo.string("created_at")]
                     todos.append(values.compactMap { $0 }.joined(separator: "|"))

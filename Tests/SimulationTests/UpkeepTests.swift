@@ -1,4 +1,5 @@
 import ACSReplication
+import ACSSimulationSupport
 @testable import ACSSimulation
 @testable import ACSStore
 import Testing
@@ -85,7 +86,7 @@ struct UpkeepTests {
             for key in 0..<9 {
                 store.create(externID: "\(key)", text: String(repeating: "x", count: 30_000)) { _, _ in }
             }
-            for key in 1..<9 { store.delete(externID: "\(key)", if: nil) { _, _ in } }
+            for key in 1..<9 { store.write(TodoWrite(.delete, .externID("\(key)"))) { _, _ in } }
             store.close()
         }
         var wereWhole: Set<Bool> = []

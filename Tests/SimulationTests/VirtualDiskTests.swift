@@ -1,4 +1,5 @@
 import ACSReplication
+import ACSSimulationSupport
 @testable import ACSSimulation
 @testable import ACSStore
 import ACSTestSupport
@@ -215,7 +216,7 @@ struct VirtualDiskTests {
         let disk = VirtualDisk(seed: 1)
         let store = try open(disk)
         for number in 0..<60 { #expect(create("\(number)", String(repeating: "text", count: 50), in: store) == nil) }
-        store.delete(externID: "7", if: nil) { _, _ in }
+        store.write(TodoWrite(.delete, .externID("7"))) { _, _ in }
         #expect(store.beginTransaction())
         store.commitTransaction()
         let rows = try page(of: store)

@@ -69,7 +69,7 @@ struct BackupTests {
     func todos() async throws {
         try await makeBackup()
         var keys: [String] = []
-        try FileCheck(saved).todos { keys += $0.map(\.externID) }
+        try FileCheck(saved).todos { keys += $0.map(\.key.text.string) }
         #expect(keys.count == 299 && keys == Set(keys).sorted())
     }
 

@@ -20,8 +20,8 @@ struct ChangeLogTests {
     private func open(_ name: String = "todos.db") throws -> Store {
         var configuration = StoreConfiguration.test(directory.file(name), clock: clock)
         configuration.minUnsavedRows = 10
-        configuration.onTodoChanges = { [events] in
-            events.value += $0?.map { "\($0.kind) \($0.todo.externID)" } ?? ["reset"]
+        configuration.onChanges = { [events] in
+            events.value += $0[.todo]?.map { "\($0.verb) \(($0.new ?? $0.old)?.key.description ?? "")" } ?? ["reset"]
         }
         return try Store.open(configuration)
     }

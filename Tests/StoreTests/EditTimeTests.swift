@@ -51,7 +51,7 @@ struct EditTimeTests {
                     let rows = try await from.write { (core) throws(StoreError) in
                         [try core.rows.row(RowKey(.todo, ByteString(id))), try core.rows.row(productKey(id))]
                     }
-                    _ = try await to.merge(rows.compactMap { $0 })
+                    _ = try await to.merge(rows.compactMap { $0?.encoded })
                 }
             }
         }

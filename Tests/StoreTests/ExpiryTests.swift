@@ -18,10 +18,7 @@ struct ExpiryTests {
         var configuration = StoreConfiguration.test(directory.file())
         configuration.collections = [layout]
         configuration.wallClock = { [time] in WallReading(milliseconds: time.value) }
-        configuration.onRecordChanges = { [events] changes in
-            events.value +=
-                changes?.map { $0.old == nil ? "created" : $0.new == nil ? "deleted" : "updated" } ?? ["reset"]
-        }
+        configuration.onChanges = { [events] in events.value += $0[.record]?.map(\.verb) ?? ["reset"] }
         return (try Store.open(configuration), RecordQuery(layout))
     }
 
@@ -48,7 +45,7 @@ struct ExpiryTests {
             try await store.page(query, timeLimit: .seconds(60)).rows.map { $0[0] } == [
                 .string("kept"), .string("renewed"),
             ])
-        #expect(try await store.records(in: "products", afterID: nil, maxBytes: 1 << 20).count == 2)
+        #expect(try await store.items(of: .collection("products"), after: nil, maxBytes: 1 << 20).count == 2)
         #expect(try await write(.patch, "short", .never, to: store) == .missing)
         await store.close()
     }

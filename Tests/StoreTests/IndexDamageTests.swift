@@ -202,7 +202,9 @@ struct IndexDamageTests {
                     .local(
                         LocalWrite(
                             bytes: 0, reply: { if case .success(.created) = $0 { count += 1 } },
-                            { (core) throws(StoreError) in try core.rows.create(ByteString(key), ByteString("text")) }))
+                            { (core) throws(StoreError) in
+                                try core.rows.write(TodoWrite(.create, .externID(key), text: "text"))
+                            }))
                 })
             return count
         }
@@ -231,7 +233,9 @@ struct IndexDamageTests {
                 })
             let healthy = LocalWrite(
                 bytes: 0, reply: { if case .success(.created) = $0 { created += 1 } },
-                { (core) throws(StoreError) in try core.rows.create(ByteString("\(number)"), ByteString("text")) })
+                { (core) throws(StoreError) in
+                    try core.rows.write(TodoWrite(.create, .externID("\(number)"), text: "text"))
+                })
             opened.core.process([.local(damaged), .local(healthy)])
         }
         #expect(failures == 15 && created == 15)

@@ -95,7 +95,7 @@ struct IntentTests {
         _ = try await other.collect(.amend(roster))
         try await send(one, to: other)
         let next = try await other.dropRescued(expiredUpTo: time.value)
-        let rescued = try await other.rescuedRecords(after: nil, maxBytes: 1 << 20).map(\.key)
+        let rescued = try await other.items(of: .rescued, after: nil, maxBytes: 1 << 20).map(\.key)
         #expect(other.recordCount == 0 && rescued == (isEvicted ? [productKey("renewed")] : []))
         if isEvicted { time.value = next }
         #expect(try await other.dropRescued(expiredUpTo: time.value) == .max && other.rescuedCount == 0)

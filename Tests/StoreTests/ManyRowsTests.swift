@@ -9,9 +9,9 @@ import Transport
 
 @Suite("Many rows, written and read together")
 struct ManyRowsTests {
-    private func todos(_ keys: some Sequence<String>) -> [ImportedTodo] {
+    private func todos(_ keys: some Sequence<String>) -> [TodoWrite] {
         keys.enumerated().map {
-            ImportedTodo(
+            TodoWrite.imported(
                 externID: $1, text: "text \($0)", isCompleted: $0 % 3 == 0, createdAtMilliseconds: $0 % 2 == 0 ? 5 : nil
             )
         }
@@ -56,7 +56,7 @@ struct ManyRowsTests {
         let shop = try Shop()
         for key in ["exists", "deleted"] { _ = try await shop.store.created(key) }
         _ = try await shop.store.delete(.externID("deleted"))
-        #expect(try await shop.store.create(todos(keys)) == 297 && shop.store.committedRowCount == 300)
+        #expect(try await shop.store.write(todos(keys)) == 297 && shop.store.committedRowCount == 300)
         let expected = keys.indices.filter { ![5, 70, 140].contains($0) }.map {
             "\(keys[$0])|text \($0)|\($0 % 3 == 0 ? 1 : 0)"
         }
@@ -77,10 +77,10 @@ struct ManyRowsTests {
         }
         let (usual, many) = (try await settings(), todos((0...WriterConnection.maxUsualRowCount).map(String.init)))
         try await shop.store.limitPages(100)
-        #expect(await failure { _ = try await shop.store.create(many) } == .diskFull(path: shop.store.path))
+        #expect(await failure { _ = try await shop.store.write(many) } == .diskFull(path: shop.store.path))
         #expect(try shop.rows("SELECT count(*) FROM todos") == ["0"] && shop.store.todoCount == 0)
         try await shop.store.limitPages(100_000)
-        #expect(try await shop.store.create(many) == many.count)
+        #expect(try await shop.store.write(many) == many.count)
         #expect(try await settings() != usual)
         for _ in 0..<3 { try await shop.store.repair(after: nil) }
         #expect(try await settings() == usual)
@@ -94,8 +94,8 @@ struct ManyRowsTests {
         let store = try Store.open(configuration)
         var sizes: [Int64] = []
         for round in 0..<4 {
-            _ = try await store.create(todos((0...WriterConnection.maxUsualRowCount).map { "\(round) \($0)" }))
-            sizes.append(store.fileSizes().log)
+            _ = try await store.write(todos((0...WriterConnection.maxUsualRowCount).map { "\(round) \($0)" }))
+            sizes.append(store.fileSizes.log)
         }
         #expect(sizes[3] < 2 * sizes[0], "\(sizes)")
         await store.close()

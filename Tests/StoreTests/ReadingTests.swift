@@ -127,7 +127,7 @@ struct ReadingTests {
     func listIndexes(isCompleted: Bool?) async throws {
         let reader = try Reader(path: directory.file())
         for cursor in [nil, TodoCursor(createdAtMilliseconds: 1_767_323_045_678, id: 1)] {
-            _ = try reader.todos(after: cursor, limit: 1, isCompleted: isCompleted)
+            _ = try reader.todos(after: cursor, limit: 1, isCompleted: isCompleted, ties: .byID)
         }
         var plan: [String] = []
         var statement = sqlite3_next_stmt(reader.connection.handle, nil)

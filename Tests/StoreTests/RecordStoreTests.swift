@@ -110,8 +110,8 @@ struct RecordStoreTests {
         _ = try await guest.store.collect(.meet(donor.store.gc.state))
         _ = try await guest.store.collect(.forget([old]))
         #expect(try guest.rows("SELECT id FROM products") == [] && guest.store.rescuedCount == 1)
-        #expect(try await guest.store.rescuedRecords(after: nil, maxBytes: 1) == [old])
-        #expect(try await guest.store.releaseRescuedRecords(nil, restores: true) == 1)
+        #expect(try await guest.store.items(of: .rescued, after: nil, maxBytes: 1).map(\.record) == [old.record])
+        #expect(try await guest.store.releaseRescued(nil, restores: true) == 1)
         #expect(try guest.rows("SELECT name FROM products") == ["A"] && guest.store.rescuedCount == 0)
     }
 

@@ -36,54 +36,28 @@ struct StoreTests {
     func conditions() async throws {
         let todo = try await store.created("a", "milk")
         let fingerprint = store.summary.fingerprint
+        let never: TodoCondition = { _ in false }
         for address in [TodoAddress.id(1), .externID("a")] {
-            for condition in [
-                TodoCondition(excluded: .all), TodoCondition(excluded: .some([todo.version])),
-                TodoCondition(demanded: .some([])), TodoCondition(demanded: .some([TodoVersion(digest: 1)])),
-                TodoCondition(demanded: .some([todo.version]), excluded: .some([todo.version])),
-            ] {
-                await #expect(throws: StoreError.refused) {
-                    try await store.update(address, text: "bread", if: condition)
-                }
-                await #expect(throws: StoreError.refused) { try await store.update(address, if: condition) }
-                await #expect(throws: StoreError.refused) { try await store.delete(address, if: condition) }
+            await #expect(throws: Refused(todo: todo)) {
+                try await store.update(address, text: "bread", if: never)
             }
+            await #expect(throws: Refused(todo: todo)) { try await store.update(address, if: never) }
+            await #expect(throws: Refused(todo: todo)) { try await store.delete(address, if: never) }
         }
         #expect(store.summary.fingerprint == fingerprint)
-        let never = TodoCondition(demanded: .some([]))
         #expect(try await store.update(.id(7), text: "x", if: never) == nil)
         #expect(try await store.delete(.externID("b"), if: never) == false)
-        let met = TodoCondition(demanded: .some([TodoVersion(digest: 1), todo.version]))
-        let changed = try #require(try await store.update(.id(1), text: "bread", if: met))
-        #expect(changed.text == "bread" && changed.version != todo.version)
-        await #expect(throws: StoreError.refused) { try await store.update(.id(1), text: "milk", if: met) }
-        #expect(try await store.delete(.id(1), if: TodoCondition(excluded: .some([todo.version]))))
-    }
-
-    @Test("A write with another value for a member that cannot change is refused")
-    func fixedMembers() async throws {
-        let todo = try await store.created("\u{e9}", "milk")
-        let same = FixedMembers(id: 1, externID: "\u{e9}", createdAtMilliseconds: todo.createdAtMilliseconds)
-        #expect(try await store.update(.id(1), text: "bread", if: TodoCondition(fixed: same))?.text == "bread")
-        let changed = try #require(try await store.todo(id: 1))
-        for fixed in [
-            FixedMembers(id: 2), FixedMembers(externID: "e\u{301}"), FixedMembers(createdAtMilliseconds: 0),
-        ] {
-            // This error comes first, since the write is wrong in any state of the todo.
-            let condition = TodoCondition(demanded: .some([]), fixed: fixed)
-            for text in ["milk", nil] {
-                await #expect(throws: StoreError.unlike(changed)) {
-                    try await store.update(.id(1), text: text, if: condition)
-                }
-            }
-            #expect(try await store.update(.id(2), text: "x", if: condition) == nil)
-        }
-        #expect(try await store.todo(id: 1) == changed)
+        let isSame: TodoCondition = { $0 == todo }
+        let changed = try #require(try await store.update(.id(1), text: "bread", if: isSame))
+        #expect(changed.text == "bread")
+        await #expect(throws: Refused(todo: changed)) { try await store.update(.id(1), text: "milk", if: isSame) }
+        #expect(try await store.delete(.id(1), if: { $0 == changed }))
     }
 
     @Test("Only one of many concurrent writes with the same condition succeeds, though they share commits")
     func conditionsTogether() async throws {
-        let condition = TodoCondition(demanded: .some([try await store.created("a", "milk").version]))
+        let first = try await store.created("a", "milk")
+        let condition: TodoCondition = { $0 == first }
         let store = store
         let done = await withTaskGroup(of: Bool.self) { group in
             for number in 0..<64 {
@@ -111,10 +85,10 @@ struct StoreTests {
         #expect(told.map(\.rowCount) == [1, 1])
         #expect(told.allSatisfy { $0.duration > .zero && $0.duration < .seconds(60) })
         #expect(store.waitingWriteCount == 0)
-        let (database, log) = store.fileSizes()
+        let (database, log) = store.fileSizes
         #expect(database >= 4_096 && log > 0)
         await store.close()
-        #expect(store.fileSizes().log == 0)
+        #expect(store.fileSizes.log == 0)
     }
 
     @Test("The reported time of a commit does not include the wait for another program's lock")
@@ -246,10 +220,10 @@ struct StoreTests {
     func groupCommit() async throws {
         let (store, reports) = try reportingStore()
         let tasks = 64
-        let outcomes = try await withThrowingTaskGroup(of: [CreateOutcome].self) { group in
+        let outcomes = try await withThrowingTaskGroup(of: [TodoOutcome].self) { group in
             for task in 0..<tasks {
                 group.addTask {
-                    var outcomes: [CreateOutcome] = []
+                    var outcomes: [TodoOutcome] = []
                     for number in 0..<40 {
                         // All tasks compete for every other key.
                         let key = number % 2 == 0 ? "shared \(number)" : "\(task) \(number)"

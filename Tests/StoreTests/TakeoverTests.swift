@@ -194,8 +194,8 @@ struct TakeoverTests {
         let other = try OtherProgram(path)
         try other.run("INSERT INTO todos (extern_id, todo, created_at) VALUES ('hand', 'H', '2025-11-08 09:10:11')")
         for externID in ["hand", "stamped"] {
-            func version() async throws -> TodoVersion {
-                try #require(try await store.todo(externID: externID)).version
+            func version() async throws -> Todo {
+                try #require(try await store.todo(externID: externID))
             }
             var seen = [try await version()]
             #expect(try await version() == seen[0])
@@ -208,15 +208,15 @@ struct TakeoverTests {
             // The first write of the node stamps the row, and changes none of its values.
             let current = seen.removeLast()
             for old in seen {
-                await #expect(throws: StoreError.refused) {
+                await #expect(throws: Refused(todo: current)) {
                     try await store.update(
-                        .externID(externID), text: "x", if: TodoCondition(demanded: .some([old])))
+                        .externID(externID), text: "x", if: { $0 == old })
                 }
             }
             #expect(try await version() == current)
-            let condition = TodoCondition(demanded: .some([current]))
+            let condition: TodoCondition = { $0 == current }
             let written = try #require(try await store.update(.externID(externID), text: "x", if: condition))
-            #expect(try await version() == written.version && written.version != current)
+            #expect(try await version() == written && written != current)
         }
         await store.close()
     }

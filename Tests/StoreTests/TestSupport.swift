@@ -187,7 +187,7 @@ let seedSchema = """
     CREATE UNIQUE INDEX idx_todos_extern_id ON todos(extern_id);
     """
 
-extension CreateOutcome {
+extension TodoOutcome {
     /// Whether the `extern_id` was free.
     var isNew: Bool {
         if case .created = self { return true }
@@ -210,9 +210,14 @@ extension Store {
 
     /// Creates the todos `key 0`, `key 1` and so on, with the texts `text 0.`, `text 1.` and so on.
     func fill(_ count: Int) async throws {
-        _ = try await create(
+        _ = try await write(
             (0..<count).map {
-                ImportedTodo(externID: "key \($0)", text: "text \($0).", isCompleted: false, createdAtMilliseconds: nil)
+                TodoWrite.imported(
+                    externID: "key \($0)", text: "text \($0).", isCompleted: false, createdAtMilliseconds: nil)
             })
     }
+}
+
+extension ItemChange {
+    var verb: String { old == nil ? "created" : new == nil ? "deleted" : "updated" }
 }

@@ -1,5 +1,6 @@
 import ACSReplication
 import ACSRuntime
+import ACSSimulationSupport
 @testable import ACSStore
 import ACSTestSupport
 import Foundation
@@ -66,7 +67,7 @@ struct WaitingWriteTests {
         async let updated = store.update(.externID("updated"), text: "x")
         async let deleted = store.delete(.externID("deleted"))
         async let imported: Void = store.fill(1)
-        async let restored = store.restoreRescued(nil)
+        async let restored = store.releaseRescued(nil, restores: true)
         try await eventually("all wait") { store.waitingWriteCount == 5 }
         clock.milliseconds += 300
         hold.release()
@@ -109,8 +110,8 @@ struct WaitingWriteTests {
         defer { store.close() }
         store.create(externID: "b", text: "x") { _, _ in }
         while store.beginTransaction() { store.commitTransaction() }
-        store.create(externID: "c", text: "x", arrival: clock.milliseconds) { _, _ in }
-        store.update(externID: "b", text: "given up", isCompleted: nil, if: nil, arrival: clock.milliseconds) { _, _ in
+        store.write(TodoWrite(.create, .externID("c"), text: "x"), arrival: clock.milliseconds) { _, _ in }
+        store.write(TodoWrite(.update, .externID("b"), text: "given up"), arrival: clock.milliseconds) { _, _ in
         }
         clock.milliseconds += 300
         store.merge([remoteRow("b")]) { _ in }

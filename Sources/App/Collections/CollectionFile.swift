@@ -23,8 +23,9 @@ struct CollectionFile {
     var needsIDs = false
     /// The name of the collection.
     var collection: String?
-    /// `nil`: a point, unless the file leaves a doubt.
-    var decimalMark: DecimalMark?
+    /// Judges each record that is new input.
+    var schema: Schema?
+    var conversion: FieldConversion
     /// `nil`: all lines are new input.
     var exported: ExportedLines?
     /// The ids of the records so far.
@@ -33,13 +34,10 @@ struct CollectionFile {
     private var reader: RecordReader
     private let fields: [(name: String, type: FieldType)]
     private let idColumn: String
-    private let dateOrder: FieldTime.DateOrder?
     private var targets: [String: Target] = [:]
     private var ignored: [String] = []
     private var hasRecordWithoutID = false
     private var skippedCount = 0
-    /// Whether a number has shown that its point separates no thousands.
-    private var hasDecimalPoint = false
 
     /// `idColumn`: `nil` for the column `id`, if there is one.
     init(
@@ -47,7 +45,8 @@ struct CollectionFile {
         dateOrder: FieldTime.DateOrder?
     ) {
         (self.reader, self.fields) = (reader, fields + [("created_at", .timestamp)])
-        (self.idColumn, self.dateOrder, needsIDs) = (idColumn ?? "id", dateOrder, idColumn != nil)
+        (self.idColumn, needsIDs) = (idColumn ?? "id", idColumn != nil)
+        conversion = FieldConversion(for: reader, dateOrder: dateOrder)
     }
 
     /// What a reader of the file has to look for.
@@ -61,7 +60,7 @@ struct CollectionFile {
     /// What was left out or assumed so far, as sentences.
     var notes: [String] {
         let columns = ignored.map(RecordFault.quote).joined(separator: ", ")
-        let others: [String] = (exported?.notes ?? []) + reader.titleNotes + reader.doubts
+        let others: [String] = (exported?.notes ?? []) + reader.titleNotes + conversion.notes + reader.doubts
         return (ignored.isEmpty ? [] : ["Ignored what the collection does not declare: \(columns)."])
             + (hasRecordWithoutID
                 ? ["Records without an id got a new one, so a second import adds them again; see --id."] : [])
@@ -69,8 +68,8 @@ struct CollectionFile {
             + others
     }
 
-    /// The next record as JSON, and as the file has it; `nil` at the end. `isRestored`: no rule applies to it.
-    mutating func next() throws -> (json: JSONValue, source: Record, isRestored: Bool)? {
+    /// The next record as JSON, and as the file has it; `nil` at the end.
+    mutating func next() throws -> (json: JSONValue, source: Record)? {
         var next = try reader.next()
         while let record = next, isOfAnother(record) {
             skippedCount += 1
@@ -79,7 +78,7 @@ struct CollectionFile {
         guard let record = next else { return nil }
         if let json = exported?.restored(record, takesID: idColumn == "id") {
             _ = try checked(id: record["id"], of: record)
-            return (json, record, isRestored: true)
+            return (json, record)
         }
         let lacking = reader.columns.dropFirst(record.fields.count).map { Record.Field(name: $0, value: .null) }
         var (members, id) = ([(String, JSONValue)](), JSONValue.null)
@@ -87,7 +86,9 @@ struct CollectionFile {
         for column in exported?.renaming(columns, of: record) ?? columns {
             let target = try target(of: column.name, in: record)
             if target.isID { id = column.value }
-            if let (name, type) = target.field { members.append((name, try value(of: column, as: type, in: record))) }
+            if let (name, type) = target.field {
+                members.append((name, try conversion.value(of: column, as: type, in: record)))
+            }
         }
         guard id != .null || !members.isEmpty || record.fields.isEmpty else {
             throw RecordFault(record, "the record has no field of the collection")
@@ -97,7 +98,9 @@ struct CollectionFile {
             members += fields.filter { !given.contains($0.name) }.map { ($0.name, .null) }
         }
         if let id = try checked(id: id, of: record) { members.append(("id", .string(id))) }
-        return (.object(JSONObject(members)), record, isRestored: false)
+        let json: JSONValue = .object(JSONObject(members))
+        try schema?.check(json, from: record)
+        return (json, record)
     }
 
     /// Whether the record is a line of `rescued list` with a todo, or with a record of another collection.
@@ -143,54 +146,5 @@ struct CollectionFile {
             throw RecordFault(record, field: idColumn, "an earlier record has the id \(RecordFault.quote(text)) too")
         }
         return text
-    }
-
-    /// Converts what the file has no type for. The node judges the result.
-    private mutating func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault)
-        -> JSONValue
-    {
-        func fault(_ expected: String, _ text: String) -> RecordFault {
-            RecordFault(record, field: column.name, "expected \(expected), found \(RecordFault.quote(text))")
-        }
-        switch (type, column.value) {
-        case (.string, .number(let text)): return .string(text)
-        case (.boolean, .string(let text)), (.boolean, .number(let text)):
-            guard let truth = FieldBoolean.read(column.value) else {
-                throw fault("true or false, 1 or 0, yes or no", text)
-            }
-            return .boolean(truth)
-        case (.integer, .string(let text)), (.integer, .number(let text)):
-            // A column of integers with an empty cell is one of floats for many programs.
-            let plain = reader.isTable ? decimalMark?.plain(text) ?? text : text
-            guard let integer = Int64(plain.hasSuffix(".0") ? plain.dropLast(2) : plain[...]) else {
-                throw fault("an integer", text)
-            }
-            return .integer(integer)
-        case (.number, .string(let written)):
-            if decimalMark == nil, reader.hasSemicolons, !hasDecimalPoint, written.contains(".") {
-                guard !DecimalMark.comma.separatesThousands(in: written) else {
-                    throw fault("--decimal-mark point or comma for a number that can be read in two ways", written)
-                }
-                hasDecimalPoint = true
-            }
-            let text = decimalMark?.plain(written) ?? written
-            guard text.utf8.allSatisfy("0123456789+-.eE".utf8.contains), let number = Double(text), number.isFinite
-            else {
-                throw fault("a number such as -1234.5, or --decimal-mark for other forms", written)
-            }
-            return .number("\(number)")
-        case (.timestamp, .string(let text)):
-            do { return .string(try FieldTime(text, order: dateOrder).standard) } catch {
-                throw fault(
-                    error == .ambiguous ? "--date-order dmy or mdy for a date with its year last" : "a date or a time",
-                    text)
-            }
-        case (.json, .string(let text)) where reader.isTable:
-            guard let value = try? JSONValue(parsing: text.utf8, maximumValueCount: FieldValue.maxBytes) else {
-                throw fault("JSON", text)
-            }
-            return value
-        default: return column.value
-        }
     }
 }

@@ -1,7 +1,10 @@
 internal import ACSAPIValues
+internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST
 internal import ACSRuntime
+internal import ACSStore
+internal import AutoClusterSyncNode
 internal import NIOCore
 
 /// Serves `LivePage` with the state for its first paint.
@@ -25,7 +28,10 @@ struct PageEndpoint: Sendable {
 
     private func state() async -> ByteBuffer {
         // The page asks for the todos again, and shows a failure then.
-        let todos = parts.isServing ? try? await parts.page(after: nil, limit: Self.todoCount, isCompleted: nil) : nil
+        let ties: TodoCursor.Ties = parts.node.configuration.http.isBalanced ? .byExternID : .byID
+        let todos =
+            parts.isServing
+            ? try? await parts.node.page(after: nil, limit: Self.todoCount, isCompleted: nil, ties: ties) : nil
         let (info, rates) = await health.state
         var state = ByteBuffer()
         state.writeJSON([

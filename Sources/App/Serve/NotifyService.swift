@@ -31,10 +31,10 @@ struct NotifyService: Service {
             var isStarted = false
             repeat {
                 // The watchdog gets no sign of life while the pool of threads or the driver is stuck.
-                await parts.node.driver?.look { _, _ in }
+                await parts.node.look { _, _ in }
                 let readiness = parts.readiness
                 var lines = ["WATCHDOG=1", "STATUS=\(readiness.message)"]
-                let isOpen = parts.store != nil
+                let isOpen = parts.node.figures != nil
                 if !isStarted { lines.append(isOpen ? "READY=1" : "EXTEND_TIMEOUT_USEC=30000000") }
                 if send(lines), isOpen { isStarted = true }
             } while (try? await Task.sleep(for: isStarted ? interval : Self.startInterval)) != nil

@@ -1,6 +1,6 @@
 package import ACSCluster
 package import ACSMembership
-package import ACSReplication
+internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
 internal import Logging
@@ -90,6 +90,8 @@ package actor NodeDriver {
             group.addTask { await self.sweep() }
         }
         positions.end()
+        for ends in retirements { ends.finish() }
+        rollouts?.finish()
         for waiter in (waiters.take() ?? [:]).values { waiter.resume(returning: Wait.End(.timedOut)) }
     }
 
@@ -124,19 +126,21 @@ package actor NodeDriver {
         try? await Task.sleep(for: NodeCore.farewell)
     }
 
-    /// Leaves the roster, and waits until another node has everything. If the task is cancelled, the node stays.
-    package func retire() async -> RetirementEnd {
+    /// Leaves the roster, and waits until another node has everything. `nil`: the node has stopped, or it stays since
+    /// the task was cancelled.
+    func retire() async -> RetirementEnd? {
+        guard waiters != nil else { return nil }
         let ends = BatchQueue<RetirementEnd>(maxCount: 1)
         retirements.append(ends)
         defer { retirements.removeAll { $0 === ends } }
         await feed(.retire)
         if let end = await ends.next()?.first { return end }
-        if retirements.count == 1 { await feed(.stay) }
-        return .unconfirmed
+        if retirements.count == 1, waiters != nil { await feed(.stay) }
+        return nil
     }
 
     /// The roster without the member `name`, for the store to note.
-    package func evict(_ name: String, isForced: Bool) throws(EvictionRefusal) -> Roster {
+    func evict(_ name: String, isForced: Bool) throws(EvictionRefusal) -> Roster {
         _ = take(.evict(name, isForced: isForced))
         guard let answer = eviction.take() else { preconditionFailure("the core has not answered an eviction") }
         return try answer.get()
@@ -144,7 +148,8 @@ package actor NodeDriver {
 
     /// Runs a command on the keys of the cluster, for one caller at a time. Throws `KeyRollout.Refusal`. If the task is
     /// cancelled, the command goes on until the next one.
-    package func rollKeys(_ change: KeyChange?, isForced: Bool) async throws -> KeyRollout {
+    func rollKeys(_ change: KeyChange?, isForced: Bool) async throws -> KeyRollout {
+        guard waiters != nil, !Task.isCancelled else { throw CancellationError() }
         let ends = BatchQueue<Result<KeyRollout, KeyRollout.Refusal>>(maxCount: 1)
         rollouts?.finish()
         rollouts = ends

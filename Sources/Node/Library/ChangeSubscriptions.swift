@@ -24,8 +24,8 @@ final class ChangeSubscriptions: Sendable {
         return subscription
     }
 
-    /// See `StoreConfiguration.onRecordChanges`.
-    func note(_ changes: [RecordChange]?) {
+    /// `nil`: any record may have changed.
+    func note(_ changes: [ItemChange]?) {
         guard let all = readers.value, !all.isEmpty else { return }
         guard let changes else {
             for reader in all.values.joined() { reader.subscription?.add(nil, bytes: 0) }
@@ -33,7 +33,7 @@ final class ChangeSubscriptions: Sendable {
         }
         for (name, batch) in Dictionary(grouping: changes, by: { ($0.new ?? $0.old)?.key.collection ?? "" }) {
             guard let readers = all[name] else { continue }
-            let bytes: Int = batch.reduce(0) { $0 + Self.bytes(of: $1.old) + Self.bytes(of: $1.new) }
+            let bytes: Int = batch.reduce(0) { $0 + ($1.old?.byteCount ?? 0) + ($1.new?.byteCount ?? 0) }
             for reader in readers { reader.subscription?.add(batch, bytes: bytes) }
         }
     }
@@ -41,16 +41,12 @@ final class ChangeSubscriptions: Sendable {
     func end() {
         for reader in (readers.exchange(nil) ?? [:]).values.joined() { reader.subscription?.end() }
     }
-
-    private static func bytes(of record: UserRecord?) -> Int {
-        record?.fields.reduce(128) { $0 + 96 + $1.value.bytes.count } ?? 0
-    }
 }
 
 /// The changes that one reader has not taken yet.
 final class ChangeSubscription: Sendable {
     enum Next {
-        case changes([RecordChange])
+        case changes([ItemChange])
         /// Changes were dropped, and are until `restart`.
         case gap
         /// Wait for `rings`.
@@ -58,7 +54,7 @@ final class ChangeSubscription: Sendable {
     }
 
     private struct State: Sendable {
-        var batches: [[RecordChange]] = []
+        var batches: [[ItemChange]] = []
         var bytes: Int = 0
         var hasGap: Bool = false
     }
@@ -75,7 +71,7 @@ final class ChangeSubscription: Sendable {
     }
 
     /// `nil`: any record may have changed. A reader that has taken all gets a batch of any size.
-    func add(_ batch: [RecordChange]?, bytes: Int) {
+    func add(_ batch: [ItemChange]?, bytes: Int) {
         state.update { state in
             guard let batch, !state.hasGap, state.batches.isEmpty || state.bytes + bytes <= Self.maximumBytes else {
                 return state = State(hasGap: true)

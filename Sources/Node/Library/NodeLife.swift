@@ -28,8 +28,7 @@ final class NodeLife: Sendable {
         var hooks: NodeHooks = NodeHooks()
         hooks.isStopping = { [stopping] in stopping.isSet }
         hooks.onCommit = { [observers] in for each in observers.value { each.onCommit($0) } }
-        hooks.onTodoChanges = { [observers] in for each in observers.value { each.onTodoChanges($0) } }
-        hooks.onRecordChanges = { [observers] in for each in observers.value { each.onRecordChanges($0) } }
+        hooks.onChanges = { [observers] in for each in observers.value { each.onChanges($0) } }
         hooks.onMembershipEvent = { [observers] in for each in observers.value { each.onMembershipEvent($0) } }
         return hooks
     }

@@ -30,7 +30,7 @@ extension RecordCollection {
             private var bell: AsyncStream<Void>.AsyncIterator
             private var filter: RecordFilter?
             private var snapshot: PagedRows?
-            private var changes: ArraySlice<RecordChange> = []
+            private var changes: ArraySlice<ItemChange> = []
 
             fileprivate init(_ source: Changes, _ subscription: ChangeSubscription) {
                 (self.source, self.subscription) = (source, subscription)
@@ -77,9 +77,11 @@ extension RecordCollection {
                 return nil
             }
 
-            private func show(_ change: RecordChange, by filter: RecordFilter) throws(NodeError) -> Change? {
+            private func show(_ change: ItemChange, by filter: RecordFilter) throws(NodeError) -> Change? {
                 let collection: RecordCollection = source.collection
-                let (old, new) = (change.old.map(collection.shape.values), change.new.map(collection.shape.values))
+                let (old, new) = (
+                    change.old?.record.map(collection.shape.values), change.new?.record.map(collection.shape.values)
+                )
                 guard let transition = filter.transition(from: old, to: new), let values = new ?? old else {
                     return nil
                 }

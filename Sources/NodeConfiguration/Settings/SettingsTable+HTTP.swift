@@ -87,7 +87,7 @@ extension SettingsTable {
         },
         Setting(
             "node.http.limits.body_bytes", .bytes(1024...16 << 20), default: "65536",
-            "A request's body: 1024 to 16777216 bytes. A todo takes 7 KiB at most. /api takes at least 8 MiB, imports 1 MiB."
+            "A request's body: 1024 to 16777216 bytes. A todo takes 7 KiB at most. /api and imports take at least 8 MiB."
         ) { $0.settings.http.limits.maximumBodyBytes = $1 },
         Setting(
             "node.http.limits.body_timeout", .seconds, default: "30", "Seconds until the body of a request is complete."

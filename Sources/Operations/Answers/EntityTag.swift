@@ -32,22 +32,6 @@ package struct EntityTag: Sendable, CustomStringConvertible {
 
     private static let digestDigits = 32
 
-    /// The digest that the tag was made from, weak or strong; `nil` for any other tag. Only lower-case digits count, so
-    /// each digest has one text.
-    package var digest: UInt128? {
-        let digits = quoted.dropFirst().dropLast()
-        guard digits.count == Self.digestDigits else { return nil }
-        var digest: UInt128 = 0
-        for digit in digits {
-            switch digit {
-            case UInt8(ascii: "0")...UInt8(ascii: "9"): digest = digest << 4 | UInt128(digit - UInt8(ascii: "0"))
-            case UInt8(ascii: "a")...UInt8(ascii: "f"): digest = digest << 4 | UInt128(digit - UInt8(ascii: "a") + 10)
-            default: return nil
-            }
-        }
-        return digest
-    }
-
     /// Representations with the same weak tag are equivalent, not necessarily identical (RFC 9110 §8.8.1).
     package var isWeak: Bool { description.utf8.first == UInt8(ascii: "W") }
 

@@ -5,9 +5,9 @@ package import Hummingbird
 /// The conditions that a request sets for the state of the resource (RFC 9110 §13).
 package struct Preconditions: Sendable {
     /// `nil`: no condition.
-    package let ifMatch: EntityTagList?
+    let ifMatch: EntityTagList?
     /// `nil`: no condition.
-    package let ifNoneMatch: EntityTagList?
+    let ifNoneMatch: EntityTagList?
 
     /// The most tags in one header. Other writes may wait while a write compares its tags.
     static let maximumTagCount = 100

@@ -1,6 +1,7 @@
 package import ACSAPIValues
 package import ACSOperations
 internal import ACSStore
+internal import AutoClusterSyncNode
 package import HTTPTypes
 
 extension Schema {
@@ -35,9 +36,10 @@ extension Schema {
         [
             .required("created", integer(0...Int64.max).example(1)),
             .required("skipped", integer(0...Int64.max).noted("Todos whose `extern_id` existed.")),
-            .required(
-                "max_bytes", integer(0...Int64.max).noted("The next request should have at most this many bytes.")),
+            nextImportBytes,
         ])
+    static let nextImportBytes: Property = .required(
+        "max_bytes", integer(0...Int64.max).noted("The next request should have at most this many bytes."))
 }
 
 extension HTTPField.Name {
@@ -101,7 +103,34 @@ extension Operation {
         return operation
     }()
 
-    /// The largest body of `importTodos`, unless the node's own limit is higher. Other writes wait for its commit.
+    /// `collection` is a name, or `{collection}` for the description.
+    package static func importRecords(into collection: String = "{collection}") -> Self {
+        let count = Schema.integer(0...Int64.max)
+        return Operation(
+            id: "admin-import-records", method: .post, path: "/admin/import/\(collection)",
+            tag: AdminEndpoints.tag.name,
+            summary: "Import records",
+            note:
+                "A record whose id exists stays as it is; with `update` the named fields that differ are written. "
+                + "An unchanged line of an export becomes the record that it was, whatever the declaration is now.",
+            parameters: [.collection],
+            body: .closedObject(
+                named: "RecordImport",
+                [
+                    .optional("records", .array(of: .object(named: "ImportedRecord", []))),
+                    .optional("delete", .array(of: .recordID, upTo: maximumIDCount)),
+                    .optional("update", .boolean),
+                ]),
+            answer: Answer(
+                status: .ok, note: "The writes are on the disk.",
+                schema: .object(
+                    named: "RecordImportResult",
+                    ["created", "updated", "deleted"].map { .required($0, count) } + [Schema.nextImportBytes])),
+            errors: [.noSuchCollection], isAdmin: true
+        ).onRecords()
+    }
+
+    /// The largest body of an import, unless the node's own limit is higher. Other writes wait for its commit.
     package static let maximumImportBytes: Int = 8 << 20
     /// The size that a node asks for while it has peers, other writers, or readers of events.
     static let sharedImportBytes: Int = 1 << 20
@@ -110,4 +139,9 @@ extension Operation {
 extension Problem {
     static let downloadRuns = Problem(
         status: .conflict, detail: "the node is answering another such request, and makes one at a time")
+}
+
+extension Operation.Parameter {
+    static let collection = Operation.Parameter(
+        "collection", in: .path, .string().example("products"), "A declared collection.")
 }

@@ -3,13 +3,13 @@ internal import ACSNodeConfiguration
 package import ACSOperations
 internal import ACSReplication
 internal import ACSStore
+internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
 
 /// What `import` and `export` have to know about collections. An admin token does not open `/api`.
 struct CollectionEndpoints: Sendable {
-    let parts: NodeParts
-    let collections: [CollectionDeclaration]
+    let node: Node
     let basePath: String
 
     var all: [Endpoint] {
@@ -17,7 +17,7 @@ struct CollectionEndpoints: Sendable {
     }
 
     private func declarations(for caller: Caller) -> Response {
-        let all: [JSONValue] = collections.map { collection in
+        let all: [JSONValue] = node.configuration.collections.map { collection in
             let isOpen: Bool = caller.refusal(by: collection.readers.union(collection.writers)) == nil
             return .object(JSONObject([("name", .string(collection.name))] + (isOpen ? collection.json : [])))
         }
@@ -25,23 +25,35 @@ struct CollectionEndpoints: Sendable {
     }
 
     private func ids(_ arguments: Arguments) async throws -> Response {
-        guard let collection = collections.first(where: { $0.name == arguments.text("collection") }) else {
-            throw Problem.noSuchCollection
-        }
-        try arguments.caller.demand(collection.readers, to: collection)
-        let rows: [EncodedRow] = try await parts.opened.records(
-            in: collection.name, afterID: arguments.text("after"), maxBytes: DownloadSlot.pieceBytes)
-        let ids: [String] = rows.prefix(RecordImport.maximumCount).map(\.key.id)
+        let name: String = try arguments.readableCollection(of: node)
+        let last: RowKey? = arguments.text("after").map { RowKey(.record, ByteString("\(name)/\($0)")) }
+        let items: [Item] = try await node.items(
+            of: .collection(name), after: last, maxBytes: 4 * DownloadSlot.pieceBytes)
+        let ids: [String] = items.prefix(Operation.maximumIDCount).map(\.key.id)
         var response: Response = .json(.ok, .array(ids.map { ["id": .string($0)] }))
         if let last = ids.last {
-            let path: String = basePath + Operation.recordIDs(of: collection.name).path
+            let path: String = basePath + Operation.recordIDs(of: name).path
             response.headers.setNextPage("\(path)?after=\(PercentEncoding.encode(last, keeping: "-._~"))")
         }
         return response
     }
 }
 
+extension Arguments {
+    /// The name of the collection in the path, if it is declared, and the caller may read it.
+    func readableCollection(of node: Node) throws(Problem) -> String {
+        guard let collection = node.configuration.collections.first(where: { $0.name == text("collection") }) else {
+            throw .noSuchCollection
+        }
+        try caller.demand(collection.readers, to: collection)
+        return collection.name
+    }
+}
+
 extension Operation {
+    /// The most ids in a page of them, or in a request that deletes records.
+    package static let maximumIDCount: Int = 1_000
+
     /// `GET` of the declarations of all collections.
     package static let declarations: Operation = Operation(
         id: "admin-list-collections", method: .get, path: "/admin/collections", tag: AdminEndpoints.tag.name,

@@ -1,58 +1,49 @@
 internal import ACSAPIValues
-internal import ACSCluster
 internal import ACSOperations
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
-internal import Keys
 
-/// Carries out the operations below `/admin/keys`, one at a time.
+/// Carries out the operations below `/admin/keys`.
 struct KeyEndpoints: Sendable {
-    let parts: NodeParts
-    private let turns = AsyncSemaphore(1, maximumWaiting: 8)
+    let node: Node
 
     var all: [Endpoint] {
         [
-            Endpoint(.listKeys) { _ in try await roll(nil) },
-            Endpoint(.addKey) { try await add($0.body) },
-            Endpoint(.useKey) { try await choose(KeyChange.use, $0.body) },
-            Endpoint(.removeKey) { try await choose(KeyChange.remove, $0.body) },
+            endpoint(.listKeys) { _ in try await node.keys() },
+            endpoint(.addKey) { try await node.addKey($0.string("key") ?? "") },
+            endpoint(.useKey) {
+                try await node.useKey(named: $0.string("name") ?? "", force: $0.boolean("force") == true)
+            },
+            endpoint(.removeKey) {
+                try await node.removeKey(named: $0.string("name") ?? "", force: $0.boolean("force") == true)
+            },
         ]
     }
 
-    private func add(_ body: JSONObject) async throws -> Response {
-        guard let text = body.string("key"), let key = ClusterKey(base64: text) else { throw Problem.unavailable }
-        return try await roll(.add(key))
-    }
-
-    private func choose(_ change: (KeyName) -> KeyChange, _ body: JSONObject) async throws -> Response {
-        guard let text = body.string("name"), let name = KeyName(digits: text) else { throw Problem.unexpected }
-        return try await roll(change(name), isForced: body.boolean("force") ?? false)
-    }
-
-    private func roll(_ change: KeyChange?, isForced: Bool = false) async throws -> Response {
-        if parts.node.standsAlone, parts.store != nil { throw Problem.noKeys }
-        guard let driver = parts.node.driver else { throw Problem.notReady }
-        do {
-            let rollout = try await turns.run { try await driver.rollKeys(change, isForced: isForced) }
-            let lacked = await driver.look { core, _ in core.keys.lacked }
-            return .json(.ok, Self.report(rollout, lacked: lacked))
-        } catch let refusal as KeyRollout.Refusal {
-            throw Problem.keysRefused(refusal.reason)
-        }
-    }
-
-    private static func report(_ rollout: KeyRollout, lacked: KeyName?) -> JSONValue {
-        let members = rollout.members.map { member in
-            JSONValue.object(ifAny: [
-                "name": .string(member.name), "followed": .boolean(rollout.hasFollowed(member)),
-                "keys": (member.answer?.names).map { .array($0.map { .string("\($0)") }) },
-                "problem": member.problem.map(JSONValue.string),
+    private func endpoint(
+        _ operation: Operation, _ call: @escaping @Sendable (JSONObject) async throws -> Node.KeyReport
+    )
+        -> Endpoint
+    {
+        Endpoint(operation) { arguments in
+            let report: Node.KeyReport
+            do { report = try await call(arguments.body) } catch let error as NodeError where error.code == .notReady {
+                throw Problem.notReady
+            }
+            let members: [JSONValue] = report.members.map { member in
+                .object(ifAny: [
+                    "name": .string(member.name), "followed": .boolean(member.hasFollowed),
+                    "keys": member.keys.map { .array($0.map(JSONValue.string)) },
+                    "problem": member.problem.map(JSONValue.string),
+                ])
+            }
+            let answer: JSONValue = .object(ifAny: [
+                "complete": .boolean(report.isComplete), "members": .array(members),
+                "name": report.key.map(JSONValue.string),
+                "lacks": report.lackedKey.map(JSONValue.string),
             ])
+            return .json(.ok, answer)
         }
-        return .object(ifAny: [
-            "complete": .boolean(rollout.members.allSatisfy(rollout.hasFollowed)), "members": .array(members),
-            "name": rollout.change.map { .string("\($0.name)") }, "lacks": lacked.map { .string("\($0)") },
-        ])
     }
 }

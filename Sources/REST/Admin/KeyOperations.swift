@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 package import ACSOperations
+internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Keys
 
@@ -82,9 +83,7 @@ extension Operation {
 }
 
 extension Problem {
-    static let noKeys = Problem(status: .conflict, detail: "the node stands alone, and has no keys")
+    fileprivate static let noKeys: Problem = Problem(NodeError.noKeys)
 
-    static func keysRefused(_ reason: String) -> Self {
-        Self(status: .conflict, detail: "no key was changed: \(reason)")
-    }
+    fileprivate static func keysRefused(_ reason: String) -> Self { Self(NodeError.keysRefused(reason)) }
 }

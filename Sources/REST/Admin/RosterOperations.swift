@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 package import ACSOperations
+internal import AutoClusterSyncNode
 internal import HTTPTypes
 
 extension Schema {
@@ -40,7 +41,7 @@ extension Operation {
         summary: "Leave the cluster for good",
         note: "The node stops serving, leaves the roster, and hands its data over. Its process ends after the answer.",
         answer: Answer(status: .ok, note: "Another node has all data of this one.", schema: .roster),
-        errors: [.noHeir, .hasRescued, .handOverFailed], isAdmin: true)
+        errors: NodeError.ofLeave.map { Problem($0) }, isAdmin: true)
 
     /// Takes a lost node out of the roster.
     package static let evict = Operation(
@@ -49,9 +50,8 @@ extension Operation {
             "The cluster no longer waits for the member, and no longer looks for it. If it comes back, it enters as a guest.",
         body: .eviction,
         answer: Answer(status: .ok, note: "The eviction is on the disk, and spreads.", schema: .roster),
-        errors: [
-            .noSuchReplica, .replicaIsAlive, .evictsItself, .unexpected, .storageFailed, .notReady, .unavailable,
-            .storageFull,
+        errors: NodeError.ofEviction.map { Problem($0) } + [
+            .unexpected, .storageFailed, .notReady, .unavailable, .storageFull,
         ], isAlwaysServed: true, isAdmin: true)
 
     /// Lists the rows that the node has set aside.
@@ -77,17 +77,4 @@ extension Operation {
         id: "admin-drop-rescued", method: .post, path: "/admin/rescued/drop", tag: AdminEndpoints.tag.name,
         summary: "Drop rescued todos and records", body: .rescuedChoice,
         answer: Answer(status: .ok, note: "The todos are gone for good.", schema: .rescuedResult), isAdmin: true)
-}
-
-extension Problem {
-    static let noHeir = Problem(status: .conflict, detail: "no other node is alive that could take the data")
-    static let hasRescued = Problem(
-        status: .conflict, detail: "only this node has its rescued todos: restore or drop them first")
-    static let handOverFailed = Problem(
-        status: .conflict, detail: "no synced node has confirmed in time that it has the data, so this node stays")
-    static let noSuchReplica = Problem(
-        status: .notFound, detail: "the roster has no member of this name; /health/info lists the roster")
-    static let replicaIsAlive = Problem(
-        status: .conflict, detail: "the member is alive: run 'leave' on it, or evict it by force")
-    static let evictsItself = Problem(status: .conflict, detail: "that is the name of this node: use 'leave'")
 }

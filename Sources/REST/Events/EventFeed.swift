@@ -4,12 +4,14 @@ internal import ACSOperations
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
+internal import AutoClusterSyncNode
 internal import Transport
 
-/// Turns the changes of the store and of membership into events, and counts the changes of todos.
+/// Turns the changes of the store and of membership into events, and counts the changes of todos. Todos and
+/// records have a ring each, so that records cannot displace the events of todos.
 final class EventFeed: Sendable {
     let stream: EventStream<FeedEvent>
-    let records: EventStream<RecordEvent>
+    let records: EventStream<ChangeEvent>
     let localChanges = AtomicCount()
     let remoteChanges = AtomicCount()
     private let nodeName: String
@@ -37,37 +39,34 @@ final class EventFeed: Sendable {
         }
     }
 
-    func endpoint(of resource: RecordResource, _ parts: NodeParts) -> Endpoint {
+    func endpoint(of resource: RecordResource, _ node: Node) -> Endpoint {
         Endpoint(resource.liveOperation) { [records] in
-            try records.response(to: $0, view: LiveQuery($0, resource, parts.node).view)
-        }
-    }
-
-    /// See `StoreConfiguration.onRecordChanges`.
-    func note(records changes: [RecordChange]?) {
-        guard let changes else { return records.reset() }
-        records.send(events(of: changes))
-    }
-
-    private func events(of changes: [RecordChange]) -> [RecordEvent] {
-        let names = names.value
-        return changes.compactMap { change in
-            guard let record = change.new ?? change.old, let resource = resources[record.key.collection] else {
-                return nil
-            }
-            return RecordEvent(change, in: resource, origin: change.origin.map { names[$0] } ?? nodeName)
+            try records.response(to: $0, view: LiveQuery($0, resource, node).view)
         }
     }
 
     var endpoint: Endpoint { Endpoint(.events) { [stream] in try stream.response(to: $0) } }
 
-    /// See `StoreConfiguration.onTodoChanges`.
-    func note(_ changes: [TodoChange]?) {
-        guard let changes else { return stream.reset() }
-        let localCount = changes.count { $0.origin == nil }
+    /// See `StoreConfiguration.onChanges`.
+    func note(_ changes: ItemChanges) {
+        let localCount: Int = changes[.todo]?.count { $0.origin == nil } ?? 0
         localChanges.add(localCount)
-        remoteChanges.add(changes.count - localCount)
-        stream.send(events(of: changes))
+        remoteChanges.add((changes[.todo]?.count ?? 0) - localCount)
+        send(changes[.todo], to: stream) { .todo(ChangeEvent($0, in: nil, origin: $1)) }
+        send(changes[.record], to: records) { change, origin in
+            (change.new ?? change.old).flatMap { resources[$0.key.collection] }.map {
+                ChangeEvent(change, in: $0, origin: origin)
+            }
+        }
+    }
+
+    private func send<Event>(
+        _ changes: [ItemChange]?, to stream: EventStream<Event>, _ make: (ItemChange, String?) -> Event?
+    ) {
+        guard let changes else { return stream.reset() }
+        guard !changes.isEmpty else { return }
+        let names: [NodeID: String] = names.value
+        stream.send(changes.compactMap { make($0, $0.origin.map { names[$0] } ?? nodeName) })
     }
 
     /// For the driver alone.
@@ -87,12 +86,4 @@ final class EventFeed: Sendable {
     }
 
     private func forget(_ member: Member) { names.value = names.value.filter { $0.value != member.name } }
-
-    private func events(of changes: [TodoChange]) -> [FeedEvent] {
-        let names = names.value
-        return changes.map { change in
-            guard let origin = change.origin else { return .todo(change, origin: nodeName) }
-            return .todo(change, origin: names[origin])
-        }
-    }
 }

@@ -1,44 +1,26 @@
 internal import ACSAPIValues
 internal import ACSMembership
 internal import ACSOperations
-internal import ACSStore
 internal import HTTPTypes
 internal import NIOCore
 
 /// An event of `GET /events`.
 enum FeedEvent: ServerEvent {
-    /// `origin`: the name of the node that has made the change; `nil`: this node does not know the name.
-    case todo(TodoChange, origin: String?)
+    case todo(ChangeEvent)
     case member(name: String, address: String, MemberStatus)
 
-    var name: StaticString {
-        guard case .todo(let change, _) = self else { return "member" }
-        switch change.kind {
-        case .created: return "created"
-        case .updated: return "updated"
-        case .deleted: return "deleted"
-        }
-    }
+    var name: StaticString { if case .todo(let event) = self { event.name } else { "member" } }
 
     var byteCount: Int {
         switch self {
-        case .todo(let change, _): 192 + change.todo.externID.utf8.count + change.todo.text.utf8.count
+        case .todo(let event): event.byteCount
         case .member(let name, _, _): 192 + name.utf8.count
         }
     }
 
     func writeData(to buffer: inout ByteBuffer) {
         switch self {
-        case .todo(let change, let origin):
-            buffer.writeStaticString(#"{"todo":"#)
-            buffer.writeJSON(change.todo)
-            buffer.writeStaticString(#","local":"#)
-            buffer.writeJSON(change.origin == nil)
-            if let origin {
-                buffer.writeStaticString(#","origin":"#)
-                buffer.writeJSON(origin)
-            }
-            buffer.writeStaticString("}")
+        case .todo(let event): event.writeData(to: &buffer)
         case .member(let name, let address, let status):
             buffer.writeJSON(["name": .string(name), "addr": .string(address), "status": .string(status.rawValue)])
         }

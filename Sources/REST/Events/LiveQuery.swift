@@ -21,14 +21,14 @@ final class LiveQuery: Sendable {
         (self.resource, self.node, wantsSnapshot) = (resource, node, arguments.boolean("snapshot") == true)
     }
 
-    var view: EventView<RecordEvent> {
+    var view: EventView<ChangeEvent> {
         EventView(beginsWithSnapshot: wantsSnapshot, name: { self.name(of: $0) }) {
             let rest = LockedBox(RecordParts(self.filter.snapshot))
             return { try await self.nextPart(of: rest) }
         }
     }
 
-    private func name(of event: RecordEvent) -> StaticString? {
+    private func name(of event: ChangeEvent) -> StaticString? {
         guard event.resource === resource else { return nil }
         return switch filter.transition(from: event.old, to: event.new) {
         case nil: nil

@@ -2,6 +2,7 @@ internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSReplication
 internal import ACSStore
+internal import AutoClusterSyncNode
 
 /// The part of `/health/info` about deleted todos.
 struct GCStatus: Sendable, Equatable {
@@ -34,8 +35,8 @@ struct GCStatus: Sendable, Equatable {
 
     let json: JSONValue
 
-    init(_ store: Store, holdups: [Holdup]) {
-        let (state, tombstoneCount) = store.gc
+    init(_ figures: StoreFigures, holdups: [Holdup]) {
+        let (state, tombstoneCount) = figures.gc
         let holdups = holdups.map { holdup -> JSONValue in
             [
                 "name": .string(holdup.replica.name), "cause": .string(holdup.cause.rawValue),
@@ -46,7 +47,7 @@ struct GCStatus: Sendable, Equatable {
             "tombstones": .integer(tombstoneCount),
             "floor": state.floor.isEmpty ? nil : .string(Timestamp.format(state.floor.time.milliseconds)),
             "roster": .array(state.roster.replicas.map(\.name).sorted().map { .string($0) }),
-            "held_up_by": .array(holdups), "rescued": .integer(store.rescuedCount),
+            "held_up_by": .array(holdups), "rescued": .integer(figures.rescuedCount),
         ])
     }
 }

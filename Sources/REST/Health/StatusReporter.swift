@@ -23,29 +23,29 @@ struct StatusReporter: Sendable {
     }
 
     func report() async -> NodeStatus {
-        let (store, node, readiness) = (parts.store, parts.node, parts.readiness)
-        let view = await node.driver?.look { core, moment in
+        let (figures, node, readiness) = (parts.node.figures, parts.node, parts.readiness)
+        let view = await node.look { core, moment in
             View(
                 members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
                 syncWaits: core.syncWaits(at: moment),
                 stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds),
                 holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
         }
-        let waitsAlone = settings.cluster == nil ? store?.syncWaitsAlone : nil
-        let stalls: [Stall] = settings.cluster == nil ? store?.stallsAlone ?? [] : view?.stalls ?? []
-        let fingerprint = (view?.summary ?? store?.summary)?.fingerprint
+        let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
+        let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
+        let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
         return NodeStatus(
             nodeName: settings.nodeName, readiness: readiness,
             unreachableAddress: node.unreachableAddress.map { "\($0)" },
             isSynced: view?.isSynced ?? (waitsAlone == []),
             isClusterMode: settings.cluster != nil, transport: settings.cluster?.transport.kind,
-            members: view?.members ?? [alone(fingerprint)], todoCount: store?.todoCount, fingerprint: fingerprint,
-            gc: store.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
-            heldBackCount: store?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
+            members: view?.members ?? [alone(fingerprint)], todoCount: figures?.todoCount, fingerprint: fingerprint,
+            gc: figures.map { GCStatus($0, holdups: view?.holdups ?? $0.holdupsAlone) },
+            heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             stalls: stalls.map(\.description),
-            diskFault: store?.diskFault?.description, recordCount: store?.recordCount ?? 0,
-            mistypedCounts: store?.mistypedCounts ?? [:], asideTables: store?.asideTables ?? [],
-            dropped: store?.outsideChanges.dropped ?? [])
+            diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
+            mistypedCounts: figures?.mistypedCounts ?? [:], asideTables: figures?.asideTables ?? [],
+            dropped: figures?.outsideChanges.dropped ?? [])
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

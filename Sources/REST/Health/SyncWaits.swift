@@ -13,9 +13,9 @@ extension NodeCore {
     }
 }
 
-extension Store {
+extension StoreFigures {
     /// The same for a node that stands alone. It can compare itself with no other replica of its roster.
-    var syncWaitsAlone: [String] { holdupsAlone.map { Awaited.replica($0.replica.name).sentence } }
+    var syncWaitsAlone: [String] { self.holdupsAlone.map { Awaited.replica($0.replica.name).sentence } }
 }
 
 extension MissingSeed {

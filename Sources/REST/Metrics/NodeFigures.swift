@@ -8,27 +8,13 @@ internal import Transport
 
 /// All figures of one scrape.
 struct NodeFigures: Sendable {
-    /// Figures that the store has in memory; zero until the database is read.
-    struct OfStore: Sendable {
-        var todos = 0
-        var records = 0
-        var mistyped: [String: Int] = [:]
-        /// `nil` until the database is read.
-        var summary: TreeSummary?
-        var waitingWrites = 0
-        var outsideChanges = OutsideChanges()
-        var tombstones = 0
-        var rescued = 0
-        var isFounded = false
-        var diskFault: DiskFault?
-    }
-
     let http: HTTPMetrics
     let commits: CommitMetrics
     var scrubPasses = 0
     /// The kind of the node's transport; `nil` for a node that stands alone.
     var transportKind: String?
-    var store = OfStore()
+    /// `nil` until the database is read.
+    var database: StoreFigures?
     var events = EventFigures()
     var isReady = false
     var isSynced = false
@@ -48,28 +34,24 @@ extension NodeFigures {
         var figures = self
         figures.events = await feed.figures
         figures.certificateEnd = certificateEnd ?? 0
-        let (store, node) = (parts.store, parts.node)
-        figures.scrubPasses = node.scrubPassCount
-        if let store {
-            figures.store = OfStore(
-                todos: store.todoCount, records: store.recordCount, mistyped: store.mistypedCounts,
-                summary: store.summary, waitingWrites: store.waitingWriteCount,
-                outsideChanges: store.outsideChanges, tombstones: store.gc.tombstoneCount,
-                rescued: store.rescuedCount, isFounded: store.cluster.isFounded, diskFault: store.diskFault)
-        }
-        figures.replication.holdups = store?.holdupsAlone ?? []
-        figures.replication.stalls = node.standsAlone ? store?.stallsAlone ?? [] : []
+        let (database, node) = (parts.node.figures, parts.node)
+        (figures.database, figures.scrubPasses) = (database, node.scrubPassCount)
+        figures.replication.holdups = database?.holdupsAlone ?? []
+        figures.replication.stalls = node.standsAlone ? database?.stallsAlone ?? [] : []
         figures.isReady = parts.isServing
-        figures.isSynced = store?.syncWaitsAlone == []
+        figures.isSynced = database?.syncWaitsAlone == []
         if let transport = node.transport {
-            if let found = await node.driver?.replicationFigures() { figures.replication = found }
             let declaration: String? = node.configuration.collections.digest
-            if let found = await node.driver?.membershipFigures(declaration: declaration) { figures.membership = found }
+            if let found = await node.look({
+                (ReplicationFigures($0, at: $1), MembershipFigures($0, declaration: declaration))
+            }) {
+                (figures.replication, figures.membership) = found
+            }
             figures.transport = transport.stats
             figures.isSynced = figures.replication.isSynced
         }
         do {
-            figures.system = try await Blocking.run { SystemFigures.read(store) }
+            figures.system = try await Blocking.run { SystemFigures.read(database) }
         } catch {
             // The system refuses a further thread. Only the sizes of the files need one.
             figures.system.readProcess()

@@ -3,6 +3,7 @@ internal import ACSOperations
 internal import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
+internal import AutoClusterSyncNode
 
 /// The metrics of a node. `make docs` writes `docs/metrics.md` from this table.
 ///
@@ -62,7 +63,7 @@ enum NodeMetrics {
         },
         .counter(
             "acs_events_total",
-            "Events of todos and members. The node makes them only while it has readers, and for five minutes more."
+            "Events of todos, records and members. The node makes them only while it has readers, and for five minutes more."
         ) { $0.events.events },
         .counter(
             "acs_event_readers_cut_total", "Readers of /events that were cut off because they fell too far behind."
@@ -70,30 +71,32 @@ enum NodeMetrics {
     ]
 
     private static let store: [Metric<NodeFigures>] = [
-        .gauge("acs_store_todos", "Todos that this node shows.") { $0.store.todos },
-        .gauge("acs_store_records", "Records of all collections, declared on this node or not.") { $0.store.records },
+        .gauge("acs_store_todos", "Todos that this node shows.") { $0.database?.todoCount ?? 0 },
+        .gauge("acs_store_records", "Records of all collections, declared on this node or not.") {
+            $0.database?.recordCount ?? 0
+        },
         .gauge(
             "acs_store_mistyped_values",
             "Values in declared collections that show as null, since they have another type than their field."
-        ) { $0.store.mistyped.values.reduce(0, +) },
+        ) { $0.database?.mistypedCounts.values.reduce(0, +) ?? 0 },
         .gauge("acs_store_rows", "Rows in this node's hash tree: todos, records, and tombstones of deleted ones.") {
-            Int(clamping: $0.store.summary?.count ?? 0)
+            Int(clamping: $0.database?.summary.count ?? 0)
         },
         .gauge(
             "acs_store_fingerprint",
             "The first 12 hexadecimal digits of the fingerprint, as a number. Nodes of one cluster with equal data have equal values."
-        ) { Int(($0.store.summary?.root ?? 0) >> 80) },
+        ) { Int(($0.database?.summary.root ?? 0) >> 80) },
         .gauge(
             "acs_store_cluster_founded",
             "1 once two or more nodes have formed this cluster and none was missing. Until then the node may become part of another cluster with the same name. 0 is normal for a single node."
-        ) { $0.store.isFounded ? 1 : 0 },
+        ) { $0.database?.cluster.isFounded == true ? 1 : 0 },
         .gauge("acs_store_tombstones", "Tombstones of deleted todos and records that are not collected yet.") {
-            $0.store.tombstones
+            $0.database?.gc.tombstoneCount ?? 0
         },
         .gauge(
             "acs_store_rescued_todos",
             "Todos and records that this node has set aside as a guest. An operator restores or drops them."
-        ) { $0.store.rescued },
+        ) { $0.database?.rescuedCount ?? 0 },
         .metric(
             "acs_store_commit_rows", .histogram,
             "Rows per transaction, for transactions that changed a row: how many writes shared a commit. A row counts as often as it was written."
@@ -103,17 +106,17 @@ enum NodeMetrics {
             "Time from the begin of a transaction until its commit returned; with synchronous: full, until it was on the disk. Without the waits for the writer and for another program's lock. The same transactions as in acs_store_commit_rows."
         ) { [Sample([], $0.commits.duration)] },
         .gauge("acs_store_waiting_writes", "Writes of clients and merges from other nodes that wait for the writer.") {
-            $0.store.waitingWrites
+            $0.database?.waitingWriteCount ?? 0
         },
         .gauges(
             "acs_store_disk_fault", by: "cause",
             "1 while the disk takes no writes. cause is hanging if a call to the disk has not returned for 4 s; full or failing if the last write ended that way."
-        ) { figures in DiskFault.allCases.map { ($0.rawValue, figures.store.diskFault == $0 ? 1 : 0) } },
+        ) { figures in DiskFault.allCases.map { ($0.rawValue, figures.database?.diskFault == $0 ? 1 : 0) } },
         .counters(
             "acs_store_outside_changes_total", by: "kind",
             "Rows that this node found other than it had written them: inserted, edited or removed by another program, which became writes of this node; or damaged, which copies of other nodes replace. A damaged index, which is rebuilt from its rows, counts as one."
         ) {
-            let changes = $0.store.outsideChanges
+            let changes = $0.database?.outsideChanges ?? OutsideChanges()
             return [
                 ("inserted", changes.takenOver), ("edited", changes.edited), ("removed", changes.removed),
                 ("damaged", changes.allDamage),
@@ -126,11 +129,11 @@ enum NodeMetrics {
         .counter(
             "acs_store_scrub_mismatches_total",
             "Buckets of the hash tree whose rows were damaged, missing or unreadable. Damage that the node cannot repair counts in each pass."
-        ) { $0.store.outsideChanges.mismatchedBuckets },
+        ) { $0.database?.outsideChanges.mismatchedBuckets ?? 0 },
         .counter(
             "acs_store_recovered_files_total",
             "How often the node has written its database anew, since one of its files was removed."
-        ) { $0.store.outsideChanges.recoveredFiles },
+        ) { $0.database?.outsideChanges.recoveredFiles ?? 0 },
         .gauge("acs_store_database_bytes", "Size of the database file.") { Int($0.system.databaseBytes) },
         .gauge("acs_store_log_bytes", "Size of the write-ahead log beside the database file.") {
             Int($0.system.logBytes)

@@ -1,5 +1,6 @@
 internal import ACSRuntime
 internal import ACSStore
+internal import AutoClusterSyncNode
 internal import Transport
 
 /// Figures of the kernel about this process, and of the file system about the database. A figure that cannot be read is
@@ -16,9 +17,9 @@ struct SystemFigures: Sendable {
     var logBytes: Int64 = 0
 
     /// Reads files, which blocks. Call it outside of the cooperative pool.
-    static func read(_ store: Store?) -> Self {
+    static func read(_ database: StoreFigures?) -> Self {
         var figures = SystemFigures()
-        if let store { (figures.databaseBytes, figures.logBytes) = store.fileSizes() }
+        if let database { (figures.databaseBytes, figures.logBytes) = database.fileSizes }
         figures.readProcess()
         return figures
     }

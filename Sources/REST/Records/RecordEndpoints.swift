@@ -2,7 +2,6 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
-internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
@@ -11,35 +10,14 @@ internal import NIOCore
 
 /// Carries out the operations on collections and their records.
 struct RecordEndpoints: Sendable {
-    /// The last short list. It answers the same request again until the next commit, as the newest page of todos does.
-    private struct LastList: Sendable {
-        struct Key: Equatable, Sendable {
-            let commitCount: Int
-            let texts: [ByteString]
-
-            init(commitCount: Int, path: String, query: [(name: String, value: String)]) {
-                self.commitCount = commitCount
-                texts = [ByteString(path)] + query.flatMap { [ByteString($0.name), ByteString($0.value)] }
-            }
-        }
-
-        static let maximumBytes = 256 << 10
-
-        let key: Key
-        let headers: HTTPFields
-        let text: ByteBuffer
-    }
-
-    private let lastList = LockedBox<LastList?>(nil)
-    private let parts: NodeParts
     let resources: [RecordResource]
-    private let unsent: SharedRoom
+    private let node: Node
+    private let lists: Lists
     private let basePath: String
 
-    /// `unsent`: the room for lists that clients have not taken.
-    init(_ declarations: [CollectionDeclaration], parts: NodeParts, unsent: SharedRoom, basePath: String) {
-        (self.parts, self.unsent, self.basePath) = (parts, unsent, basePath)
-        resources = declarations.map { RecordResource($0, basePath: basePath) }
+    init(_ node: Node, lists: Lists, basePath: String) {
+        (self.node, self.lists, self.basePath) = (node, lists, basePath)
+        resources = node.configuration.collections.map { RecordResource($0, basePath: basePath) }
     }
 
     var tags: [API.Tag] {
@@ -47,7 +25,7 @@ struct RecordEndpoints: Sendable {
             + resources.map(\.declaration.name).map { API.Tag("/api/\($0)", "The records of the collection `\($0)`.") }
     }
 
-    func all(_ consistency: Consistency) -> [Endpoint] {
+    func all(_ consistency: Consistency, _ imports: ImportEndpoints) -> [Endpoint] {
         let byName = Dictionary(uniqueKeysWithValues: resources.map { ($0.declaration.name, $0) })
         let hasConcerns = resources.contains { $0.declaration.writeConcern != nil }
         let batch: @Sendable (Arguments) -> RecordBatch = {
@@ -59,17 +37,7 @@ struct RecordEndpoints: Sendable {
             consistency.around(
                 Endpoint(.batch.open(to: anyone(\.writers))) { try await write(batch($0)) },
                 concerns: { hasConcerns ? batch($0).concerns : [] }),
-            Endpoint(.importRecords()) { arguments in
-                guard let resource = byName[arguments.text("collection") ?? ""] else { throw Problem.noSuchCollection }
-                try arguments.caller.demand(resource.declaration.writers, to: resource.declaration)
-                // The counts of an update tell whether the values were equal.
-                if arguments.body.boolean("update") == true {
-                    try arguments.caller.demand(resource.declaration.readers, to: resource.declaration)
-                }
-                var work = try RecordImport(arguments.body, into: resource)
-                while !work.writes.isEmpty { work.note(try await parts.node.write(work.writes, .separate)) }
-                return .json(.ok, work.answer)
-            },
+            imports.ofRecords(byName),
         ]
         return common
             + resources.flatMap { resource in
@@ -101,7 +69,7 @@ struct RecordEndpoints: Sendable {
                 challenge = refusal.headers[.wwwAuthenticate]
                 continue
             }
-            let count = try await parts.node.count(RecordQuery(declaration.layout))
+            let count = try await node.count(RecordQuery(declaration.layout))
             all.append(
                 .object(
                     JSONObject([("name", .string(declaration.name)), ("count", .integer(count))] + declaration.json)))
@@ -114,33 +82,39 @@ struct RecordEndpoints: Sendable {
 
     private func list(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
         var list = try RecordList(arguments, resource.declaration.layout)
-        let store = try parts.opened
-        try await parts.node.completeCursor(of: &list.selection)
-        let commitCount = store.commitCount
+        try await node.completeCursor(of: &list.selection)
+        guard let figures = node.figures else { throw Problem.unavailable }
         // An expiry changes a list without a commit. So the time counts too, until the sweep.
-        let time = store.nextExpiry.flatMap { $0 <= store.wallMilliseconds ? "-\(store.wallMilliseconds)" : nil } ?? ""
-        let key = LastList.Key(commitCount: commitCount, path: resource.path + time, query: arguments.query)
+        let time =
+            figures.nextExpiry.flatMap { $0 <= figures.wallMilliseconds ? "-\(figures.wallMilliseconds)" : nil } ?? ""
         // The tag is taken before the first read, so the list is never older than its tag.
-        let tag = EntityTag(isWeak: true, opaque: store.summary.fingerprint + resource.digest + time)
+        let tag = EntityTag(isWeak: true, opaque: node.fingerprint + resource.digest + time)
         var headers = HTTPFields.json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
-        if let last = lastList.value, last.key == key {
-            return Response(status: .ok, headers: last.headers, body: ResponseBody(byteBuffer: last.text))
-        }
+        var query: RecordQuery = list.selection.query
         if list.wantsCount, let name = HTTPField.Name("X-Total-Count") {
-            headers[name] = String(try await parts.node.count(list.selection.query))
+            headers[name] = String(try await node.count(query))
         }
-        let pieces = RecordListText(list, parts.node, unsent, for: arguments.client)
-        guard let (text, next) = try await pieces.begin() else {
-            return Response(status: .ok, headers: headers, body: ResponseBody(asyncSequence: pieces))
+        query.maxBytes = list.isPaged ? RecordSelection.maximumPageBytes : 256 << 10
+        var parts: RecordParts = RecordParts(query, isWanted: arguments.client.isThere)
+        var next: [FieldValue.Content]?
+        let form: RecordForm = RecordForm(query.columns.map(\.name))
+        let body: ResponseBody = try await lists.body(for: arguments.client) { [isPaged = list.isPaged, query] in
+            guard let page = isPaged ? try await node.page(query) : try await parts.next(from: node) else {
+                throw Problem.unexpected
+            }
+            next = page.next
+            let bytes: Int = page.texts.count + page.cells.count * MemoryLayout<RecordQuery.Page.Cell>.stride
+            return Lists.Part(count: page.rowCount, bytes: bytes, isLast: isPaged || parts.isAtEnd) {
+                form.write(row: $0, of: page, to: &$1)
+            }
         }
-        if let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
-        if text.capacity <= LastList.maximumBytes { lastList.value = LastList(key: key, headers: headers, text: text) }
-        return Response(status: .ok, headers: headers, body: ResponseBody(byteBuffer: text))
+        if list.isPaged, let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
+        return Response(status: .ok, headers: headers, body: body)
     }
 
     private func get(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
-        guard let row = try await parts.node.row(resource.rules.key(arguments.text("id") ?? "")) else {
+        guard let row = try await node.row(resource.rules.key(arguments.text("id") ?? "")) else {
             throw Problem.noSuchRecord
         }
         let tag = resource.tag(of: row)
@@ -166,8 +140,8 @@ struct RecordEndpoints: Sendable {
     }
 
     private func commit(_ writes: [RecordWrite], _ mode: RecordWrite.Mode) async throws -> [RecordOutcome] {
-        let outcomes: [RecordOutcome] = try await parts.node.write(writes, mode)
-        await parts.node.cover(writes, outcomes)
+        let outcomes: [RecordOutcome] = try await node.write(writes, mode)
+        await node.cover(writes, outcomes)
         return outcomes
     }
 

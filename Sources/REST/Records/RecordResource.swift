@@ -30,7 +30,7 @@ final class RecordResource: Sendable {
     init(_ declaration: CollectionDeclaration, basePath: String) {
         (self.declaration, path) = (declaration, "\(basePath)/api/\(declaration.name)")
         (columns, digest) = (declaration.layout.columns, [declaration].digest ?? "")
-        (form, rules) = (RecordForm(columns), RecordRules(declaration))
+        (form, rules) = (RecordForm(columns.map(\.name)), RecordRules(declaration))
     }
 
     func location(of row: EncodedRow) -> String { "\(path)/\(PercentEncoding.encode(row.key.id, keeping: "-._~"))" }

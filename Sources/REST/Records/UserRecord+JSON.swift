@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
-package import ACSReplication
+internal import ACSReplication
 package import ACSStore
 internal import AutoClusterSyncNode
 internal import NIOCore
@@ -31,24 +31,27 @@ extension UserRecord {
 }
 
 extension ByteBuffer {
-    /// One line of JSON for each record. Without a layout it shows all fields, under their stored names.
-    package init(lines rows: [EncodedRow], _ layout: CollectionLayout?) {
+    /// The lines of an export. A record shows the fields of its layout; without one all fields, under their stored names. A
+    /// rescued record has the member `_collection`, and all its fields.
+    package init(lines items: [Item], _ layouts: [CollectionLayout], areRescued: Bool = false) {
         self.init()
-        for record in rows.compactMap(\.record) {
-            let shown: [ExportedRecord.Shown]? = layout?.fields.map { ($0.name, $0.storedName, record.content(of: $0)) }
-            ExportedRecord(record)?.write(showing: shown ?? record.allFields(namedBy: nil), to: &self)
-            writeStaticString("\n")
-        }
-    }
-
-    /// One line for each rescued record, with the member `_collection` and all its fields.
-    package init(rescued rows: [EncodedRow], _ layouts: [CollectionLayout]) {
-        self.init()
-        for record in rows.compactMap(\.record) {
-            let name: String = record.key.collection
-            ExportedRecord(record)?.write(
-                showing: record.allFields(namedBy: layouts.first { $0.name == name }),
-                after: [(UserRecord.collectionMember, .string(name))], to: &self)
+        for item in items {
+            switch item {
+            case .todo(let todo):
+                writeJSON([
+                    "extern_id": .string(todo.externID), "todo": .string(todo.text),
+                    "completed": .boolean(todo.isCompleted),
+                    "created_at": .string(Timestamp.format(todo.createdAtMilliseconds)),
+                ])
+            case .record(let record):
+                let name: String = record.key.collection
+                let layout: CollectionLayout? = layouts.first { $0.name == name }
+                let shown: [ExportedRecord.Shown]? =
+                    areRescued ? nil : layout?.fields.map { ($0.name, $0.storedName, record.content(of: $0)) }
+                ExportedRecord(record)?.write(
+                    showing: shown ?? record.allFields(namedBy: layout),
+                    after: areRescued ? [(UserRecord.collectionMember, .string(name))] : [], to: &self)
+            }
             writeStaticString("\n")
         }
     }

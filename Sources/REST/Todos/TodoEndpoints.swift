@@ -4,111 +4,115 @@ internal import ACSStore
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
+internal import Transport
 
-/// Carries out the operations on todos.
+/// The HTTP adapter of the built-in todos: their routes, numeric ids, tags and cursors.
 struct TodoEndpoints<Service: TodoService>: Sendable {
-    private let service: Service
-    private let room: ListLimits
-    private let basePath: String
+    let service: Service
+    /// See `Settings.HTTP.isBalanced`.
+    let isBalanced: Bool
+    let lists: Lists
+    /// The beginning of all paths in answers.
+    let basePath: String
 
-    /// - Parameters:
-    ///   - unsent: the room for lists that clients have not taken. A client that has used up its share gets no lists.
-    ///   - basePath: the beginning of all paths in answers.
-    init(service: Service, unsent: SharedRoom, basePath: String) {
-        self.service = service
-        self.basePath = basePath
-        room = ListLimits(unsent: unsent)
-    }
+    private var scope: TodoScope { isBalanced ? .cluster : .node(service.nodeID.rawValue) }
 
     var all: [Endpoint] {
         [
             Endpoint(.listTodos, isBrief: true) { try await list($0) },
-            Endpoint(.createTodo, isBrief: true) { try await create($0.body) },
+            Endpoint(.createTodo, isBrief: true) { try await write(.create, $0) },
             Endpoint(.getTodo, isBrief: true) { try await get($0) },
-            Endpoint(.updateTodo, isBrief: true) { try await update($0) },
-            Endpoint(.deleteTodo, isBrief: true) { try await delete($0) },
+            Endpoint(.updateTodo, isBrief: true) { try await write(.update, $0) },
+            Endpoint(.deleteTodo, isBrief: true) { try await write(.delete, $0) },
             Endpoint(.getTodoByExternID, isBrief: true) { try await get($0) },
-            Endpoint(.updateTodoByExternID, isBrief: true) { try await update($0) },
-            Endpoint(.deleteTodoByExternID, isBrief: true) { try await delete($0) },
+            Endpoint(.updateTodoByExternID, isBrief: true) { try await write(.update, $0) },
+            Endpoint(.deleteTodoByExternID, isBrief: true) { try await write(.delete, $0) },
         ]
     }
 
     private func list(_ arguments: Arguments) async throws -> Response {
-        let list = try TodoList(arguments, in: service.scope)
+        let list = try TodoList(arguments, in: scope)
         // The tag is weak, since a long list is read in parts. It is taken before the first read, so the list is never
         // older than its tag.
-        let tag = EntityTag(isWeak: true, opaque: service.version)
+        let tag = EntityTag(isWeak: true, opaque: (isBalanced ? "" : "\(service.nodeID)-") + service.fingerprint)
         var headers = HTTPFields.json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
-        let text = TodoListText(list, service, room, for: arguments.client)
-        if let next = try await text.begin() {
-            headers.setNextPage(basePath + list.path(behind: next))
+        var cursor: TodoCursor? = list.cursor
+        // A todo that is created meanwhile is newer than the place in the list, so no todo shows twice.
+        let body: ResponseBody = try await lists.body(for: arguments.client) {
+            let count: Int = list.limit ?? TodoList.chunkCount
+            // One more todo than the part shows tells whether there is a next one.
+            let todos: [Todo] = try await service.page(
+                after: cursor, limit: count + 1, isCompleted: list.isCompleted, ties: isBalanced ? .byExternID : .byID)
+            cursor = todos.count > count ? TodoCursor(after: todos[count - 1]) : nil
+            let bytes: Int = todos.reduce(0) { $0 + Item.todo($1).byteCount }
+            return Lists.Part(count: min(count, todos.count), bytes: bytes, isLast: list.limit != nil || cursor == nil)
+            {
+                RecordForm.write(todos[$0], to: &$1)
+            }
         }
-        return Response(status: .ok, headers: headers, body: text.body)
+        if list.limit != nil, let cursor { headers.setNextPage(basePath + list.path(behind: cursor)) }
+        return Response(status: .ok, headers: headers, body: body)
     }
 
-    private func create(_ body: JSONObject) async throws -> Response {
-        guard let externID = body.string("extern_id"), let text = body.string("todo") else { throw Problem.unexpected }
-        let isCompleted = body.boolean("completed") ?? false
-        switch try await service.create(externID: externID, text: text, isCompleted: isCompleted) {
+    private func write(_ action: TodoWrite.Action, _ arguments: Arguments) async throws -> Response {
+        let (body, conditions): (JSONObject, Preconditions) = (arguments.body, try Preconditions(arguments))
+        let address: TodoAddress =
+            action == .create ? .externID(body.string("extern_id") ?? "") : try address(arguments)
+        var write = TodoWrite(action, address, text: body.string("todo"), isCompleted: body.boolean("completed"))
+        write.condition = {
+            changedMembers(of: $0, in: body).list.isEmpty
+                && (conditions.isEmpty || conditions.allowWrite(over: scope.tag(of: $0)))
+        }
+        switch try await service.write(write) {
+        case .created(let todo): return response(.created, todo)
+        case .updated(let todo), .unchanged(let todo): return response(.ok, todo)
+        case .deleted: return Response(status: .noContent)
         case .exists(let todo): throw Problem.duplicate(of: todo, at: todo.map(path))
-        case .created(let todo):
-            var headers = HTTPFields.json(service.scope.tag(of: todo))
-            headers.append(HTTPField(name: .location, value: path(of: todo)))
-            return .json(.created, .json(todo), headers)
+        case .missing: throw Problem.noSuchTodo
+        case .refused(let todo):
+            // A request that is wrong in itself is not compared with a state (RFC 9110 §13.2.1).
+            let faults: RequestFaults = changedMembers(of: todo, in: body)
+            throw faults.list.isEmpty ? Problem.preconditionFailed : Problem.invalid(faults)
         }
     }
 
-    private func path(of todo: Todo) -> String { basePath + service.scope.path(of: todo) }
+    private func path(of todo: Todo) -> String { basePath + scope.path(of: todo) }
 
     private func get(_ arguments: Arguments) async throws -> Response {
-        let todo =
-            switch try address(arguments) {
-            case .id(let id): try await service.todo(id: id)
-            case .externID(let externID): try await service.todo(externID: externID)
-            }
-        guard let todo else { throw Problem.noSuchTodo }
-        let tag = service.scope.tag(of: todo)
-        let headers = HTTPFields.json(tag)
-        return try Preconditions(arguments).answer(for: tag, headers) ?? .json(.ok, .json(todo), headers)
+        guard let todo = try await service.todo(try address(arguments)) else { throw Problem.noSuchTodo }
+        let tag = scope.tag(of: todo)
+        return try Preconditions(arguments).answer(for: tag, .json(tag)) ?? response(.ok, todo, tag)
     }
 
-    private func update(_ arguments: Arguments) async throws -> Response {
-        var fixed = FixedMembers(arguments.body)
-        // The client may have read the todo on another node.
-        if service.scope == .cluster { fixed.id = nil }
-        var condition = try condition(arguments)
-        if fixed != FixedMembers() { condition = condition ?? TodoCondition() }
-        condition?.fixed = fixed
-        do {
-            let todo = try await service.update(
-                try address(arguments), text: arguments.body.string("todo"),
-                isCompleted: arguments.body.boolean("completed"), if: condition)
-            guard let todo else { throw Problem.noSuchTodo }
-            return .json(.ok, .json(todo), .json(service.scope.tag(of: todo)))
-        } catch StoreError.unlike(let todo) {
-            throw Problem.invalid(fixed.faults(against: todo, in: arguments.body))
+    private func response(_ status: HTTPResponse.Status, _ todo: Todo, _ tag: EntityTag? = nil) -> Response {
+        var (text, headers): (ByteBuffer, HTTPFields) = (ByteBuffer(), .json(tag ?? scope.tag(of: todo)))
+        text.reserveCapacity(Item.todo(todo).byteCount)
+        RecordForm.write(todo, to: &text)
+        if status == .created { headers[.location] = path(of: todo) }
+        return .json(status, text, headers)
+    }
+
+    /// A client that sends back a whole todo sends the members that no write changes too. Returns a fault for each that differs.
+    private func changedMembers(of todo: Todo, in body: JSONObject) -> RequestFaults {
+        let members: [(name: String, isSame: Bool?)] = [
+            // The client may have read the todo on another node.
+            ("id", body.integer("id").map { isBalanced || $0 == todo.id }),
+            ("extern_id", body.string("extern_id")?.utf8.elementsEqual(todo.externID.utf8)),
+            ("created_at", body.string("created_at").map { Timestamp.parse($0) == todo.createdAtMilliseconds }),
+        ]
+        var faults: RequestFaults = RequestFaults()
+        for (name, isSame) in members where isSame == false {
+            faults.add("expected what the todo has, since it cannot be changed", at: "body.\(name)", body[name])
         }
-    }
-
-    private func delete(_ arguments: Arguments) async throws -> Response {
-        guard try await service.delete(try address(arguments), if: try condition(arguments)) else {
-            throw Problem.noSuchTodo
-        }
-        return Response(status: .noContent)
-    }
-
-    private func condition(_ arguments: Arguments) throws -> TodoCondition? {
-        var condition = try Preconditions(arguments).condition
-        condition?.hasSharedVersions = service.scope == .cluster
-        return condition
+        return faults
     }
 
     /// The todo that the first parameter names.
     private func address(_ arguments: Arguments) throws -> TodoAddress {
         switch arguments.parameters.first?.value {
         case .integer(let id):
-            guard service.scope == .cluster else { return .id(id) }
+            guard isBalanced else { return .id(id) }
             let message =
                 "behind a balancer an id names another todo on each node; use \(basePath)/todos/by-extern-id/{extern_id}"
             throw Problem.invalid(RequestFaults(list: [.init(message: message, location: "path.id")]))

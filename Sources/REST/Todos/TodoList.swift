@@ -6,15 +6,8 @@ internal import Hummingbird
 
 /// The todos that a client asks for.
 package struct TodoList: Sendable {
-    /// The most todos of a list in memory at a time. A longer list takes no more memory than this.
+    /// The todos of one part of a list without a limit.
     package static let chunkCount = 256
-    /// A page whose todos take more than this is not kept whole either.
-    static let lightBytes = 256 << 10
-    /// The size of the pieces in which a list is sent. A client that takes one piece within the stall timeout is not
-    /// cut off.
-    static let pieceBytes = 64 << 10
-    /// A todo that the REST API has accepted is not longer than this as JSON, so it fits into the rest of a piece.
-    static let usualTodoBytes = 4 << 10
     /// The most todos on one page.
     static let maximumLimit: Int64 = 1000
 

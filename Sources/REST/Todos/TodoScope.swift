@@ -1,6 +1,8 @@
 internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSStore
+internal import NIOCore
+internal import Transport
 
 /// Where the paths, tags and cursors of todos hold.
 enum TodoScope: Equatable, Sendable {
@@ -24,15 +26,20 @@ enum TodoScope: Equatable, Sendable {
         return "/todos/by-extern-id/\(PercentEncoding.encode(todo.externID, keeping: "-._~"))"
     }
 
-    func tag(of todo: Todo) -> EntityTag { EntityTag(self == .cluster ? todo.sharedVersion : todo.version) }
-
-    /// Whether the first place comes before the second in the list, which shows the newest todo first.
-    func isOrdered(_ first: TodoCursor, _ second: TodoCursor) -> Bool {
-        guard first.createdAtMilliseconds == second.createdAtMilliseconds else {
-            return first.createdAtMilliseconds > second.createdAtMilliseconds
-        }
-        return self == .cluster
-            ? second.externID.utf8.lexicographicallyPrecedes(first.externID.utf8) : first.id > second.id
+    /// A digest of all that an answer shows, and not of the stamps: another program changes the columns without them. In a
+    /// cluster the id is 0. The length of `extern_id` tells where the text begins.
+    ///
+    ///     id  8    created at  8    length of extern_id  4    completed  1    extern_id    todo        (little-endian)
+    func tag(of todo: Todo) -> EntityTag {
+        var bytes: ByteBuffer = ByteBuffer()
+        bytes.reserveCapacity(21 + todo.externID.utf8.count + todo.text.utf8.count)
+        bytes.writeInteger(self == .cluster ? 0 : todo.id, endianness: .little)
+        bytes.writeInteger(todo.createdAtMilliseconds, endianness: .little)
+        bytes.writeInteger(UInt32(todo.externID.utf8.count), endianness: .little)
+        bytes.writeInteger(UInt8(todo.isCompleted ? 1 : 0))
+        bytes.writeString(todo.externID)
+        bytes.writeString(todo.text)
+        return EntityTag(digest: bytes.withUnsafeReadableBytes { SipHash(key0: 0, key1: 0).hash($0) })
     }
 
     func text(of cursor: TodoCursor) -> String {

@@ -54,6 +54,9 @@ package struct RecordWrite: Sendable {
         (self.action, self.key, self.values) = (action, key, values)
     }
 
+    /// Whether the write makes a record where there is none, without a further look.
+    package var alwaysCreates: Bool { action != .patch && action != .delete && condition == nil }
+
     /// The size of the key and the values.
     package var bytes: Int { values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count } }
 }

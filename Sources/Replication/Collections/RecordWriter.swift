@@ -97,15 +97,23 @@ extension RecordWriter {
             return (.missing, try tombstone(of: hidden))
         }
         guard write.condition?(nil) != false else { return (.refused, nil) }
-        let (shown, stamp): (Int64, Stamp) = try creation(
-            after: hidden?.timeBeforeCreate, atMilliseconds: write.createdAtMilliseconds)
-        // A field that a record lacks is null, and a create ends all older fields.
-        let fields: [UserRecord.Field] = (write.values + expiry(of: write)).filter { $0.value != .null }.map {
-            UserRecord.Field(name: $0.name, value: $0.value, stamp: stamp)
-        }
-        let row: EncodedRow = try encoded(
-            UserRecord(key: write.key, presence: Register(.created(atMilliseconds: shown), stamp), fields: fields))
+        let row: EncodedRow = try created(by: write, after: hidden?.timeBeforeCreate)
         return (.created(row), row)
+    }
+
+    /// The record that a write makes where there is none. `earlier`: the time before it, of a hidden record.
+    package func created(by write: RecordWrite, after earlier: HybridTime?) throws(Failure) -> EncodedRow {
+        let (shown, stamp): (Int64, Stamp) = try creation(after: earlier, atMilliseconds: write.createdAtMilliseconds)
+        var fields: [UserRecord.Field] = []
+        fields.reserveCapacity(write.values.count + 1)
+        // A field that a record lacks is null, and a create ends all older fields.
+        func add(_ name: ArraySlice<UInt8>, _ value: FieldValue) {
+            if value != .null { fields.append(UserRecord.Field(name: name, value: value, stamp: stamp)) }
+        }
+        for (name, value) in write.values { add(name, value) }
+        for (name, value) in expiry(of: write) { add(name, value) }
+        return try encoded(
+            UserRecord(key: write.key, presence: Register(.created(atMilliseconds: shown), stamp), fields: fields))
     }
 
     private func tombstone(of record: UserRecord) throws(Failure) -> EncodedRow {

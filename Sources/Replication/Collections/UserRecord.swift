@@ -36,7 +36,7 @@ package struct UserRecord: Hashable, Sendable {
     package init(key: RowKey, presence: Register<Presence>, fields: [Field] = []) {
         let isSorted = fields.indices.dropFirst().allSatisfy { fields[$0 - 1].precedes(fields[$0]) }
         var fields = isSorted ? fields : fields.sorted { $0.precedes($1) }
-        fields.removeAll { $0.stamp < presence.stamp }
+        if fields.contains(where: { $0.stamp < presence.stamp }) { fields.removeAll { $0.stamp < presence.stamp } }
         if fields.count > Self.maxFieldCount {
             let byAge = fields.sorted { $0.stamp == $1.stamp ? $0.precedes($1) : $0.stamp < $1.stamp }
             fields = byAge.suffix(Self.maxFieldCount).sorted { $0.precedes($1) }

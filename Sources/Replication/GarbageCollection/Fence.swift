@@ -75,10 +75,11 @@ package struct Fence: Sendable {
 
     /// Whether the store keeps a rescued copy of `stored`, which a merge turns into `merged`. No sweep has waited for an
     /// evicted node, so the tombstone may end a renewal that the sweep has not seen.
-    package func rescues(_ stored: UserRecord, endedBy merged: UserRecord, on node: NodeID, at wall: WallReading)
+    package func rescues(_ stored: EncodedRow, endedBy merged: EncodedRow, on node: NodeID, at wall: WallReading)
         -> Bool
     {
-        merged.isDeleted && state.roster.isOut(node) && stored.mayBeAlive(at: wall)
+        guard let stored = stored.record, let merged = merged.record else { return false }
+        return merged.isDeleted && state.roster.isOut(node) && stored.mayBeAlive(at: wall)
             && merged.fields.contains { $0.name == UserRecord.expiryName && stored[$0.name] == $0.value }
     }
 
@@ -246,7 +247,8 @@ package struct Fence: Sendable {
 }
 
 extension EncodedRow {
-    fileprivate func mayBeAlive(at wall: WallReading) -> Bool {
+    /// See `UserRecord.mayBeAlive`.
+    package func mayBeAlive(at wall: WallReading) -> Bool {
         record?.mayBeAlive(at: wall) ?? !header.isDeleted
     }
 }

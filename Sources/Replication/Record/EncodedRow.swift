@@ -71,10 +71,14 @@ package struct EncodedRow: Hashable, Sendable {
         return copy
     }
 
-    /// The least upper bound of two versions of one row.
+    /// The least upper bound of two versions of one row. Mostly that is one of them, and keeps its bytes.
     package func merged(with other: EncodedRow) -> EncodedRow {
-        guard let record, let theirs = other.record else { return EncodedRow(row.merged(with: other.row)) }
-        return EncodedRow(record.merged(with: theirs))
+        guard let record, let theirs = other.record else {
+            let merged: Row = row.merged(with: other.row)
+            return merged == row ? self : merged == other.row ? other : EncodedRow(merged)
+        }
+        let merged: UserRecord = record.merged(with: theirs)
+        return merged == record ? self : merged == theirs ? other : EncodedRow(merged)
     }
 }
 

@@ -15,8 +15,16 @@ package struct RowHasher: Sendable {
     /// The part of the digest that depends on the key alone. The text of a record's key is hashed after the byte 0xFF,
     /// which UTF-8 does not have.
     package func keyHash(_ key: RowKey) -> UInt64 {
-        guard key.kind == .todo else { return UInt64(truncatingIfNeeded: sipHash.hash([0xff] + key.text.utf8)) }
         var string = key.text.string
-        return UInt64(truncatingIfNeeded: string.withUTF8 { sipHash.hash(UnsafeRawBufferPointer($0)) })
+        let hash: UInt128 = string.withUTF8 { text in
+            guard key.kind == .record else { return sipHash.hash(UnsafeRawBufferPointer(text)) }
+            return withUnsafeTemporaryAllocation(byteCount: 1 + text.count, alignment: 1) { bytes in
+                bytes[0] = 0xff
+                UnsafeMutableRawBufferPointer(rebasing: bytes[1..<1 + text.count]).copyMemory(
+                    from: UnsafeRawBufferPointer(text))
+                return sipHash.hash(UnsafeRawBufferPointer(rebasing: bytes[..<(1 + text.count)]))
+            }
+        }
+        return UInt64(truncatingIfNeeded: hash)
     }
 }

@@ -26,6 +26,8 @@ final class CollectionTables {
     private(set) var tables: [String: CollectionTable] = [:]
     /// Whether `tables` may be those of a transaction that was rolled back. Reset this after each commit.
     var isInDoubt = false
+    /// Whether the transaction has changed `Connection.mistypedCounts`. Reset this at its end.
+    var hasMistypedChanged: Bool = false
     private var made: [Made] = []
     private let edits: Statement
     private let clearEdits: Statement
@@ -85,30 +87,30 @@ final class CollectionTables {
         }
     }
 
-    /// Makes the collection's table follow a change of a record. Returns whether `Connection.mistypedCounts` has changed.
-    func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) -> Bool {
-        guard let table = tables[key.collection] else { return false }
+    /// Makes the collection's table follow a change of a record.
+    func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
+        guard let table = tables[key.collection] else { return }
         try table.show(new, id: key.id)
-        let change = table.mistypedCount(in: new) - table.mistypedCount(in: old)
-        if change != 0 { try addMistyped.run(table.layout.name, Int64(change)) }
-        return change != 0
+        try countMistyped(table.mistypedCount(in: new) - table.mistypedCount(in: old), in: table)
     }
 
-    /// The same for new living records, in the order of their keys.
-    func show(new records: [UserRecord], _ connection: borrowing Connection) throws(StoreError) -> Bool {
-        var (rest, hasMistyped): (ArraySlice<UserRecord>, Bool) = (records[...], false)
+    /// The same for new living records.
+    func show(new records: [UserRecord], _ connection: borrowing Connection) throws(StoreError) {
+        var rest: ArraySlice<UserRecord> = records[...]
         while let name = rest.first?.key.collection {
-            let part: ArraySlice<UserRecord> =
-                rest.last?.key.collection == name ? rest : rest.prefix { $0.key.collection == name }
+            let prefix: String = name + "/"
+            let part: ArraySlice<UserRecord> = rest.prefix { $0.key.text.utf8.starts(with: prefix.utf8) }
             rest.removeFirst(part.count)
             guard let table = tables[name] else { continue }
             try table.show(part, connection)
-            let count: Int = part.reduce(0) { $0 + table.mistypedCount(in: $1) }
-            guard count > 0 else { continue }
-            try addMistyped.run(name, Int64(count))
-            hasMistyped = true
+            try countMistyped(part.reduce(0) { $0 + table.mistypedCount(in: $1) }, in: table)
         }
-        return hasMistyped
+    }
+
+    private func countMistyped(_ change: Int, in table: CollectionTable) throws(StoreError) {
+        guard change != 0 else { return }
+        try addMistyped.run(table.layout.name, Int64(change))
+        hasMistypedChanged = true
     }
 
     /// Whether other programs have written rows that were not taken over.

@@ -1,13 +1,6 @@
 internal import ACSReplication
 internal import Transport
 
-/// A record as the file has it.
-struct StoredRecord {
-    let reference: RowReference
-    let record: UserRecord
-    let encoded: EncodedRow
-}
-
 /// A place in the order in which records expire.
 struct ExpiryPlace: Sendable {
     let milliseconds: Int64
@@ -15,9 +8,9 @@ struct ExpiryPlace: Sendable {
     var id: Int64 = .max
 }
 
-/// Loads and stores the encoded records of all collections, declared or not. They are the truth; a `CollectionTable` is
-/// made from them. For the thread of its connection. Writes run within the caller's transaction.
-final class RecordTable {
+/// Loads and stores the encoded records of all collections, declared or not. They are the truth; a `CollectionTable`
+/// follows them. For the thread of its connection. Writes run within the caller's transaction.
+final class RecordTable: RowStorage {
     /// The statements of one space.
     private final class Space {
         let byKey: RowScanner
@@ -42,6 +35,7 @@ final class RecordTable {
     private let insertMany: MultiRowStatement = .init(
         into: "acs_records", columns: ["extern_id", "bytes", "checksum", "presence_time"])
     let oldTombstones: RowScanner
+    let collections: CollectionTables
 
     init(on connection: borrowing Connection) throws(StoreError) {
         living = try Space(.records, on: connection)
@@ -59,16 +53,25 @@ final class RecordTable {
             "REPLACE INTO acs_rescued SELECT extern_id, bytes FROM acs_records WHERE id = ?1", on: connection)
         markStale = try Statement("UPDATE acs_tables SET is_stale = 1", on: connection)
         oldTombstones = try RowScanner(.recordTombstones, .upToTime, on: connection)
+        collections = try CollectionTables(on: connection)
     }
 
-    /// The record with this key, which may be a tombstone. Throws `rowChanged` if it is damaged.
-    func record(key: RowKey) throws(StoreError) -> StoredRecord? {
+    /// Only a valid record can be decoded.
+    func canHold(_ row: EncodedRow) -> Bool { true }
+
+    func load(_ key: RowKey) throws(StoreError) -> StoredRow? {
         if let found = try living.byKey.record(key: key) { return found }
         return try deleted.byKey.record(key: key)
     }
 
-    /// Writes `row` in place of the stored record with its key. Returns its new reference.
-    func store(_ row: EncodedRow, replacing old: RowReference?) throws(StoreError) -> RowReference {
+    func store(_ row: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
+        let reference: RowReference = try store(row, at: old?.reference)
+        try collections.show(row.record, after: old?.encoded.record, key: row.key)
+        return reference
+    }
+
+    /// Leaves the collection's table as it is. Returns the new reference.
+    func store(_ row: EncodedRow, at old: RowReference?) throws(StoreError) -> RowReference {
         let header = row.header
         let space = RowSpace(.record, isDeleted: header.isDeleted)
         if let old, old.space != space { try remove(old) }
@@ -89,14 +92,15 @@ final class RecordTable {
         return RowReference(space, try table.put.insertedID())
     }
 
-    /// Writes living records whose keys the file lacks. Returns the id of the first one; the others follow it.
     func insert(_ rows: ArraySlice<EncodedRow>, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
         try insertMany.run(rows.indices, on: connection) { (index, insert, first) throws(StoreError) in
             try insert.bind(rows[index].key.text.string, at: first)
             try bindEncoding(of: rows[index], to: insert, at: first + 1)
             try insert.bind(rows[index].record?.expiresAtMilliseconds, at: first + 3)
         }
-        return connection.firstInsertedID(of: rows.count)
+        let firstID: Int64 = connection.firstInsertedID(of: rows.count)
+        try collections.show(new: rows.compactMap(\.record), connection)
+        return firstID
     }
 
     private func bindEncoding(of row: EncodedRow, to statement: borrowing Statement, at first: Int32 = 3)
@@ -115,18 +119,16 @@ final class RecordTable {
     /// The first records that expire after `start` and up to `end`: a few milliseconds of work. A damaged one has no
     /// `record`. Empty at the end.
     func expiring(after start: ExpiryPlace, upTo end: Int64) throws(StoreError)
-        -> [(place: ExpiryPlace, record: StoredRecord?)]
+        -> [(place: ExpiryPlace, record: StoredRow?)]
     {
         defer { expiring.reset() }
         for (value, index) in zip([start.milliseconds, start.id, end], Int32(1)...) {
             try expiring.bind(value, at: index)
         }
-        var (found, bytes) = ([(place: ExpiryPlace, record: StoredRecord?)](), 0)
+        var (found, bytes) = ([(place: ExpiryPlace, record: StoredRow?)](), 0)
         while found.count < 256, bytes < 1 << 20, try expiring.step() {
             let (id, row) = (expiring.integer(0), expiring.verifiedRecord(in: .records))
-            let stored = row.flatMap { row in
-                row.record.map { StoredRecord(reference: RowReference(.records, id), record: $0, encoded: row) }
-            }
+            let stored = row.map { StoredRow(reference: RowReference(.records, id), encoded: $0) }
             found.append((ExpiryPlace(milliseconds: expiring.integer(4), id: id), stored))
             bytes += row?.bytes.count ?? 0
         }
@@ -137,7 +139,11 @@ final class RecordTable {
         try (row.space.isDeleted ? deleted : living).delete.run(row.id)
     }
 
-    /// Copies a living record to `acs_rescued`, in place of an earlier one with its key.
+    func remove(_ row: StoredRow) throws(StoreError) {
+        try remove(row.reference)
+        if let record = row.item?.record { try collections.show(nil, after: record, key: record.key) }
+    }
+
     func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
 
     /// A repair has changed records without their tables. `CollectionTables` then fills these anew.
@@ -147,10 +153,8 @@ final class RecordTable {
 /// The tables belong to no version of the schema. A file gets `Schema.recordsVersion` with its first record, so until then
 /// 0.2.0 opens it.
 extension RecordTable {
-    static let rescuedCount = "SELECT count(*) FROM acs_rescued"
-    static let rescuedAfterKey = "SELECT bytes FROM acs_rescued WHERE extern_id > ?1 ORDER BY extern_id"
-    static let rescuedByKey = "SELECT bytes FROM acs_rescued WHERE extern_id = ?1"
-    static let deleteRescued = "DELETE FROM acs_rescued WHERE extern_id = ?1"
+    static let inKeyRange: String =
+        RowTable.select(.all, in: .records) + " WHERE extern_id >= ?1 AND extern_id < ?2 ORDER BY extern_id"
 
     /// Whether the record of the table's present row has expired by the time in the next parameter.
     static func hasExpired(in layout: CollectionLayout) -> String {
@@ -201,14 +205,14 @@ extension RecordTable {
 
 extension RowScanner {
     /// For a scanner of records that selects by `key`. Throws `rowChanged` if the record is damaged.
-    func record(key: RowKey) throws(StoreError) -> StoredRecord? {
+    func record(key: RowKey) throws(StoreError) -> StoredRow? {
         defer { statement.reset() }
         try statement.bind(key.text.string, at: 1)
         guard try next() else { return nil }
-        guard let row = verifiedRow(), let record = row.record, record.key == key else {
+        guard let row = verifiedRow(), row.key == key else {
             throw .rowChanged(path: statement.databasePath, id: id)
         }
-        return StoredRecord(reference: reference, record: record, encoded: row)
+        return StoredRow(reference: reference, encoded: row)
     }
 }
 

@@ -75,12 +75,12 @@ package struct FileCheck: Sendable {
     }
 
     /// Hands over the todos of the file, some at a time, in the order of their keys' bytes.
-    package func todos(_ take: ([Todo]) throws -> Void) throws {
+    package func todos(_ take: ([Item]) throws -> Void) throws {
         let connection = try Self.open(path)
         let select = try Statement(RowTable.valuesInKeyOrder, on: connection)
-        var todos: [Todo] = []
+        var todos: [Item] = []
         while try select.step() {
-            if let todo = select.todo() { todos.append(todo) }
+            if let todo = select.todo() { todos.append(.todo(todo)) }
             guard todos.count == Self.todosAtOnce else { continue }
             try take(todos)
             todos = []
@@ -90,17 +90,16 @@ package struct FileCheck: Sendable {
 
     /// Hands over the records of a collection, expired ones too, in the order of their ids. The layout is that of the
     /// collection's table, if the file has one. Returns `false` if the file has neither a table nor a record.
-    package func records(in collection: String, _ take: ([EncodedRow], CollectionLayout?) throws -> Void) throws -> Bool
-    {
+    package func records(in collection: String, _ take: ([Item], CollectionLayout?) throws -> Void) throws -> Bool {
         let connection = try Self.open(path)
         guard try connection.integer("SELECT 1 FROM sqlite_schema WHERE name = 'acs_tables'") == 1 else { return false }
         let layout = try connection.layout(of: collection)
-        var last: String?
+        var last: RowKey?
         while true {
-            let rows = try connection.records(in: collection, afterID: last, maxBytes: 64 << 10, at: .min)
+            let rows = try connection.items(of: .collection(collection), after: last, maxBytes: 64 << 10)
             guard let next = rows.last else { return last != nil || layout != nil }
             try take(rows, layout)
-            last = next.key.id
+            last = next.key
         }
     }
 

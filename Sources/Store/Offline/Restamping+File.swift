@@ -119,7 +119,7 @@ extension Restamping {
         }
         for reference in references {
             guard let record = try lookup.verifiedRow(reference)?.record else { continue }
-            _ = try table.store(EncodedRow(record.restamped(stamp)), replacing: reference)
+            _ = try table.store(EncodedRow(record.restamped(stamp)), at: reference)
         }
         return references.count
     }

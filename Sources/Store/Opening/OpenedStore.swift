@@ -83,7 +83,7 @@ struct OpenedStore {
             recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
-                onTodoChanges: configuration.onTodoChanges, onRecordChanges: configuration.onRecordChanges,
+                onChanges: configuration.onChanges,
                 onOutsideChanges: configuration.onOutsideChanges),
             queue: queue)
         self.rows = IndexedRows(shared: shared)

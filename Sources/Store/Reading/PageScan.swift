@@ -112,7 +112,7 @@ struct PageScan {
     private func read(_ entry: Entry) throws(StoreError) -> ArraySlice<UInt8>? {
         let found: ArraySlice<UInt8>?? = try reader.lookup.read(entry.reference) { .some(Self.row(of: entry, $0)) }
         guard let found else {
-            throw .corrupt(path: reader.todosFrom.statement.databasePath, reason: "an index leads to no row")
+            throw .corrupt(path: reader.recordByKey.statement.databasePath, reason: "an index leads to no row")
         }
         return found
     }

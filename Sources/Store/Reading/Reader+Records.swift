@@ -18,19 +18,6 @@ extension Reader {
         return try tables[name]?.shows(record) ?? true
     }
 
-    /// The rescued records after this key, until they take about `maxBytes`.
-    func rescuedRecords(after key: RowKey?, maxBytes: Int) throws(StoreError) -> [EncodedRow] {
-        let select = try Statement(RecordTable.rescuedAfterKey, on: connection)
-        try select.bind(key?.text.string ?? "", at: 1)
-        var (rows, bytes) = ([EncodedRow](), 0)
-        while bytes < maxBytes, try select.step() {
-            guard let row = select.decodedRecord(0) else { continue }
-            rows.append(row)
-            bytes += row.bytes.count
-        }
-        return rows
-    }
-
     /// Throws `cancelled` when SQLite has worked for longer than `timeLimit`.
     func page(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> RecordQuery.Page {
         let keys = query.sortKeys
@@ -185,7 +172,7 @@ extension CollectionLayout {
 
 /// A statement that a reader keeps, since clients repeat the forms of their queries.
 final class PreparedQuery {
-    static let keptCount = 8
+    static let keptCount = 16
 
     let sql: String
     let statement: Statement
@@ -193,25 +180,6 @@ final class PreparedQuery {
     init(_ sql: String, on connection: borrowing Connection) throws(StoreError) {
         statement = try Statement(sql, on: connection)
         self.sql = sql
-    }
-}
-
-extension Connection {
-    /// The records of a collection after this id that live at that wall time, with all their fields, until they take
-    /// about `maxBytes`.
-    func records(in collection: String, afterID id: String?, maxBytes: Int, at time: Int64) throws(StoreError)
-        -> [EncodedRow]
-    {
-        let (records, prefix) = (try RowScanner(.records, .fromKey, on: self), collection + "/")
-        try records.statement.bind(prefix + (id.map { $0 + "\0" } ?? ""), at: 1)
-        var (rows, bytes) = ([EncodedRow](), 0)
-        while bytes < maxBytes, try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) })
-        {
-            guard let row = records.verifiedRow(), row.record?.isAlive(at: time) == true else { continue }
-            rows.append(row)
-            bytes += row.bytes.count
-        }
-        return rows
     }
 }
 

@@ -6,50 +6,20 @@ internal import Transport
 ///
 /// For one thread at a time: `Store.open` makes it, then a reader thread takes it over.
 final class Reader {
-    /// Limits of the page that is kept: its todos, and the bytes of their texts. Todos
-    /// that came through REST always fit.
-    private static let maxKeptTodos = 256
-    static let maxKeptBytes = 1 << 20
     /// SQLite's page cache for this connection.
     static let cacheBytes = 2_000 << 10
 
     let connection: Connection
     private let todoByID: Statement
     private let todoByExternID: Statement
-    private let all: Lists
-    private let completed: Lists
-    private let open: Lists
     let lookup: RowLookup
-    let todosFrom: RowScanner
     let recordByKey: RowScanner
     /// The tables of collections that the scrub has met.
     var tables: [String: CollectionTable] = [:]
-    /// The last queries of records.
+    /// The last queries of lists.
     var queries: [PreparedQuery] = []
     private let begin: Statement
     private let commit: Statement
-    private var dataVersion: DataVersion
-    private var newestPage: NewestPage?
-
-    /// See `RowTable.lists`.
-    private final class Lists {
-        let newest: Statement
-        let atOnce: Statement
-        let older: Statement
-
-        init(isCompleted: Bool?, on connection: borrowing Connection) throws(StoreError) {
-            let sql = RowTable.lists(isCompleted: isCompleted)
-            newest = try Statement(sql.newest, on: connection)
-            atOnce = try Statement(sql.atOnce, on: connection)
-            older = try Statement(sql.older, on: connection)
-        }
-    }
-
-    /// The page that was last read from the start of the list. Valid until the next commit of any program.
-    private struct NewestPage {
-        var limit: Int
-        var todos: [Todo]
-    }
 
     /// Throws unless the path still leads to the files that the writer has open.
     convenience init(_ files: WatchedFiles) throws(StoreError) {
@@ -66,115 +36,48 @@ final class Reader {
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = \(sorts)")
         todoByID = try Statement(RowTable.valuesByID, on: connection)
         todoByExternID = try Statement(RowTable.valuesByKey, on: connection)
-        all = try Lists(isCompleted: nil, on: connection)
-        completed = try Lists(isCompleted: true, on: connection)
-        open = try Lists(isCompleted: false, on: connection)
         lookup = try RowLookup(on: connection)
-        todosFrom = try RowScanner(.todos, .fromKey, on: connection)
         recordByKey = try RowScanner(.records, .key, on: connection)
         begin = try Statement("BEGIN", on: connection)
         commit = try Statement("COMMIT", on: connection)
-        dataVersion = try DataVersion(on: connection)
     }
 
-    func todo(id: Int64) throws(StoreError) -> Todo? {
-        defer { todoByID.reset() }
-        try todoByID.bind(id, at: 1)
-        return try todoByID.step() ? todoByID.todo() : nil
-    }
-
-    func todo(externID: String) throws(StoreError) -> Todo? {
-        defer { todoByExternID.reset() }
-        try todoByExternID.bind(externID, at: 1)
-        return try todoByExternID.step() ? todoByExternID.todo() : nil
-    }
-
-    /// The todos after `externID`, in the order of their keys' bytes, until they take about `maxBytes`.
-    func todos(afterExternID externID: String?, maxBytes: Int) throws(StoreError) -> [Todo] {
-        try Self.todos(of: todosFrom.statement, after: externID, maxBytes)
-    }
-
-    /// The same for rescued todos.
-    func rescued(afterExternID externID: String?, maxBytes: Int) throws(StoreError) -> [Todo] {
-        try Self.todos(of: try Statement(RowTable.rescuedFromKey, on: connection), after: externID, maxBytes)
-    }
-
-    private static func todos(
-        of rowsFrom: borrowing Statement, after externID: String?, _ maxBytes: Int
-    ) throws(StoreError) -> [Todo] {
-        defer { rowsFrom.reset() }
-        // The least key that is greater.
-        try rowsFrom.bind(externID.map { $0 + "\0" } ?? "", at: 1)
-        var (todos, bytes) = ([Todo](), 0)
-        while bytes < maxBytes, try rowsFrom.step() {
-            // The next call could not find its place by a key that is no text.
-            guard rowsFrom.type(1) == .text, rowsFrom.validText(1) != nil, let todo = rowsFrom.todo() else { continue }
-            todos.append(todo)
-            bytes += MemoryLayout<Todo>.stride + todo.externID.utf8.count + todo.text.utf8.count
+    func todo(_ address: TodoAddress) throws(StoreError) -> Todo? {
+        func read(_ select: borrowing Statement, _ value: some SQLValue) throws(StoreError) -> Todo? {
+            defer { select.reset() }
+            try select.bind(value, at: 1)
+            return try select.step() ? select.todo() : nil
         }
-        return todos
-    }
-
-    /// Newest first.
-    func todos(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?) throws(StoreError) -> [Todo] {
-        switch isCompleted {
-        case nil: return try cursor == nil ? newest(limit) : page(all, cursor, limit)
-        case true?: return try page(completed, cursor, limit)
-        case false?: return try page(open, cursor, limit)
+        switch address {
+        case .id(let id): return try read(todoByID, id)
+        case .externID(let key): return try read(todoByExternID, key)
         }
     }
 
-    /// See `TodoCursor.Ties.byExternID`.
-    func todosByExternID(after cursor: TodoCursor?, _ limit: Int, _ isCompleted: Bool?) throws(StoreError) -> [Todo] {
-        let query = try prepared(RowTable.sharedList(isCompleted: isCompleted, hasCursor: cursor != nil))
-        if let cursor {
-            try query.statement.bind(Timestamp.format(cursor.createdAtMilliseconds), at: 1)
-            try query.statement.bind(cursor.externID, at: 2)
-        }
-        return try todos(query.statement, nil, limit)
-    }
-
-    private func page(
-        _ lists: Lists, _ cursor: TodoCursor?, _ limit: Int
-    ) throws(StoreError) -> [Todo] {
-        guard let cursor else { return try todos(lists.newest, nil, limit) }
-        try begin.run()
-        defer { end() }
-        var todos = try todos(lists.atOnce, cursor, limit)
-        if todos.count < limit { todos += try self.todos(lists.older, cursor, limit - todos.count) }
-        return todos
-    }
-
-    /// The page that most clients ask for again and again. It is read only once while nothing changes. This connection
-    /// itself commits nothing, so SQLite's data version shows every change.
-    private func newest(_ limit: Int) throws(StoreError) -> [Todo] {
-        guard limit <= Self.maxKeptTodos else { return try todos(all.newest, nil, limit) }
-        return try snapshot { () throws(StoreError) in
-            let version = try dataVersion.current()
-            if let newestPage, dataVersion.known == version, newestPage.limit == limit { return newestPage.todos }
-            let todos = try todos(all.newest, nil, limit)
-            let bytes = todos.reduce(0) { $0 + $1.externID.utf8.count + $1.text.utf8.count }
-            newestPage = bytes <= Self.maxKeptBytes ? NewestPage(limit: limit, todos: todos) : nil
-            dataVersion.known = version
+    /// See `Store.page(after:limit:isCompleted:ties:)`.
+    func todos(after cursor: TodoCursor?, limit: Int, isCompleted: Bool?, ties: TodoCursor.Ties) throws(StoreError)
+        -> [Todo]
+    {
+        try snapshot { () throws(StoreError) in
+            var todos: [Todo] = []
+            for sql in RowTable.list(isCompleted: isCompleted, ties: ties, hasCursor: cursor != nil)
+            where todos.count < limit {
+                let list: PreparedQuery = try prepared(sql)
+                defer { list.statement.reset() }
+                if let cursor {
+                    let place: [FieldValue.Content] = [
+                        .timestamp(milliseconds: cursor.createdAtMilliseconds),
+                        ties == .byID ? .integer(cursor.id) : .string(cursor.externID),
+                    ]
+                    try list.statement.bind(Array(place.prefix(Int(list.statement.parameterCount))))
+                }
+                // The query has no limit, since spoilt rows are skipped.
+                while todos.count < limit, try list.statement.step() {
+                    if let todo = list.statement.todo() { todos.append(todo) }
+                }
+            }
             return todos
         }
-    }
-
-    private func todos(
-        _ statement: borrowing Statement, _ cursor: TodoCursor?, _ limit: Int
-    ) throws(StoreError) -> [Todo] {
-        defer { statement.reset() }
-        if let cursor {
-            try statement.bind(Timestamp.format(cursor.createdAtMilliseconds), at: 1)
-            if statement.parameterCount > 1 { try statement.bind(cursor.id, at: 2) }
-        }
-        // The query has no limit, since spoilt rows are skipped.
-        var todos: [Todo] = []
-        todos.reserveCapacity(min(limit, Self.maxKeptTodos))
-        while todos.count < limit, try statement.step() {
-            if let todo = statement.todo() { todos.append(todo) }
-        }
-        return todos
     }
 
     func knownMembers() throws(StoreError) -> [KnownMember] { try connection.knownMembers() }

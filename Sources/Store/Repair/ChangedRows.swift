@@ -106,9 +106,7 @@ final class ChangedRows {
                 guard case .invalidRow = error else { throw error }
                 return found.spoil(id, error)
             }
-            let old = written.old.map {
-                TreeIndex.Entry(digest: hasher.digest(EncodedRow($0.row)), reference: $0.reference)
-            }
+            let old = written.old.map { TreeIndex.Entry(digest: hasher.digest($0.encoded), reference: $0.reference) }
             let new = written.new.map { TreeIndex.Entry(digest: hasher.digest($0.row), reference: $0.reference) }
             if old != nil || new != nil { apply(RowChange(old: old, new: new), written.new?.row) }
         }
@@ -170,7 +168,7 @@ final class ChangedRows {
     }
 
     /// A program that saves whole rows writes the same time back in a spelling of its own.
-    private func hasNewCreatedAt(_ todo: ForeignTodo, _ old: StoredRow) throws(StoreError) -> Bool {
+    private func hasNewCreatedAt(_ todo: ForeignTodo, _ old: StoredTodo) throws(StoreError) -> Bool {
         guard old.claim.edits.contains(.presence) else { return false }
         guard let image = earlierCreatedAt else { return true }
         defer { image.statement.reset() }
@@ -187,7 +185,7 @@ final class ChangedRows {
         let times: EditTimes.Times = try editTimes.times(in: "todos", key: todo.key.string)
         // The other program inserted the row although the todo was deleted or existed. So the insert has to win.
         let tombstone = try table.tombstone(key: todo.key)
-        let replaced = [vanished.times[todo.key], vanished.unknown, tombstone?.row.latestStamp.time, floorTime]
+        let replaced = [vanished.times[todo.key], vanished.unknown, tombstone?.encoded.row.latestStamp.time, floorTime]
         let earlier: HybridTime? = replaced.compactMap { $0 }.max()
         var stamp = todo.takeOverStamp(nodeID)
         if times.inserted != nil || earlier != nil || !isTakeOver && todo.createdAtMilliseconds > wall.stampMilliseconds
@@ -215,7 +213,7 @@ final class ChangedRows {
     private func remove(
         _ key: ByteString, _ vanished: Vanished, _ clock: inout HybridClock
     ) throws(StoreError) -> Written {
-        do throws(StoreError) { if try table.row(key: key) != nil { return Written() } } catch .invalidRow {
+        do throws(StoreError) { if try table.load(RowKey(.todo, key)) != nil { return Written() } } catch .invalidRow {
             return Written()
         }
         let time: Int64? = try editTimes.times(in: "todos", key: key.string).deleted
@@ -293,7 +291,7 @@ final class ChangedRows {
         return try foreign.step() ? try foreign.foreignTodo(path: path) : nil
     }
 
-    private func storedRow(_ id: Int64) throws(StoreError) -> StoredRow? {
+    private func storedRow(_ id: Int64) throws(StoreError) -> StoredTodo? {
         try lookup.read(RowReference(.todos, id)) { (row) throws(StoreError) in try row.statement.todoRow() }
     }
 

@@ -14,6 +14,8 @@ struct LoggedWrites {
     private var replaced: [RowReference: TreeIndex.Entry] = [:]
     private var reportedBytes = 0
 
+    private var isReported: Bool { reportedBytes <= Self.maxReportedBytes }
+
     /// `spoilt`: see `Loader.Loaded`.
     init(spoilt: Set<Int64>) { self.spoilt = spoilt }
 
@@ -31,7 +33,7 @@ struct LoggedWrites {
             try rows.takeOver(&findings, orphans: ChangeLog.ids, hasher, &clock, connection) { change, row in
                 if let old = change.old { changes.tree.append(RowChange(old: old, new: nil)) }
                 if let new = change.new { insert(new) }
-                if let row, !changes.isReset { changes.local.append(row) }
+                if let row, isReported { changes.local.append(row) }
             }
             spoilt.formUnion(findings.spoilt)
         } catch .corrupt, .rowChanged {
@@ -48,7 +50,7 @@ struct LoggedWrites {
     private mutating func read(_ hasher: RowHasher, _ connection: borrowing Connection) throws(StoreError) -> Bool {
         let images = try RowScanner(.todos, .beforeImages, on: connection)
         let rows = try RowScanner(.todos, .id, on: connection)
-        var events: (deletes: [TodoChange?], others: [TodoChange?]) = ([], [])
+        var others: [(old: Todo?, new: Todo?)] = []
         while try images.next() {
             if images.hasRow, spoilt.remove(images.id) == nil {
                 guard case .verified(let entry, _, _) = images.state(hasher) else { return false }
@@ -58,16 +60,16 @@ struct LoggedWrites {
             try rows.statement.bind(images.id, at: 1)
             let isThere = try rows.next()
             if isThere, let entry = found.note(rows, hasher) { insert(entry) }
-            guard !changes.isReset else { continue }
+            guard isReported else { continue }
             let (old, new) = (images.hasRow ? images.statement.todo() : nil, isThere ? rows.statement.todo() : nil)
             // A key may have moved to another id, so all deletes come first.
             let isSame = old.map { ByteString($0.externID) } == new.map { ByteString($0.externID) }
-            if !isSame { events.deletes.append(TodoChange(from: old, to: nil, origin: nil)) }
-            events.others.append(TodoChange(from: isSame ? old : nil, to: new, origin: nil))
+            if !isSame { changes.visible.note(from: old.map(Item.todo), to: nil) }
+            others.append((isSame ? old : nil, new))
             reportedBytes += Self.bytesPerRow + max(old?.text.utf8.count ?? 0, new?.text.utf8.count ?? 0)
-            changes.isReset = reportedBytes > Self.maxReportedBytes
         }
-        if !changes.isReset { changes.todos = (events.deletes + events.others).compactMap { $0 } }
+        for (old, new) in others { changes.visible.note(from: old.map(Item.todo), to: new.map(Item.todo)) }
+        if !isReported { changes.visible.reset(.todo) }
         return found.damaged.isEmpty
     }
 

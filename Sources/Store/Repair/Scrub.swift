@@ -64,7 +64,7 @@ extension Reader {
         do throws(StoreError) {
             for reference in bucket.references {
                 guard let row = try lookup.verifiedRow(reference) else { return false }
-                if reference.space == .todos, try todo(externID: row.key.text.string)?.id != reference.id {
+                if reference.space == .todos, try todo(.externID(row.key.text.string))?.id != reference.id {
                     return false
                 }
                 if reference.space == .records {

@@ -5,7 +5,7 @@ struct DataVersion: ~Copyable {
     var known: Int64
     private let select: Statement
 
-    init(_ known: Int64 = 0, on connection: borrowing Connection) throws(StoreError) {
+    init(_ known: Int64, on connection: borrowing Connection) throws(StoreError) {
         self.known = known
         select = try Statement("PRAGMA data_version", on: connection)
     }

@@ -87,7 +87,6 @@ struct Statement: ~Copyable {
     func value(_ column: Int32) -> OpaquePointer? { sqlite3_column_value(handle, column) }
 
     func integer(_ column: Int32) -> Int64 { sqlite3_column_int64(handle, column) }
-    func real(_ column: Int32) -> Double { sqlite3_column_double(handle, column) }
     func unsigned(_ column: Int32) -> UInt64 { UInt64(bitPattern: sqlite3_column_int64(handle, column)) }
     /// What SQLite's `WHERE` makes of the value: 0.5 is true, and so is the text `1st`.
     func isTrue(_ column: Int32) -> Bool { sqlite3_column_double(handle, column) != 0 }

@@ -76,7 +76,7 @@ struct RowNormalization {
 
 extension Statement {
     /// The row that a statement of `RowTable.select` is on. Throws like `todoRow`.
-    borrowing func storedRow(in space: RowSpace) throws(StoreError) -> StoredRow {
+    borrowing func storedRow(in space: RowSpace) throws(StoreError) -> StoredTodo {
         guard space == .tombstones else { return try todoRow() }
         let stored = tombstoneRow()
         guard stored.row.isValid else { throw .rowChanged(path: databasePath, id: integer(0)) }
@@ -84,7 +84,7 @@ extension Statement {
     }
 
     /// For the verified row that the statement is on; `nil`: it is in the present form.
-    borrowing func normalization(of stored: StoredRow, checksum: Int64) -> RowNormalization? {
+    borrowing func normalization(of stored: StoredTodo, checksum: Int64) -> RowNormalization? {
         var needs = RowNormalization(reference: stored.reference)
         if stored.claim.checksum == nil || !stored.claim.edits.isEmpty { needs.checksum = checksum }
         if case .created(let milliseconds) = stored.row.presence.value,
@@ -97,7 +97,7 @@ extension Statement {
 
     /// The row of `todos` that a statement of `RowTable.todos` is on. Throws `invalidRow` if another program has
     /// spoilt the row, or has inserted it and it has no stamps yet. Throws `rowChanged` if the row is damaged.
-    borrowing func todoRow() throws(StoreError) -> StoredRow {
+    borrowing func todoRow() throws(StoreError) -> StoredTodo {
         guard hasStamps else {
             throw .invalidRow(path: databasePath, id: integer(0), reason: "it was inserted by another program")
         }
@@ -113,7 +113,7 @@ extension Statement {
             if isStampSpoilt, claim.checksum != nil { throw .rowChanged(path: databasePath, id: integer(0)) }
             throw spoilt("it was changed by another program")
         }
-        return StoredRow(reference: RowReference(.todos, integer(0)), row: row, claim: claim)
+        return StoredTodo(reference: RowReference(.todos, integer(0)), row: row, claim: claim)
     }
 
     /// The values of a damaged row, changed only as far as a todo cannot hold them.
@@ -152,12 +152,12 @@ extension Statement {
     }
 
     /// The tombstone that a statement of `RowTable.tombstones` is on.
-    borrowing func tombstoneRow() -> StoredRow {
+    borrowing func tombstoneRow() -> StoredTodo {
         let row = Row(
             key: ByteString(text(1)), presence: Register(.deleted, stamp(5)),
             text: isNull(7) ? nil : Register(ByteString(text(2)), stamp(7)),
             completed: isNull(9) ? nil : Register(isTrue(3), stamp(9)))
-        return StoredRow(reference: RowReference(.tombstones, integer(0)), row: row, claim: claim)
+        return StoredTodo(reference: RowReference(.tombstones, integer(0)), row: row, claim: claim)
     }
 
     /// For the columns id, extern_id, todo, completed, created_at; `nil`: another program has spoilt the row.

@@ -41,7 +41,7 @@ final class RowScanner {
             return .verified(entry, latest: row.header.latestStamp.time, normalization: nil)
         }
         guard statement.hasStamps && id > 0 || space == .tombstones else { return .inserted }
-        let stored: StoredRow
+        let stored: StoredTodo
         do throws(StoreError) { stored = try statement.storedRow(in: space) } catch {
             if case .rowChanged = error { return .damaged }
             return .invalid(error)

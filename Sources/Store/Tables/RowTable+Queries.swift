@@ -7,34 +7,36 @@ extension RowTable {
     static let valuesByID = values + " WHERE id = ?1"
     static let valuesByKey = values + " WHERE extern_id = ?1"
     static let valuesInKeyOrder = values + " ORDER BY extern_id"
-    static let rescuedByKey = "SELECT * FROM rescued WHERE extern_id = ?1"
-    static let rescuedFromKey = "SELECT * FROM rescued WHERE extern_id >= ?1 ORDER BY extern_id"
-    static let rescuedCount = "SELECT count(*) FROM rescued"
-    static let deleteRescued = "DELETE FROM rescued WHERE id = ?1"
+    static let valuesFromKey = values + " WHERE extern_id >= ?1 ORDER BY extern_id"
+    static let rescuedCount = "SELECT (SELECT count(*) FROM rescued) + (SELECT count(*) FROM acs_rescued)"
+
+    /// A rescued record has its bytes in place of the id.
+    static func rescuedFromKey(of kind: RowKey.Kind) -> String {
+        (kind == .todo ? "SELECT * FROM rescued" : "SELECT bytes, extern_id FROM acs_rescued")
+            + " WHERE extern_id >= ?1 ORDER BY extern_id"
+    }
+
+    static func deleteRescued(of kind: RowKey.Kind) -> String {
+        "DELETE FROM \(kind == .todo ? "rescued" : "acs_rescued") WHERE extern_id = ?1"
+    }
 
     /// Reads a column that another program has added.
     static func values(ofColumn name: String) -> String { "SELECT \(name.quotedForSQL) FROM todos" }
 
-    /// Lists, newest first: from the start, at the time ?1 below the id ?2, and before that time. One statement with
-    /// `(created_at, id) < (?, ?)` would walk through all todos of that moment.
-    static func lists(isCompleted: Bool?) -> (newest: String, atOnce: String, older: String) {
+    /// The statements whose rows make a list, newest first: from the start, or after the time ?1 and the id or key ?2. One
+    /// statement with `(created_at, id) < (?, ?)` would walk through all todos of that moment.
+    static func list(isCompleted: Bool?, ties: TodoCursor.Ties, hasCursor: Bool) -> [String] {
         // Each condition is that of an index. SQLite merges the rows of both.
         let conditions = isCompleted.map { [$0 ? "completed" : "NOT completed"] } ?? ["completed", "NOT completed"]
         func select(_ place: String, _ order: String) -> String {
             conditions.map { values + " WHERE \($0)" + place }.joined(separator: " UNION ALL ") + " ORDER BY " + order
         }
-        return (
-            select("", "created_at DESC, id DESC"), select(" AND created_at = ?1 AND id < ?2", "id DESC"),
-            select(" AND created_at < ?1", "created_at DESC, id DESC")
-        )
-    }
-
-    /// A list whose order is the same on every node: from the start, or after the time ?1 and the key ?2.
-    static func sharedList(isCompleted: Bool?, hasCursor: Bool) -> String {
-        let conditions = isCompleted.map { [$0 ? "completed" : "NOT completed"] } ?? ["completed", "NOT completed"]
-        let place = hasCursor ? " AND created_at <= ?1 AND (created_at < ?1 OR +extern_id < ?2)" : ""
-        return conditions.map { values + " WHERE \($0)" + place }.joined(separator: " UNION ALL ")
-            + " ORDER BY created_at DESC, extern_id DESC"
+        let order: String = ties == .byID ? "created_at DESC, id DESC" : "created_at DESC, extern_id DESC"
+        guard hasCursor else { return [select("", order)] }
+        guard ties == .byID else {
+            return [select(" AND created_at <= ?1 AND (created_at < ?1 OR +extern_id < ?2)", order)]
+        }
+        return [select(" AND created_at = ?1 AND id < ?2", "id DESC"), select(" AND created_at < ?1", order)]
     }
 
     // MARK: Indexes
@@ -62,11 +64,12 @@ extension RowTable {
         .joined(separator: " UNION ALL ") + " ORDER BY 1"
     }
 
-    /// Has a row if a todo or a tombstone has one of the keys in `values`.
-    static func anyKey(_ values: String) -> String {
+    /// Has a row if a living row or a tombstone has one of the keys in `values`.
+    static func anyKey(of kind: RowKey.Kind, _ values: String) -> String {
         """
-        SELECT 1 FROM (\(values)) k LEFT JOIN todos t ON t.extern_id = k.column1
-          LEFT JOIN tombstones x ON x.extern_id = k.column1 WHERE coalesce(t.id, x.id) NOTNULL
+        SELECT 1 FROM (\(values)) k LEFT JOIN \(RowSpace(kind, isDeleted: false).rawValue) t ON t.extern_id = k.column1
+          LEFT JOIN \(RowSpace(kind, isDeleted: true).rawValue) x ON x.extern_id = k.column1
+          WHERE coalesce(t.id, x.id) NOTNULL
         """
     }
 

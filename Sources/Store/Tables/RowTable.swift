@@ -1,8 +1,8 @@
 internal import ACSReplication
 internal import Transport
 
-/// A row as the file has it.
-struct StoredRow {
+/// A todo or its tombstone as the file has it.
+struct StoredTodo {
     let reference: RowReference
     let row: Row
     let claim: RowClaim
@@ -10,9 +10,8 @@ struct StoredRow {
 
 /// Loads and stores replicated rows in `todos`, `stamps` and `tombstones`. For the thread of its connection. Writes run
 /// within the caller's transaction. The other SQL on these tables stands in extensions of this type.
-final class RowTable {
+final class RowTable: RowStorage {
     let records: RecordTable
-    let collections: CollectionTables
     private let todoByKey: Statement
     private let todoByID: Statement
     private let tombstoneByKey: Statement
@@ -35,13 +34,11 @@ final class RowTable {
     private let insertTodos: MultiRowStatement = .init(
         into: "todos", columns: ["extern_id", "todo", "completed", "created_at"])
     private let putManyStamps: MultiRowStatement = .init(columnCount: 8, sql: RowTable.replaceStamps)
-    private let anyKey: MultiRowStatement = .init(columnCount: 1, sql: RowTable.anyKey)
-    /// A buffer for encodings that are only hashed.
-    private var scratch: [UInt8] = []
+    private let anyTodoKey: MultiRowStatement = .init(columnCount: 1) { RowTable.anyKey(of: .todo, $0) }
+    private let anyRecordKey: MultiRowStatement = .init(columnCount: 1) { RowTable.anyKey(of: .record, $0) }
 
     init(on connection: borrowing Connection) throws(StoreError) {
         records = try RecordTable(on: connection)
-        collections = try CollectionTables(on: connection)
         todoByKey = try Statement(Self.todos + " WHERE t.extern_id = ?1", on: connection)
         todoByID = try Statement(Self.select(.id, in: .todos), on: connection)
         tombstoneByKey = try Statement(Self.tombstones + " WHERE extern_id = ?1", on: connection)
@@ -73,13 +70,18 @@ final class RowTable {
             on: connection)
     }
 
+    var collections: CollectionTables { records.collections }
+
+    func storage(of kind: RowKey.Kind) -> any RowStorage { kind == .todo ? self : records }
+
+    func canHold(_ row: EncodedRow) -> Bool { row.row.isValid }
+
     // MARK: Loading. Throws `invalidRow` if another program has spoilt the requested row, and
     // `rowChanged` if the row is damaged.
 
-    /// The row with this key, which may be a tombstone.
-    func row(key: ByteString) throws(StoreError) -> StoredRow? {
-        if let live = try todo(key: key) { return live }
-        return try tombstone(key: key)
+    func load(_ key: RowKey) throws(StoreError) -> StoredRow? {
+        if let live = try todo(key: key.text) { return live }
+        return try tombstone(key: key.text)
     }
 
     func todo(key: ByteString) throws(StoreError) -> StoredRow? {
@@ -117,10 +119,12 @@ final class RowTable {
         return kind == .todo ? try read(todoKeys) : try read(recordKeys)
     }
 
-    /// Whether a todo or a tombstone has one of these keys.
-    func hasAny(of keys: [ByteString], _ connection: borrowing Connection) throws(StoreError) -> Bool {
-        try anyKey.run(keys.indices, on: connection) { (index, select, first) throws(StoreError) in
-            try select.bind(keys[index].string, at: first)
+    /// Whether these keys of one kind differ, and neither a row nor a tombstone has one of them.
+    func areNew(_ keys: [RowKey], _ connection: borrowing Connection) throws(StoreError) -> Bool {
+        let anyKey: MultiRowStatement = keys.first?.kind == .todo ? anyTodoKey : anyRecordKey
+        guard Set(keys).count == keys.count else { return false }
+        return try !anyKey.run(keys.indices, on: connection) { (index, select, first) throws(StoreError) in
+            try select.bind(keys[index].text.string, at: first)
         }
     }
 
@@ -138,15 +142,14 @@ final class RowTable {
 
     /// Throws unless the row is as this program wrote it.
     private func checked(
-        _ stored: StoredRow, _ key: ByteString? = nil, path: @autoclosure () -> String
+        _ stored: StoredTodo, _ key: ByteString? = nil, path: @autoclosure () -> String
     ) throws(StoreError) -> StoredRow {
         if let key, stored.row.key != key {
             throw .corrupt(path: path(), reason: "an index leads to a row of another key")
         }
-        scratch.removeAll(keepingCapacity: true)
-        if stored.row.isValid { RowCodec.append(stored.row, to: &scratch) }
-        switch stored.claim.finding(RowChecksum.of(scratch)) {
-        case .asWritten: return stored
+        let encoded: EncodedRow = EncodedRow(stored.row)
+        switch stored.claim.finding(RowChecksum.of(encoded)) {
+        case .asWritten: return StoredRow(reference: stored.reference, encoded: encoded)
         // Edits were made writes of this node before any other work, except those that no todo can hold.
         case .edited:
             throw .invalidRow(path: path(), id: stored.reference.id, reason: "it was changed by another program")
@@ -156,7 +159,6 @@ final class RowTable {
 
     // MARK: Storing
 
-    /// Writes `row` in place of `old`, which must be the stored row with the same key. Returns its new reference.
     func store(_ encoded: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
         let row = encoded.row
         guard case .created(let milliseconds) = row.presence.value else {
@@ -176,7 +178,6 @@ final class RowTable {
         return RowReference(.todos, id)
     }
 
-    /// Writes living todos whose keys the file lacks. Returns the id of the first one; the others follow it.
     func insert(_ rows: ArraySlice<EncodedRow>, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
         try insertTodos.run(rows.indices, on: connection) { (index, insert, first) throws(StoreError) in
             let row: Row = rows[index].row
@@ -197,7 +198,7 @@ final class RowTable {
     private func update(
         _ old: StoredRow, to row: Row, createdAtMilliseconds milliseconds: Int64
     ) throws(StoreError) {
-        let (id, oldRow) = (old.reference.id, old.row)
+        let (id, oldRow) = (old.reference.id, old.encoded.row)
         let hasNewText = oldRow.text?.value != row.text?.value
         let hasNewCompleted = oldRow.completed?.value != row.completed?.value
         if oldRow.presence.value != row.presence.value || hasNewText && hasNewCompleted {
@@ -229,7 +230,7 @@ final class RowTable {
 
     /// Writes all columns and stamps of a row, which stays in its space.
     func rewrite(_ encoded: EncodedRow, at reference: RowReference) throws(StoreError) {
-        guard reference.space.kind == .todo else { return _ = try records.store(encoded, replacing: reference) }
+        guard reference.space.kind == .todo else { return _ = try records.store(encoded, at: reference) }
         let id = reference.id
         guard reference.space == .todos else { return _ = try storeTombstone(encoded, id: id) }
         guard case .created(let milliseconds) = encoded.row.presence.value else {
@@ -268,11 +269,9 @@ final class RowTable {
         }
     }
 
-    /// Moves a todo to `rescued`, in place of an earlier one with its key.
-    func rescueTodo(id: Int64) throws(StoreError) {
-        try putRescued.run(id)
-        try remove(RowReference(.todos, id))
-    }
+    func remove(_ row: StoredRow) throws(StoreError) { try remove(row.reference) }
+
+    func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
 
     /// Returns the reference. `id`: that of the tombstone that this one replaces; `nil`: there is none.
     func storeTombstone(_ encoded: EncodedRow, id: Int64?) throws(StoreError) -> RowReference {

@@ -16,7 +16,6 @@ final class SharedIndex: @unchecked Sendable {
     private var fence: Fence
     private var rescued: Int
     private var isRecordHolder = false
-    private var commits = 0
     private var mistyped: [String: Int] = [:]
     private var aside: [String] = []
     private var earliestExpiry: Int64?
@@ -46,7 +45,6 @@ final class SharedIndex: @unchecked Sendable {
 
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
     var hasRecords: Bool { lock.withLock { isRecordHolder } }
-    var commitCount: Int { lock.withLock { commits } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
     var nextExpiry: Int64? {
@@ -92,7 +90,7 @@ final class SharedIndex: @unchecked Sendable {
     func apply(_ changes: [RowChange], _ fence: Fence, rescuedCount: Int?, spoiltCount: Int) {
         lock.withLock {
             self.fence = fence
-            (spoilt, commits) = (spoiltCount, commits + 1)
+            spoilt = spoiltCount
             rescued = rescuedCount ?? rescued
             for change in changes { index.apply(change) }
         }

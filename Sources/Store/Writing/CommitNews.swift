@@ -23,8 +23,7 @@ struct CommitNews {
     let shared: SharedIndex
     let committed: BatchQueue<EncodedRow>
     let onCommit: @Sendable (CommitReport) -> Void
-    let onTodoChanges: @Sendable ([TodoChange]?) -> Void
-    let onRecordChanges: @Sendable ([RecordChange]?) -> Void
+    let onChanges: @Sendable (ItemChanges) -> Void
     let onOutsideChanges: @Sendable (OutsideChanges) -> Void
 
     /// Counts and reports findings that belong to no transaction.
@@ -53,9 +52,8 @@ struct CommitNews {
             committed.append(item.changes.local)
             shared.committedRows.add(item.changes.local.count)
         }
-        if item.reloaded != nil { onRecordChanges(nil) }
-        if item.changes.records?.isEmpty != true { onRecordChanges(item.changes.records) }
-        if item.reloaded != nil || item.changes.isReset { onTodoChanges(nil) }
-        if !item.changes.todos.isEmpty { onTodoChanges(item.changes.todos) }
+        var visible: ItemChanges = item.changes.visible
+        if item.reloaded != nil { for kind in [RowKey.Kind.todo, .record] { visible.reset(kind) } }
+        if !visible.isEmpty { onChanges(visible) }
     }
 }

@@ -41,9 +41,8 @@ final class LocalWrite<Value: Sendable>: LocalRequest {
         do throws(StoreError) {
             outcome = .success(try body(core))
         } catch {
-            // A refusal is no failure of the transaction, since nothing was written. Like all answers it goes out after
-            // the commit: the state that caused it may come from another write in the same transaction.
-            guard error.isRefusal else { throw error }
+            // This refusal is no failure of the transaction, since nothing was written.
+            guard error == .recordsNotAdmitted else { throw error }
             outcome = .failure(error)
         }
     }

@@ -44,7 +44,7 @@ final class MergeRequest {
                 part.noteNews(header.latestStamp, over: nil, at: wall)
                 continue
             }
-            if firstNew < index { try writer.insert(rows[firstNew..<index], connection) }
+            if firstNew < index { try writer.insert(rows[firstNew..<index], areLocal: false, connection) }
             firstNew = index + 1
             switch try writer.merge(rows[index], trust, isNew: isNew, at: wall) {
             case .news(let stored):
@@ -59,7 +59,7 @@ final class MergeRequest {
                 part.passedOverCount += 1
             }
         }
-        try writer.insert(rows[firstNew..<range.upperBound], connection)
+        try writer.insert(rows[firstNew..<range.upperBound], areLocal: false, connection)
     }
 
     /// Notes the commit of a part. After the last part it sends the result.

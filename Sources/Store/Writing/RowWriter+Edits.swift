@@ -20,7 +20,7 @@ extension RowWriter {
         if isStart, let taken = collections.first(where: { table.collections.tables[$0.name] == nil }) {
             throw .nameTaken(path: try connection.text("SELECT file FROM pragma_database_list"), name: taken.name)
         }
-        (hasWaitingEdits, changes.hasMistypedChanged) = (try table.collections.hasEdits(), true)
+        (hasWaitingEdits, table.collections.hasMistypedChanged) = (try table.collections.hasEdits(), true)
         changes.asideTables = try AsideTables.names(connection)
     }
 
@@ -28,18 +28,18 @@ extension RowWriter {
         let wall: WallReading = wallReading.forWrite(arrivedAt: waitingSince)
         var bytes = 0
         try table.collections.takeEdits { (edit) throws(StoreError) in
-            let old = try table.records.record(key: edit.key)
-            guard let new = try record(after: edit, over: old?.record, at: wall).map({ EncodedRow($0) }) else {
+            let stored: StoredRow? = try row(edit.key)
+            let old: UserRecord? = stored?.encoded.record
+            guard let new = try record(after: edit, over: old, at: wall).map({ EncodedRow($0) }) else {
                 // The row may differ from the record in its form alone.
-                try table.collections.tables[edit.key.collection]?.show(old?.record, id: edit.key.id)
+                try table.collections.tables[edit.key.collection]?.show(old, id: edit.key.id)
                 return
             }
-            try writeLocal(new, over: old)
-            let count: WritableKeyPath<OutsideChanges, Int> =
-                new.header.isDeleted ? \.removed : old?.record.isDeleted == false ? \.edited : \.takenOver
-            changes.outside[keyPath: count] += 1
             bytes += new.bytes.count
-            if bytes <= Self.maxBroadcastEditBytes { changes.local.append(new) }
+            try writeLocal(new, over: stored, broadcasts: bytes <= Self.maxBroadcastEditBytes)
+            let count: WritableKeyPath<OutsideChanges, Int> =
+                new.header.isDeleted ? \.removed : old?.isDeleted == false ? \.edited : \.takenOver
+            changes.outside[keyPath: count] += 1
         }
         hasWaitingEdits = false
     }

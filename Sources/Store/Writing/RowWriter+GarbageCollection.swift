@@ -17,57 +17,35 @@ extension RowWriter: FencedRows {
         return selection.isFull
     }
 
-    /// Takes the named todos out of `rescued`, and returns their number. With `restores` each is created again; one whose
-    /// key exists stays.
-    func releaseRescued(
-        _ externIDs: [String], restores: Bool, _ connection: borrowing Connection
-    ) throws(StoreError) -> Int {
-        let select = try Statement(RowTable.rescuedByKey, on: connection)
-        let delete = try Statement(RowTable.deleteRescued, on: connection)
-        var count = 0
-        for externID in externIDs {
-            try select.bind(externID, at: 1)
-            let found = try select.step() ? select.todo() : nil
-            select.reset()
-            guard let todo = found else { continue }
-            if restores,
-                case .exists = try create(
-                    ByteString(todo.externID), ByteString(todo.text), isCompleted: todo.isCompleted,
-                    atMilliseconds: todo.createdAtMilliseconds)
-            {
-                continue
-            }
-            try delete.run(todo.id)
-            count += 1
-        }
-        noteRescuedChange()
-        return count
-    }
-
-    /// The same for records.
+    /// See `Store.releaseRescued`.
     func releaseRescued(_ keys: [RowKey], restores: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int
     {
-        let select = try Statement(RecordTable.rescuedByKey, on: connection)
-        let delete = try Statement(RecordTable.deleteRescued, on: connection)
-        var count = 0
-        for key in keys {
-            try select.bind(key.text.string, at: 1)
-            let found = try select.step() ? select.decodedRecord(0)?.record : nil
-            select.reset()
-            guard let record = found else { continue }
-            var create = RecordWrite(.create, key, record.fields.map { ($0.name, $0.value) })
-            create.createdAtMilliseconds = record.createdAtMilliseconds
-            if restores, try write([create], mode: .atomic).contains(where: \.isFailure) { continue }
-            try delete.run(key.text.string)
-            count += 1
+        changes.hasRescuedChanged = true
+        return try keys.count { (key) throws(StoreError) in
+            guard let item = try connection.rescued(key.kind, from: key.text.string, maxBytes: 1).first,
+                item.key == key
+            else { return false }
+            if restores, try !restore(item, connection) { return false }
+            try Statement(RowTable.deleteRescued(of: key.kind), on: connection).run(key.text.string)
+            return true
         }
-        noteRescuedChange()
-        return count
+    }
+
+    /// Returns `false` if the key exists.
+    private func restore(_ item: Item, _ connection: borrowing Connection) throws(StoreError) -> Bool {
+        switch item {
+        case .todo(let todo):
+            var create = TodoWrite(.create, .externID(todo.externID), text: todo.text, isCompleted: todo.isCompleted)
+            create.createdAtMilliseconds = todo.createdAtMilliseconds
+            if case .created = try write(create) { return true } else { return false }
+        case .record(let record):
+            var create = RecordWrite(.create, record.key, record.fields.map { ($0.name, $0.value) })
+            create.createdAtMilliseconds = record.createdAtMilliseconds
+            return try !write([create], mode: .atomic, connection).contains(where: \.isFailure)
+        }
     }
 }
 
 extension Connection {
-    func rescuedCount() throws(StoreError) -> Int {
-        Int(try integer(RowTable.rescuedCount) + integer(RecordTable.rescuedCount))
-    }
+    func rescuedCount() throws(StoreError) -> Int { Int(try integer(RowTable.rescuedCount)) }
 }

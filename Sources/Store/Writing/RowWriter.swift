@@ -11,24 +11,17 @@ final class RowWriter {
         var tree: [RowChange] = []
         /// Rows that local writes changed, in order.
         var local: [EncodedRow] = []
-        /// The changes that readers can see, in order.
-        var todos: [TodoChange] = []
-        /// Further todos may have changed.
-        var isReset = false
-        /// The same for records; `nil`: too many have changed.
-        var records: [RecordChange]? = []
-        var recordBytes = 0
+        var visible: ItemChanges = ItemChanges()
         var hasExpiryChanged = false
         var hasRescuedChanged = false
-        var hasMistypedChanged = false
         /// See `Store.asideTables`; `nil`: they have not changed.
         var asideTables: [String]?
-        var hasRecords = false
         /// The last key that a bulk load has brought.
         var lastBulkKey: RowKey?
         /// The sizes of the records that local writes have read or made.
         var touchedBytes = 0
         var outside = OutsideChanges()
+        var hasRecords = false
     }
 
     /// Replaced when the database is written anew.
@@ -53,8 +46,6 @@ final class RowWriter {
     /// Readers of changes know of all expiries up to here.
     var reportedExpiry: ExpiryPlace
     private let isAdmitting: @Sendable () -> Bool
-    /// A buffer for encodings that are only hashed.
-    private var scratch: [UInt8] = []
 
     init(
         on connection: borrowing Connection, nodeID: NodeID, cluster: ClusterIdentity,
@@ -74,7 +65,7 @@ final class RowWriter {
 
     /// The changes since the last call. Call this after each commit.
     func takeChanges() -> Changes {
-        defer { changes = Changes() }
+        defer { (changes, table.collections.hasMistypedChanged) = (Changes(), false) }
         return changes
     }
 
@@ -124,64 +115,19 @@ final class RowWriter {
 
     /// Discards all that a failed transaction has changed, except for the clock.
     func rollBack(to cluster: ClusterIdentity, _ fence: Fence) {
-        (hasher, self.fence, changes) = (cluster.hasher, fence, Changes())
+        (hasher, self.fence) = (cluster.hasher, fence)
+        _ = takeChanges()
         // The transaction may have taken the edits that waited.
         hasWaitingEdits = !hasRecords && !collections.isEmpty
     }
 
-    /// The row with this key, as the transaction sees it. It may be a tombstone.
-    func row(_ key: RowKey) throws(StoreError) -> EncodedRow? {
-        guard key.kind == .todo else { return try table.records.record(key: key)?.encoded }
-        return try table.row(key: key.text).map { EncodedRow($0.row) }
-    }
-
-    // MARK: Local writes
-
-    /// `atMilliseconds`: the time that the todo shows; `nil`: now.
-    func create(
-        _ key: ByteString, _ text: ByteString, isCompleted: Bool = false, atMilliseconds: Int64? = nil
-    ) throws(StoreError) -> CreateOutcome {
-        // A spoilt row still occupies its key.
-        guard let found = try ignoringInvalidRow({ () throws(StoreError) in try table.todo(key: key) }) else {
-            return .exists(nil)
-        }
-        if let found { return .exists(Todo(id: found.reference.id, row: found.row)) }
-        let tombstone = try table.tombstone(key: key)
-        let (shown, stamp) = try nextCreate(after: tombstone?.row.latestStamp.time, atMilliseconds: atMilliseconds)
-        var row = Row.created(key: key, text: text, completed: isCompleted, atMilliseconds: shown, stamp: stamp)
-        if let tombstone { row = row.merged(with: tombstone.row) }
-        let id = try writeLocal(row, over: tombstone).id
-        guard let todo = Todo(id: id, row: row) else {
-            preconditionFailure("a create did not supersede what was stored: \(row.presence)")
-        }
-        return .created(todo)
-    }
-
-    /// `nil`: there is no such todo. Throws the error of the condition before anything is written.
-    func update(
-        _ address: TodoAddress, text: ByteString?, isCompleted: Bool?, _ condition: TodoCondition?
-    ) throws(StoreError) -> Todo? {
-        guard let old = try find(address, condition) else { return nil }
-        guard text != nil || isCompleted != nil else { return Todo(id: old.reference.id, row: old.row) }
-        let stamp = try nextStamp(after: old.row.latestStamp.time)
-        var row = old.row
-        if let text { row.text = Register(text, stamp) }
-        if let isCompleted { row.completed = Register(isCompleted, stamp) }
-        return Todo(id: try writeLocal(row, over: old).id, row: row)
-    }
-
-    /// `false`: there is no such todo. Throws the error of the condition before anything is written.
-    func delete(_ address: TodoAddress, _ condition: TodoCondition?) throws(StoreError) -> Bool {
-        guard let old = try find(address, condition) else { return false }
-        try writeLocal(old.row.deleted(at: try nextStamp(after: old.row.latestStamp.time)), over: old)
-        bury(old.row.header)
-        return true
-    }
-
-    // MARK: Merges
+    /// The row with this key, as the transaction sees it. See `RowStorage.load`.
+    func row(_ key: RowKey) throws(StoreError) -> StoredRow? { try table.storage(of: key.kind).load(key) }
 
     /// The present wall time.
     var wallReading: WallReading { wallClock() }
+
+    // MARK: Merges
 
     /// The result of merging one row.
     enum Merged: Equatable {
@@ -195,23 +141,29 @@ final class RowWriter {
     func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool = false, at wall: WallReading)
         throws(StoreError) -> Merged
     {
-        if let record = encoded.record { return try merge(record, encoded, trust, isNew: isNew, at: wall) }
-        let (row, header) = (encoded.row, encoded.header)
-        guard row.isValid else { return .passedOver }
-        let found = try ignoringInvalidRow { () throws(StoreError) in isNew ? nil : try table.row(key: row.key) }
-        guard let stored = found else { return .passedOver }
-        guard !fence.refuses(header, over: stored?.row.header, trust) else { return .refused }
-        guard let old = stored else {
-            noteMerge(of: header, over: nil, trust, at: wall)
-            try write(encoded, over: nil, from: header.latestStamp.origin)
-            return .news(over: nil)
-        }
-        let merged = old.row.merged(with: row)
-        guard merged != old.row else { return .known }
-        noteMerge(of: header, over: old.row.header, trust, at: wall)
-        // Mostly the merged row is the one that came, and keeps its bytes.
-        try write(merged == row ? encoded : EncodedRow(merged), over: old, from: header.latestStamp.origin)
-        return .news(over: old.row.latestStamp)
+        // Another node has written a record, so the cluster admits them.
+        if hasWaitingEdits, encoded.record != nil { try takeEdits() }
+        let (header, storage): (RowHeader, any RowStorage) = (encoded.header, table.storage(of: encoded.key.kind))
+        guard storage.canHold(encoded),
+            let old = try ignoringInvalidRow({ () throws(StoreError) in isNew ? nil : try storage.load(header.key) })
+        else { return .passedOver }
+        let stored: RowHeader? = old?.encoded.header
+        guard !fence.refuses(header, over: stored, trust) else { return .refused }
+        let merged: EncodedRow = old?.encoded.merged(with: encoded) ?? encoded
+        guard merged.body != old?.encoded.body else { return .known }
+        noteMerge(of: header, over: stored, trust, at: wall)
+        if let old, fence.rescues(old.encoded, endedBy: merged, on: nodeID, at: wall) { try rescue(old) }
+        try write(merged, over: old, from: header.latestStamp.origin)
+        return .news(over: stored?.latestStamp)
+    }
+
+    /// Whether `insert` takes this row of a peer, whose key the file lacks. If so, its merge is noted.
+    func admitNew(_ row: EncodedRow, _ header: RowHeader, _ trust: Fence.Trust, at wall: WallReading) -> Bool {
+        guard !header.isDeleted, table.storage(of: header.key.kind).canHold(row),
+            !fence.refuses(header, over: nil, trust)
+        else { return false }
+        noteMerge(of: header, over: nil, trust, at: wall)
+        return true
     }
 
     /// The stored keys within the range of these rows, so that the other rows need no look-up. `nil` unless the rows are of
@@ -224,14 +176,12 @@ final class RowWriter {
     }
 
     /// A merge of `row` changes the stored one.
-    func noteMerge(of row: RowHeader, over stored: RowHeader?, _ trust: Fence.Trust, at wall: WallReading) {
+    private func noteMerge(of row: RowHeader, over stored: RowHeader?, _ trust: Fence.Trust, at wall: WallReading) {
         fence.noteMerge(of: row, over: stored, trust, at: wall)
         clock.observe(row.latestStamp.time, at: wall)
     }
 
     // MARK: Garbage collection
-
-    func bury(_ row: RowHeader) { fence.bury(row, at: wallClock()) }
 
     func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var rows = self
@@ -240,103 +190,102 @@ final class RowWriter {
 
     /// See `FencedRows`.
     func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
-        guard key.kind == .todo else { return try removeRecord(key, where: condition) }
-        let found = try ignoringInvalidRow { () throws(StoreError) in try table.row(key: key.text) }
-        guard let stored = found ?? nil else { return nil }
-        let encoded = EncodedRow(stored.row)
-        guard condition(encoded) else { return nil }
-        if stored.reference.space == .tombstones {
-            try table.remove(stored.reference)
-        } else {
-            try table.rescueTodo(id: stored.reference.id)
-            noteChange(from: stored, to: nil, origin: nil)
-            noteRescuedChange()
-        }
-        changes.tree.append(RowChange(old: entry(encoded, stored.reference), new: nil))
-        return encoded.header
+        guard case let stored?? = try ignoringInvalidRow({ () throws(StoreError) in try row(key) }),
+            condition(stored.encoded)
+        else { return nil }
+        if stored.encoded.mayBeAlive(at: wallReading) { try rescue(stored) }
+        try table.storage(of: key.kind).remove(stored)
+        noteChange(from: stored, to: nil, origin: nil)
+        return stored.encoded.header
+    }
+
+    private func rescue(_ row: StoredRow) throws(StoreError) {
+        try table.storage(of: row.reference.space.kind).rescue(row.reference)
+        changes.hasRescuedChanged = true
     }
 
     func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity) { fence.noteAdoption(of: new, after: old) }
 
-    func noteRescuedChange() { changes.hasRescuedChanged = true }
-
     // MARK: Rows
 
-    /// Finds a todo and checks the condition. A spoilt row counts as absent, as in `Reader`. A missing todo passes
-    /// every condition; the caller answers 404.
-    private func find(_ address: TodoAddress, _ condition: TodoCondition?) throws(StoreError) -> StoredRow? {
-        let found = try ignoringInvalidRow { () throws(StoreError) in
-            switch address {
-            case .id(let id): try table.todo(id: id)
-            case .externID(let key): try table.todo(key: ByteString(key))
-            }
-        }
-        guard let stored = found ?? nil else { return nil }
-        if let condition, let todo = Todo(id: stored.reference.id, row: stored.row) { try condition.check(todo) }
-        return stored
-    }
-
     /// Returns `nil` instead of throwing `invalidRow`.
-    private func ignoringInvalidRow<Value>(_ read: () throws(StoreError) -> Value) throws(StoreError) -> Value? {
+    func ignoringInvalidRow<Value>(_ read: () throws(StoreError) -> Value) throws(StoreError) -> Value? {
         do throws(StoreError) { return try read() } catch .invalidRow { return nil }
     }
 
-    func entry(_ row: EncodedRow, _ reference: RowReference) -> TreeIndex.Entry {
-        TreeIndex.Entry(digest: hasher.digest(row), reference: reference)
-    }
-
     /// The `created_at` and the stamp of a new row. `earlier`: the latest time in its tombstone.
-    func nextCreate(after earlier: HybridTime?, atMilliseconds: Int64?, at wall: WallReading? = nil) throws(StoreError)
-        -> (Int64, Stamp)
-    {
-        let wall = wall ?? wallClock()
+    func creation(after earlier: HybridTime?, atMilliseconds: Int64?) throws(StoreError) -> (Int64, Stamp) {
+        let wall = wallClock()
         let shown = min(
             max(atMilliseconds ?? wall.shownMilliseconds, Row.createdRange.lowerBound), Row.createdRange.upperBound)
         let time = max(earlier ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
-        return (shown, try nextStamp(after: time, at: wall))
+        return (shown, try stamp(clock.next(wall.forWrite(arrivedAt: arrival), after: time)))
     }
 
-    func nextStamp(after earlier: HybridTime, at wall: WallReading? = nil) throws(StoreError) -> Stamp {
-        let time = clock.next((wall ?? wallClock()).forWrite(arrivedAt: arrival), after: earlier)
-        guard time.milliseconds <= Stamp.maxMilliseconds else { throw .stampsUsedUp }
-        return Stamp(time: time, origin: nodeID)
+    func stamp(after earlier: HybridTime) throws(StoreError) -> Stamp {
+        try stamp(clock.next(wallClock().forWrite(arrivedAt: arrival), after: earlier))
     }
 
     /// The stamp of a write that another program has made at this time: see `EditTimes`.
     func stamp(ofEditAt milliseconds: Int64?, after earlier: HybridTime, at wall: WallReading) throws(StoreError)
         -> Stamp
     {
-        let time: HybridTime = clock.time(ofEditAt: milliseconds, wall, after: earlier)
+        try stamp(clock.time(ofEditAt: milliseconds, wall, after: earlier))
+    }
+
+    private func stamp(_ time: HybridTime) throws(StoreError) -> Stamp {
         guard time.milliseconds <= Stamp.maxMilliseconds else { throw .stampsUsedUp }
         return Stamp(time: time, origin: nodeID)
     }
 
+    /// A write of this node. Without `broadcasts`, only walks bring it to the peers.
     @discardableResult
-    private func writeLocal(_ row: Row, over old: StoredRow?) throws(StoreError) -> RowReference {
-        let encoded = EncodedRow(row)
-        let reference = try write(encoded, over: old, from: nil)
-        changes.local.append(encoded)
+    func writeLocal(_ row: EncodedRow, over old: StoredRow?, broadcasts: Bool = true) throws(StoreError) -> RowReference
+    {
+        let reference: RowReference = try write(row, over: old, from: nil)
+        if let old = old?.encoded.header, old.presenceStamp != row.header.presenceStamp {
+            fence.bury(old, at: wallClock())
+        }
+        if broadcasts { changes.local.append(row) }
         return reference
+    }
+
+    /// Writes many new, living rows of one kind together, for a bulk load or for an import.
+    func insert(_ rows: ArraySlice<EncodedRow>, areLocal: Bool, _ connection: borrowing Connection) throws(StoreError) {
+        guard let kind = rows.first?.key.kind else { return }
+        let firstID: Int64 = try table.storage(of: kind).insert(rows, connection)
+        for (row, id) in zip(rows, firstID...) {
+            let stored: StoredRow = StoredRow(
+                reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
+            noteChange(from: nil, to: stored, origin: areLocal ? nil : row.header.latestStamp.origin)
+        }
+        if areLocal { changes.local += rows }
     }
 
     @discardableResult
     private func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?) throws(StoreError) -> RowReference
     {
-        let reference = try table.store(row, replacing: old)
-        noteChange(from: old, to: Todo(id: reference.id, row: row.row), origin: origin)
-        let digest = hasher.digest(row)
-        let oldEntry = old.map { old in
-            let rowHash = hasher.rowHash(old.row, scratch: &scratch)
-            return TreeIndex.Entry(
-                digest: RowDigest(keyHash: digest.keyHash, rowHash: rowHash), reference: old.reference)
-        }
-        changes.tree.append(
-            RowChange(old: oldEntry, new: TreeIndex.Entry(digest: digest, reference: reference)))
+        let reference: RowReference = try table.storage(of: row.key.kind).store(row, replacing: old)
+        noteChange(from: old, to: StoredRow(reference: reference, encoded: row), origin: origin)
         return reference
     }
 
-    func noteChange(from old: StoredRow?, to new: Todo?, origin: NodeID?) {
-        let old = old.flatMap { Todo(id: $0.reference.id, row: $0.row) }
-        if let change = TodoChange(from: old, to: new, origin: origin) { changes.todos.append(change) }
+    /// Notes a change for the tree, and for readers. These know a record until its expiry was reported.
+    private func noteChange(from old: StoredRow?, to new: StoredRow?, origin: NodeID?) {
+        func entry(_ row: StoredRow) -> TreeIndex.Entry {
+            TreeIndex.Entry(digest: hasher.digest(row.encoded), reference: row.reference)
+        }
+        changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
+        if new?.reference.space.kind == .record { changes.hasRecords = true }
+        var (before, after): (Item?, Item?) = (old?.item, new?.item)
+        if before?.record?.expiresAtMilliseconds ?? after?.record?.expiresAtMilliseconds != nil {
+            changes.hasExpiryChanged = true
+            if before?.record?.isAlive(at: reportedExpiry.milliseconds - 1) == false { before = nil }
+            if after?.record?.isAlive(at: max(reportedExpiry.milliseconds, wallReading.milliseconds)) == false {
+                after = nil
+            }
+        }
+        let bytes: Int = (old?.encoded.bytes.count ?? 0) + (new?.encoded.bytes.count ?? 0)
+        changes.visible.note(from: before, to: after, origin: origin, bytes: bytes)
     }
 }

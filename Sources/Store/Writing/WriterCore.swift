@@ -227,9 +227,9 @@ final class WriterCore {
 
     /// See `Store.reportExpiries`. Returns whether more may follow. Runs between transactions.
     func reportExpiries() throws(StoreError) -> Bool {
-        let (changes, hasMore) = try rows.takeExpiries()
-        if changes?.isEmpty != true { news.onRecordChanges(changes) }
-        return hasMore
+        var changes: ItemChanges = ItemChanges()
+        defer { if !changes.isEmpty { news.onChanges(changes) } }
+        return try rows.takeExpiries(into: &changes)
     }
 
     /// See `WriterConnection.shrink`. Runs between transactions.
@@ -426,7 +426,8 @@ final class WriterCore {
             try GCRecord.write(rows.fence.state, over: fence.state, database.connection)
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
-            let mistypedCounts = rows.changes.hasMistypedChanged ? try database.connection.mistypedCounts() : nil
+            let mistypedCounts =
+                rows.table.collections.hasMistypedChanged ? try database.connection.mistypedCounts() : nil
             let nextExpiry =
                 rows.changes.hasExpiryChanged || reloaded != nil
                 ? try rows.table.records.nextExpiry() : news.shared.nextExpiry

@@ -49,7 +49,7 @@ extension NodeClient {
         } catch let refusal as Refusal where refusal.status == 404 {
             // Release 0.3.0 has only this list.
             list.path = "\(Operation.listCollections.path)/\(collection)"
-            current = try await page(list, query: "limit=\(RecordImport.maximumCount)&fields=id")
+            current = try await page(list, query: "limit=\(Operation.maximumIDCount)&fields=id")
         }
         while true {
             try await take(current.items.compactMap { $0.string("id") })

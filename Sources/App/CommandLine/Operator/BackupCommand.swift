@@ -1,5 +1,6 @@
 internal import ACSCommands
 internal import ACSREST
+internal import ACSStore
 internal import ArgumentParser
 internal import NIOCore
 

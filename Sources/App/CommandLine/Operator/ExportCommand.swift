@@ -85,7 +85,7 @@ struct ExportCommand: AsyncParsableCommand {
             if check.rows?.recordCount ?? 0 > 0 {
                 TerminalProgress.warn("The file also has records: see --collection.")
             }
-            try check.todos { try take(AdminEndpoints.lines($0)) }
+            try check.todos { try take(ByteBuffer(lines: $0, [])) }
         }
         return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
     }
@@ -95,9 +95,9 @@ struct ExportCommand: AsyncParsableCommand {
         let now: Int64 = WallClock.milliseconds()
         var expiredCount: Int = 0
         let isKnown: Bool = try check.records(in: collection) { rows, layout in
-            let living: [EncodedRow] = rows.filter { $0.record?.isAlive(at: now) == true }
+            let living: [Item] = rows.filter { $0.record?.isAlive(at: now) == true }
             expiredCount += rows.count - living.count
-            try take(ByteBuffer(lines: living, layout))
+            try take(ByteBuffer(lines: living, layout.map { [$0] } ?? []))
         }
         guard isKnown else { throw CommandFailure("\(check.path) has no collection \(RecordFault.quote(collection))") }
         if expiredCount > 0 { TerminalProgress.warn("Left out \(expiredCount.counted("expired record")).") }

@@ -25,12 +25,12 @@ struct CollectionBenchmark: Sendable {
             note: """
                 A ratio above 1 means that records do better than the baseline, which is todos unless the row names \
                 another. The collection has the fields of a todo, and an index on created_at. Lists have their default \
-                order. Two nodes take turns, in \(rounds) rounds of \(Self.burstSeconds.short) s, and the last columns \
-                are requests per second. Import: rows per second of the command, from CSV files of \(options.todos) \
-                rows; the records have \(Self.wideFieldCount + 1) columns. Pages: the ids are random, so \
+                order, and 50 to 150 items. Two nodes take turns, in \(rounds) rounds of \(Self.burstSeconds.short) s, and the \
+                last columns are requests per second. Imports: rows per second of the command, from CSV files of \
+                \(options.todos) rows. Pages: the ids are random, so \
                 each record of a page lies in another place of the file. Memory: MB resident after a start and some reads.
                 """)
-        var rows = try await Blocking.run { try requests(progress) + [imports(progress)] }
+        var rows = try await Blocking.run { try requests(progress) + imports(progress) }
         if options.largeTodos > 0 { rows += try await large(progress) }
         for (name, samples) in rows { table.add(name, samples.figures) }
         return table
@@ -60,24 +60,26 @@ struct CollectionBenchmark: Sendable {
         ]
         defer { for node in nodes { node.stop() } }
         for (side, node) in nodes.enumerated() {
-            for number in 0..<Self.listCount where try node.ask(Self.create("todo-\(number)", on: side)).status != 201 {
+            for number in 0..<HTTPRequestText.longestList
+            where try node.ask(Self.create("todo-\(number)", on: side)).status != 201 {
                 throw .node("\(node.name) refuses a create", log: node.logEnd)
             }
         }
-        let list = "/api/notes?limit=\(Self.listCount)"
-        let reads: [(String, Int, (Int) -> [String])] = [
-            ("read by id, 64 connections", 64, { _ in ["/api/notes/todo-1", "/todos/by-extern-id/todo-1"] }),
-            ("the same list of \(Self.listCount) again, 16 connections", 16, { _ in [list, "/todos"] }),
-            // Each request differs, since a node keeps its last list.
+        let reads: [(String, Int, (Int, Int) -> [UInt8])] = [
             (
-                "filtered list of \(Self.listCount), 16 connections", 16,
-                { ["/api/notes?completed=false&limit=\(Self.listCount + $0 % 900)", "/todos?completed=false"] }
+                "read by id, 64 connections", 64,
+                { side, _ in HTTPRequestText.get(["/api/notes/todo-1", "/todos/by-extern-id/todo-1"][side]) }
+            ),
+            ("list of 100, 16 connections", 16, { HTTPRequestText.list(["/api/notes?", "/todos?"][$0], $1) }),
+            (
+                "filtered list of 100, 16 connections", 16,
+                { HTTPRequestText.list(["/api/notes", "/todos"][$0] + "?completed=false&", $1) }
             ),
         ]
         var rows: [(String, PairedSamples)] = []
-        for (name, connections, paths) in reads {
+        for (name, connections, request) in reads {
             progress("records: \(name)")
-            rows.append((name, try compare(nodes, connections: connections) { HTTPRequestText.get(paths($2)[$0]) }))
+            rows.append((name, try compare(nodes, connections: connections) { request($0, $2) }))
         }
         for connections in [1, 64] {
             let name = "create, \(connections) connection\(connections == 1 ? "" : "s")"
@@ -91,30 +93,35 @@ struct CollectionBenchmark: Sendable {
     }
 
     /// Each import goes to a new node.
-    private func imports(_ progress: (String) -> Void) throws -> (String, PairedSamples) {
+    private func imports(_ progress: (String) -> Void) throws -> [(String, PairedSamples)] {
         progress("records: import")
         let types = (0..<Self.wideFieldCount).map { ["integer", "string", "number"][$0 % 3] }
         let fields = types.enumerated().map { "f\($0): \($1)" }.joined(separator: ", ")
-        var texts = ["id" + types.indices.map { ",f\($0)" }.joined() + "\n", "extern_id,todo\n"]
+        var (wide, rows): (String, String) = ("id" + types.indices.map { ",f\($0)" }.joined() + "\n", "")
         for number in 0..<options.todos {
             let cells = types.indices.map {
                 [",\(number * $0 % 9_973)", ",K\(number % 977)X", ",\(number % 360).25"][$0 % 3]
             }
-            texts[0] += SampleRows.key(number) + cells.joined() + "\n"
-            texts[1] += "\(SampleRows.key(number)),\"\(SampleRows.text(number))\"\n"
+            wide += SampleRows.key(number) + cells.joined() + "\n"
+            rows += "\(SampleRows.key(number)),\"\(SampleRows.text(number))\"\n"
         }
-        for (side, text) in texts.enumerated() {
-            try text.write(toFile: "\(fleet.directory)/\(side).csv", atomically: false, encoding: .utf8)
+        for (name, text) in [("wide", wide), ("notes", "id,todo\n" + rows), ("todos", "extern_id,todo\n" + rows)] {
+            try text.write(toFile: "\(fleet.directory)/\(name).csv", atomically: false, encoding: .utf8)
         }
-        let samples = try PairedSamples(rounds: 2 * options.rounds, isTime: false) {
-            (side, round) throws(BenchmarkError) in
-            let node = try MeasuredNode.alone(
-                "import-\(side)-\(round)", in: fleet, collections: side == 0 ? "{wide: {fields: {\(fields)}}}" : "")
-            defer { node.stop() }
-            return Double(options.todos)
-                / (try node.runImport(["\(side).csv"] + (side == 0 ? ["--collection", "wide"] : [])))
+        let files = [
+            ("import", "notes", Self.declaration), ("import of 20 columns", "wide", "{wide: {fields: {\(fields)}}}"),
+        ]
+        return try files.map { title, name, declaration in
+            let samples = try PairedSamples(rounds: 2 * options.rounds, isTime: false) {
+                (side, round) throws(BenchmarkError) in
+                let node = try MeasuredNode.alone(
+                    "\(name)-\(side)-\(round)", in: fleet, collections: side == 0 ? declaration : "")
+                defer { node.stop() }
+                return Double(options.todos)
+                    / (try node.runImport(side == 0 ? ["\(name).csv", "--collection", name] : ["todos.csv"]))
+            }
+            return (title, samples)
         }
-        return ("import", samples)
     }
 
     private func large(_ progress: @escaping @Sendable (String) -> Void) async throws -> [(String, PairedSamples)] {
@@ -131,15 +138,14 @@ struct CollectionBenchmark: Sendable {
                 try MeasuredNode.alone($0, in: fleet, collections: $0 == "many-todos" ? "" : Self.declaration)
             }
             defer { for node in nodes { node.stop() } }
-            // The last condition differs in each request, since a node keeps its last list.
-            func page(from first: Int, _ number: Int) -> [UInt8] {
+            func page(from first: Int) -> [UInt8] {
                 let time = Timestamp.format(SampleRows.row(first).presence.stamp.time.milliseconds)
                 return HTTPRequestText.get(
-                    "/api/notes?created_at:gte=\(time)&sort=created_at&limit=\(Self.listCount)&todo:ne=\(number)")
+                    "/api/notes?created_at:gte=\(time)&sort=created_at&limit=\(Self.listCount)")
             }
-            let onePage = try compare(Array(nodes[..<2]), connections: 1) { page(from: counts[$0] / 2, $2) }
+            let onePage = try compare(Array(nodes[..<2]), connections: 1) { side, _, _ in page(from: counts[side] / 2) }
             let pages = try compare(Array(nodes[..<2]), connections: 1) { side, round, number in
-                page(from: (round * 104_729 + number * 7_919) % (counts[side] - Self.listCount), number)
+                page(from: (round * 104_729 + number * 7_919) % (counts[side] - Self.listCount))
             }
             _ = try compare([nodes[0], nodes[2]], connections: 16) { side, round, number in
                 let key = SampleRows.key((round * 104_729 + number) % counts[0])

@@ -98,7 +98,7 @@ package struct CompareBenchmark: Sendable {
         let nodes = try fleets.map { (fleet) throws(BenchmarkError) in try MeasuredNode.alone("alone", in: fleet) }
         defer { for node in nodes { node.stop() } }
         for node in nodes {
-            for index in 0..<Self.listCount { try node.create("todo-\(index)") }
+            for index in 0..<HTTPRequestText.longestList { try node.create("todo-\(index)") }
         }
         for load in Self.loads {
             let name = "\(load.name), \(load.connections) connection\(load.connections == 1 ? "" : "s")"
@@ -143,13 +143,13 @@ package struct CompareBenchmark: Sendable {
     }
 
     private static var loads: [Load] {
-        let (one, list) = (HTTPRequestText.get("/todos/1"), HTTPRequestText.get("/todos"))
-        // A node keeps its newest page. It reads a page after a cursor for each request.
-        let page = HTTPRequestText.get("/todos?cursor=00007fffffffffff7fffffffffffffff")
+        let (one, cursor) = (HTTPRequestText.get("/todos/1"), "cursor=00007fffffffffff7fffffffffffffff")
         let others = [
             Load(name: "read one todo", connections: 64) { _, _ in one },
-            Load(name: "list of \(listCount)", connections: 16) { _, _ in list },
-            Load(name: "list of \(listCount) after a cursor", connections: 16) { _, _ in page },
+            Load(name: "list of \(listCount)", connections: 16) { HTTPRequestText.list("/todos?", $1) },
+            Load(name: "list of \(listCount) after a cursor", connections: 16) {
+                HTTPRequestText.list("/todos?\(cursor)&", $1)
+            },
             Load(name: "complete or reopen", connections: 16) { _, number in
                 HTTPRequestText.complete("todo-\(number % listCount)", (number / listCount).isMultiple(of: 2))
             },

@@ -140,6 +140,14 @@ final class HTTPConnection {
 enum HTTPRequestText {
     static func get(_ path: String) -> [UInt8] { Array("GET \(path) HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8) }
 
+    /// The most items that `list` asks for.
+    static let longestList: Int = 150
+
+    /// A request for 50 to 150 items, by its number. `start` ends with `?` or `&`.
+    static func list(_ start: String, _ number: Int) -> [UInt8] {
+        get("\(start)limit=\(longestList - number * 37 % 101)")
+    }
+
     static func get(_ path: String, syncToken: String) -> [UInt8] {
         Array("GET \(path) HTTP/1.1\r\nHost: localhost\r\nSync-Token: \(syncToken)\r\n\r\n".utf8)
     }

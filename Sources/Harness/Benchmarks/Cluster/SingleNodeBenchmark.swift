@@ -18,8 +18,6 @@ struct SingleNodeBenchmark {
     }
 
     private static let listCount = 100
-    private static let updatesPerSecond = 200
-    private static let listUnderWrites = "list of 100 with \(updatesPerSecond) updates/s"
 
     let fleet: Fleet
     let rounds: Int
@@ -30,9 +28,9 @@ struct SingleNodeBenchmark {
         let reader = try MeasuredNode.alone("reader", in: fleet)
         let writer = try MeasuredNode.alone("writer", in: fleet)
         defer { for node in [reader, writer] { node.stop() } }
-        for index in 0..<Self.listCount { try reader.create("todo-\(index)") }
+        for index in 0..<HTTPRequestText.longestList { try reader.create("todo-\(index)") }
         let one = try BareHandler(like: reader, "/todos/1", in: fleet)
-        let list = try BareHandler(like: reader, "/todos", in: fleet)
+        let list = try BareHandler(like: reader, "/todos?limit=\(Self.listCount)", in: fleet)
         defer { for handler in [one, list] { handler.stop() } }
         var samples: [String: Samples] = [:]
         var (syncs, commits) = ([Double](), [Double]())
@@ -44,23 +42,11 @@ struct SingleNodeBenchmark {
             samples[name, default: Samples()].note(try load.run(until: .after(.seconds(secondsPerPoint)), request))
         }
         for round in 0..<rounds {
-            let (single, all) = (HTTPRequestText.get("/todos/1"), HTTPRequestText.get("/todos"))
+            let single = HTTPRequestText.get("/todos/1")
             try measure("read one todo, 64 connections", reader.httpPort, 64, { _ in single })
             try measure("bare handler, 64 connections", one.port, 64, { _ in single })
-            try measure("list of 100, 16 connections", reader.httpPort, 16, { _ in all })
-            try measure("bare handler, same list", list.port, 16, { _ in all })
-            let updater = SteadyWriter(port: reader.httpPort, perSecond: Self.updatesPerSecond) { number in
-                HTTPRequestText.complete("todo-\(number % Self.listCount)")
-            }
-            try updater.start()
-            var updates = 0
-            do {
-                defer { updates = updater.stop() }
-                try measure(Self.listUnderWrites, reader.httpPort, 16, { _ in all })
-            }
-            guard Double(updates) > 0.5 * Double(Self.updatesPerSecond) * secondsPerPoint else {
-                throw BenchmarkError.failed("only \(updates) updates were made while the list was read")
-            }
+            try measure("list of 100, 16 connections", reader.httpPort, 16, { HTTPRequestText.list("/todos?", $0) })
+            try measure("bare handler, same list", list.port, 16, { _ in HTTPRequestText.get("/todos") })
             for connections in [1, 16, 64] {
                 try measure(
                     "create, \(connections) connection\(connections == 1 ? "" : "s")", writer.httpPort, connections,
@@ -88,7 +74,7 @@ struct SingleNodeBenchmark {
                 \(rounds) rounds of \(secondsPerPoint.short) s. Percentiles cover all rounds. The limits were measured \
                 in the same rounds. The limit of reads is the HTTP library, as it comes, with a handler that returns \
                 the same bytes from memory. The limit of single creates is one such request and then one commit of a \
-                loop in C. The disk alone writes 4 KiB in place and calls fdatasync. A node keeps its list while nothing changes, and reads it again after an update. \
+                loop in C. The disk alone writes 4 KiB in place and calls fdatasync. Lists have 50 to 150 todos. \
                 The client is part of this machine's load.
                 """)
         let bare = samples["bare handler, 1 connection"]?.rate
@@ -97,7 +83,6 @@ struct SingleNodeBenchmark {
             ("create, 1 connection", single), ("create, 16 connections", nil), ("create, 64 connections", nil),
             ("read one todo, 64 connections", samples["bare handler, 64 connections"]?.rate),
             ("list of 100, 16 connections", samples["bare handler, same list"]?.rate),
-            (Self.listUnderWrites, samples["bare handler, same list"]?.rate),
         ]
         var bars: [BarChart.Bar] = []
         for (name, limit) in pairs {

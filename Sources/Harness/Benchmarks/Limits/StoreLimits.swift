@@ -23,7 +23,9 @@ struct StoreLimits {
             let key = SampleRows.key(round * files[index].count / rounds)
             sqlite3_exec(other, "UPDATE todos SET todo = 'edited' WHERE extern_id = '\(key)'", nil, nil, nil)
             let (store, stopwatch) = (stores[index], Stopwatch())
-            store.create(externID: "after-\(round)", text: "Buy groceries and cook dinner") { _, _ in }
+            store.write(TodoWrite(.create, .externID("after-\(round)"), text: "Buy groceries and cook dinner")) {
+                _, _ in
+            }
             while store.beginTransaction() { store.commitTransaction() }
             guard store.outsideChanges.edited == round + 1 else { throw .failed("the store has not got an UPDATE") }
             return stopwatch.seconds * 1e3

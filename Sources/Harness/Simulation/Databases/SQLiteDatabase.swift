@@ -324,35 +324,29 @@ final class SQLiteDatabase: NodeDatabase {
 
     /// Calls the store in the same way as the REST API.
     private func submit(_ write: ClientWrite, as request: Request, to store: SteppedStore) {
-        let (externID, arrival) = (write.key.string, write.arrival)
+        let (address, arrival): (TodoAddress, Int64?) = (.externID(write.key.string), write.arrival)
         guard Things.key(write.key).kind == .todo else {
             return store.write(write.recordWrites, arrival: arrival) { [unowned self] result, attempts in
                 for key in write.batch { contents.noteChange(of: key) }
                 note(request, write.key, result.map { _ in }, attempts)
             }
         }
-        switch write.kind {
-        case .create(let text):
-            store.create(externID: externID, text: text, arrival: arrival) { [unowned self] in
-                note(request, write.key, $0.map { _ in }, $1)
+        var todo: TodoWrite =
+            switch write.kind {
+            case .create(let text): TodoWrite(.create, address, text: text)
+            case .update(let text, let completed): TodoWrite(.update, address, text: text, isCompleted: completed)
+            case .delete: TodoWrite(.delete, address)
             }
-        case .update(let text, let completed):
-            store.update(
-                externID: externID, text: text, isCompleted: completed, if: condition(of: write, store),
-                arrival: arrival
-            ) {
-                [unowned self] in note(request, write.key, $0.map { _ in }, $1)
-            }
-        case .delete:
-            store.delete(externID: externID, if: condition(of: write, store), arrival: arrival) { [unowned self] in
-                note(request, write.key, $0.map { _ in }, $1)
-            }
+        if todo.action != .create, write.isConditional, let read = try? store.todo(externID: write.key.string) {
+            todo.condition = { $0 == read }
         }
-    }
-
-    private func condition(of write: ClientWrite, _ store: SteppedStore) -> TodoCondition? {
-        guard write.isConditional, let todo = try? store.todo(externID: write.key.string) else { return nil }
-        return TodoCondition(demanded: .some([todo.version]))
+        store.write(todo, arrival: arrival) { [unowned self] result, attempts in
+            guard case .success(.refused) = result else {
+                return note(request, write.key, result.map { _ in }, attempts)
+            }
+            contents.noteChange(of: write.key)
+            note(request, .refused(nil), attempts.dropLast())
+        }
     }
 
     private func note<Value>(
@@ -381,7 +375,6 @@ final class SQLiteDatabase: NodeDatabase {
                 guard let after = attempt.after else { continue }
                 note(request, .written(after, before: attempt.before?.todo), index == 0 ? attempts.dropLast(count) : [])
             }
-        case .failure(.refused): note(request, .refused(nil), attempts)
         case .failure(let error): note(request, .failed(error), attempts)
         }
     }

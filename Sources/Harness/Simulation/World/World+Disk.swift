@@ -237,7 +237,7 @@ extension World {
         case .corrupt, .notADatabase, .foreign, .newerVersion, .invalidRow, .failed, .cannotOpen, .rowChanged:
             if !node.disk.isDamaged, !node.isCopy { violate(.store, words) }
             replaceSoon(index)
-        case .inUse, .busy, .stampsUsedUp, .tooLarge, .refused, .unlike, .closed, .cancelled, .nameTaken,
+        case .inUse, .busy, .stampsUsedUp, .tooLarge, .closed, .cancelled, .nameTaken,
             .recordsNotAdmitted:
             violate(.store, words)
         case .diskFull: if !node.disk.isFull { violate(.store, words) }

@@ -1,0 +1,110 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
+
+/// Turns the values of a file into those of typed fields, for todos and records alike.
+struct FieldConversion {
+    /// `nil`: a point, unless the file leaves a doubt.
+    var decimalMark: DecimalMark?
+
+    private let dateOrder: FieldTime.DateOrder?
+    private let isTable: Bool
+    private let hasSemicolons: Bool
+    /// Whether a number has shown that its point separates no thousands.
+    private var hasDecimalPoint: Bool = false
+    private var hasTimesWithoutOffset: Bool = false
+
+    init(for reader: RecordReader, dateOrder: FieldTime.DateOrder?) {
+        (self.dateOrder, isTable, hasSemicolons) = (dateOrder, reader.isTable, reader.hasSemicolons)
+    }
+
+    /// What was assumed so far, as sentences.
+    var notes: [String] { hasTimesWithoutOffset ? ["Read times without an offset as UTC."] : [] }
+
+    /// Converts what the file has no type for. The schema judges the result.
+    mutating func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault) -> JSONValue
+    {
+        func fault(_ expected: String) -> RecordFault { RecordFault(record, column, expected: expected) }
+        switch (type, column.value) {
+        case (.string, .number(let text)): return .string(text)
+        case (_, .null): return .null
+        case (.boolean, _):
+            guard let truth = FieldBoolean.read(column.value) else { throw fault("true or false, 1 or 0, yes or no") }
+            return .boolean(truth)
+        case (.integer, .string(let text)), (.integer, .number(let text)):
+            // A column of integers with an empty cell is one of floats for many programs.
+            let plain = isTable ? decimalMark?.plain(text) ?? text : text
+            guard let integer = Int64(plain.hasSuffix(".0") ? plain.dropLast(2) : plain[...]) else {
+                throw fault("an integer")
+            }
+            return .integer(integer)
+        case (.number, .string(let written)):
+            if decimalMark == nil, hasSemicolons, !hasDecimalPoint, written.contains(".") {
+                guard !DecimalMark.comma.separatesThousands(in: written) else {
+                    throw fault("--decimal-mark point or comma for a number that can be read in two ways")
+                }
+                hasDecimalPoint = true
+            }
+            let text = decimalMark?.plain(written) ?? written
+            guard text.utf8.allSatisfy("0123456789+-.eE".utf8.contains), let number = Double(text), number.isFinite
+            else {
+                throw fault("a number such as -1234.5, or --decimal-mark for other forms")
+            }
+            return .number("\(number)")
+        case (.timestamp, _): return .string(try time(column, in: record))
+        case (.json, .string(let text)) where isTable:
+            guard let value = try? JSONValue(parsing: text.utf8, maximumValueCount: FieldValue.maxBytes) else {
+                throw fault("JSON")
+            }
+            return value
+        default: return column.value
+        }
+    }
+
+    private mutating func time(_ column: Record.Field, in record: Record) throws(RecordFault) -> String {
+        let forms: String = "a time such as 2026-01-02T03:04:05+01:00, or a date with a four-digit year"
+        guard case .string(let text) = column.value else { throw RecordFault(record, column, expected: forms) }
+        // The form of an export needs no more than this.
+        if Timestamp.parse(text).map(Timestamp.format) == text { return text }
+        let time: FieldTime
+        do { time = try FieldTime(text, order: dateOrder) } catch {
+            guard error == .ambiguous else { throw RecordFault(record, column, expected: forms) }
+            throw RecordFault(
+                record, field: column.name,
+                "\(RecordFault.quote(text)) has its year last, so the file's order of day and month is needed. "
+                    + "Use --date-order dmy or --date-order mdy")
+        }
+        guard let milliseconds = Timestamp.parse(time.standard) else {
+            throw RecordFault(record, column, expected: "a day and a time that exist")
+        }
+        if !time.hasOffset { hasTimesWithoutOffset = true }
+        return Timestamp.format(milliseconds)
+    }
+}
+
+extension RecordFault {
+    /// A value of the wrong kind.
+    init(_ record: Record, _ column: Record.Field, expected: String) {
+        let found: String =
+            switch column.value {
+            case .string(let text), .number(let text): Self.quote(text)
+            case .boolean(let truth): "\(truth)"
+            case .null: "null"
+            case .array: "an array"
+            case .object: "an object"
+            }
+        self.init(record, field: column.name, "expected \(expected), found \(found)")
+    }
+}
+
+extension Schema {
+    /// Judges a row as the node will, so that a fault names its line.
+    func check(_ row: JSONValue, from record: Record) throws(RecordFault) {
+        var faults: RequestFaults = RequestFaults()
+        check(row, at: "", &faults)
+        guard let fault = faults.list.first else { return }
+        throw RecordFault(
+            record, field: fault.location.isEmpty ? nil : String(fault.location.dropFirst()), fault.message)
+    }
+}

@@ -1,0 +1,44 @@
+internal import ACSAPIValues
+internal import NIOCore
+
+/// The rows of one request of an import, as JSON. A part of them can be sent alone, if a proxy refuses the whole.
+struct ImportBatch: Sendable {
+    /// Each row has a comma before it.
+    private var text: ByteBuffer = ByteBuffer()
+    /// The bytes and the JSON values before each row, and after the last one.
+    private var ends: [(bytes: Int, values: Int)] = [(0, 0)]
+    /// Where the file has the rows.
+    private(set) var places: [Record] = []
+
+    var indices: Range<Int> { places.indices }
+
+    mutating func append(_ row: JSONValue, from source: Record) {
+        text.writeStaticString(",")
+        text.writeJSON(row)
+        ends.append((text.writerIndex, ends[places.count].values + row.valueCount))
+        places.append(Record(fields: [], line: source.line, number: source.number))
+    }
+
+    func fits(_ range: Range<Int>, _ size: ImportRequestSize) -> Bool {
+        let (start, end) = (ends[range.lowerBound], ends[range.upperBound])
+        return size.allows(rowCount: range.count, bytes: end.bytes - start.bytes, valueCount: end.values - start.values)
+    }
+
+    /// An object with these rows in the array `name`. `rest`: further members, each after a comma.
+    func body(_ range: Range<Int>, as name: String, rest: String) -> ByteBuffer {
+        var body: ByteBuffer = ByteBuffer(string: #"{"\#(name)":["#)
+        body.writeBytes(text.readableBytesView[ends[range.lowerBound].bytes..<ends[range.upperBound].bytes].dropFirst())
+        body.writeString("]\(rest)}")
+        return body
+    }
+}
+
+extension JSONValue {
+    fileprivate var valueCount: Int {
+        switch self {
+        case .array(let values): values.reduce(1) { $0 + $1.valueCount }
+        case .object(let object): object.members.reduce(1) { $0 + $1.value.valueCount }
+        default: 1
+        }
+    }
+}

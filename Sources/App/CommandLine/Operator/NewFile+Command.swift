@@ -1,0 +1,21 @@
+internal import ACSRuntime
+internal import ACSStore
+internal import ArgumentParser
+internal import NIOCore
+
+extension NewFile {
+    /// For an argument of a command.
+    convenience init(_ path: String) throws {
+        guard !path.isEmpty, path != "-" else { throw ValidationError("expected the name of a new file") }
+        try self.init(at: path)
+    }
+
+    func append(_ bytes: ByteBuffer) throws { try bytes.withUnsafeReadableBytes(append) }
+}
+
+extension ByteBuffer {
+    /// Writes all readable bytes. Blocks. `name` is for the error.
+    func write(to descriptor: Int32, named name: String) throws {
+        try withUnsafeReadableBytes { try $0.write(to: descriptor, named: name) }
+    }
+}

@@ -1,0 +1,121 @@
+internal import ACSAPIValues
+internal import ACSCluster
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import Hummingbird
+
+/// Takes the requests of the command `import`, and tells it how large the next one may be.
+final class ImportEndpoints: Sendable {
+    private typealias Counts = (created: Int, updated: Int, deleted: Int)
+
+    private let node: Node
+    private let feed: EventFeed
+    private let otherWriters: LockedBox<OtherWriters> = LockedBox(OtherWriters())
+    /// One request writes while the next one is read. So `otherWriters` can tell whose changes the store has counted.
+    private let turns: AsyncSemaphore = AsyncSemaphore(1, maximumWaiting: 1_024)
+
+    init(_ node: Node, feed: EventFeed) { (self.node, self.feed) = (node, feed) }
+
+    var ofTodos: Endpoint {
+        Endpoint(.importTodos) { [self] arguments in
+            let todos: [TodoWrite] = arguments.body.objects("todos").map(Self.todo)
+            let (counts, size) = try await write { (try await node.write(todos), 0, 0) }
+            return .json(
+                .ok,
+                [
+                    "created": .integer(counts.created), "skipped": .integer(todos.count - counts.created),
+                    "max_bytes": size,
+                ])
+        }
+    }
+
+    func ofRecords(_ resources: [String: RecordResource]) -> Endpoint {
+        Endpoint(.importRecords()) { [self] arguments in
+            guard let rules = resources[arguments.text("collection") ?? ""]?.rules else {
+                throw Problem.noSuchCollection
+            }
+            try arguments.caller.demand(rules.declaration.writers, to: rules.declaration)
+            // The counts of an update tell whether the values were equal.
+            if arguments.body.boolean("update") == true {
+                try arguments.caller.demand(rules.declaration.readers, to: rules.declaration)
+            }
+            // The other connections of this event loop must not wait for so many checks.
+            let writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
+                try Self.writes(body, rules)
+            }.value
+            let (counts, size) = try await write { try await carryOut(writes) }
+            return .json(
+                .ok,
+                [
+                    "created": .integer(counts.created), "updated": .integer(counts.updated),
+                    "deleted": .integer(counts.deleted), "max_bytes": size,
+                ])
+        }
+    }
+
+    /// Returns the counts, and the size of the next request. Large commits write far fewer pages. But other writes wait for
+    /// them, and they overrun peers and readers of events.
+    private func write(_ body: () async throws -> Counts) async throws -> (Counts, JSONValue) {
+        try await turns.run {
+            let counts: Counts = try await body()
+            let (own, all) = (counts.created + counts.updated + counts.deleted, node.figures?.changedRowCount ?? 0)
+            guard !otherWriters.update({ $0.areActive(afterCreating: own, changedRowCount: all, at: .now) }),
+                await feed.figures.readers == 0, await node.look({ core, _ in core.replication.peers.isEmpty }) != false
+            else { return (counts, .integer(Operation.sharedImportBytes)) }
+            return (counts, .integer(Operation.maximumImportBytes))
+        }
+    }
+
+    private func carryOut(_ writes: [RecordWrite]) async throws -> Counts {
+        var (rest, counts): ([RecordWrite], Counts) = (writes, (0, 0, 0))
+        while !rest.isEmpty {
+            let outcomes: [RecordOutcome] = try await node.write(rest, .separate)
+            rest = Array(rest.dropFirst(outcomes.count))
+            for outcome in outcomes {
+                switch outcome {
+                case .created: counts.created += 1
+                case .updated: counts.updated += 1
+                case .deleted: counts.deleted += 1
+                case .unchanged, .exists, .missing, .refused: break
+                }
+            }
+        }
+        return counts
+    }
+
+    private static func todo(_ object: JSONObject) -> TodoWrite {
+        var write: TodoWrite = TodoWrite(
+            .create, .externID(object.string("extern_id") ?? ""), text: object.string("todo"),
+            isCompleted: object.boolean("completed"))
+        write.createdAtMilliseconds = object.string("created_at").flatMap(Timestamp.parse)
+        return write
+    }
+
+    /// Throws a 422 with the faults of the first record that has any.
+    private static func writes(_ body: JSONObject, _ rules: RecordRules) throws(NodeError) -> [RecordWrite] {
+        let updates: Bool = body.boolean("update") == true
+        var writes: [RecordWrite] = []
+        for (index, record) in body.objects("records").enumerated() {
+            if let exported = ExportedRecord(line: record, of: rules.declaration.name) {
+                writes.append(rules.restored(exported, updates: updates))
+                continue
+            }
+            var faults = RequestFaults()
+            if record.object(ExportedRecord.member)["hidden"] != nil {
+                faults.add(
+                    "an edited line cannot keep hidden values; remove this member",
+                    at: "body.records[\(index)].\(ExportedRecord.member)", nil)
+            }
+            rules.replace.check(.object(record), at: "body.records[\(index)]", &faults)
+            guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
+            writes.append(try rules.imported(record, updates: updates))
+        }
+        for id in body.strings("delete") { writes.append(RecordWrite(.delete, try rules.key(id))) }
+        return writes
+    }
+}

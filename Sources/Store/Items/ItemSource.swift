@@ -1,0 +1,55 @@
+internal import ACSReplication
+
+/// Items in the order of their keys, for exports.
+package enum ItemSource: Equatable, Sendable {
+    case todos
+    /// The records of a collection, declared or not.
+    case collection(String)
+    /// What this node has set aside as a guest: first the todos, with the ids that they had, and then the records.
+    case rescued
+}
+
+extension Connection {
+    /// The items after `last` that live at that wall time, until they take about `maxBytes`. Empty at the end.
+    func items(of source: ItemSource, after last: RowKey?, maxBytes: Int, at time: Int64 = .min) throws(StoreError)
+        -> [Item]
+    {
+        // The least key that is greater.
+        let start: String = last.map { $0.text.string + "\0" } ?? ""
+        switch source {
+        case .todos: return try items(RowTable.valuesFromKey, [start], maxBytes) { $0.todo().map(Item.todo) }
+        case .collection(let name):
+            // The digit follows the slash.
+            return try items(RecordTable.inKeyRange, [last == nil ? name + "/" : start, name + "0"], maxBytes) {
+                $0.verifiedRecord(in: .records)?.record.flatMap { $0.isAlive(at: time) ? .record($0) : nil }
+            }
+        case .rescued:
+            guard last?.kind != .record else { return try rescued(.record, from: start, maxBytes: maxBytes) }
+            let todos: [Item] = try rescued(.todo, from: start, maxBytes: maxBytes)
+            return todos.isEmpty ? try rescued(.record, from: "", maxBytes: maxBytes) : todos
+        }
+    }
+
+    /// The rescued items of one kind, from the key with this text on.
+    func rescued(_ kind: RowKey.Kind, from start: String, maxBytes: Int) throws(StoreError) -> [Item] {
+        try items(RowTable.rescuedFromKey(of: kind), [start], maxBytes) {
+            kind == .todo ? $0.todo().map(Item.todo) : $0.decodedRecord(0)?.record.map(Item.record)
+        }
+    }
+
+    /// The key is in the second column.
+    private func items(_ sql: String, _ keys: [String], _ maxBytes: Int, _ read: (borrowing Statement) -> Item?)
+        throws(StoreError) -> [Item]
+    {
+        let select: Statement = try Statement(sql, on: self)
+        try select.bind(keys)
+        var (items, bytes): ([Item], Int) = ([], 0)
+        while bytes < maxBytes, try select.step() {
+            // The next call could not find its place by a key that is no text.
+            guard select.type(1) == .text, select.validText(1) != nil, let item = read(select) else { continue }
+            items.append(item)
+            bytes += item.byteCount
+        }
+        return items
+    }
+}

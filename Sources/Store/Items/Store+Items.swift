@@ -1,0 +1,32 @@
+package import ACSReplication
+
+/// Exports, and the todos and records that this node has set aside as a guest.
+extension Store {
+    /// The number of rescued items. Read from memory.
+    package var rescuedCount: Int { rows.shared.rescuedCount }
+
+    /// About `maxBytes` of the items after this key. Empty at the end.
+    package func items(of source: ItemSource, after last: RowKey?, maxBytes: Int) async throws(StoreError) -> [Item] {
+        try await readers.read(.list) { [time = wallMilliseconds] (reader) throws(StoreError) in
+            try reader.connection.items(of: source, after: last, maxBytes: maxBytes, at: time)
+        }
+    }
+
+    /// Takes items out of the rescued ones, and returns their number: the named ones, or all for `nil`. With `restores` each
+    /// is created again, as a new write of this node; one whose key exists stays. After an error some may be done.
+    package func releaseRescued(_ keys: [RowKey]?, restores: Bool) async throws(StoreError) -> Int {
+        let arrival: Int64 = wallMilliseconds
+        func release(_ keys: [RowKey]) async throws(StoreError) -> Int {
+            try await write(arrival: arrival) { (core) throws(StoreError) in
+                try core.rows.releaseRescued(keys, restores: restores, core.database.connection)
+            }
+        }
+        if let keys { return try await release(keys) }
+        var (count, last): (Int, RowKey?) = (0, nil)
+        while case let page = try await items(of: .rescued, after: last, maxBytes: 64 << 10).map(\.key), !page.isEmpty {
+            count += try await release(page)
+            last = page.last
+        }
+        return count
+    }
+}

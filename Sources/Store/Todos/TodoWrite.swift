@@ -1,0 +1,55 @@
+package import ACSReplication
+
+/// How a request names a todo.
+package enum TodoAddress: Sendable {
+    /// The id in this database.
+    case id(Int64)
+    /// The id that a client has given, compared byte for byte. It names the same todo on every node.
+    case externID(String)
+}
+
+/// A write of one todo, as a client asks for it. `RecordWrite` is the same for records.
+package struct TodoWrite: Sendable {
+    /// A create needs an `externID`. An update writes the given values, even if they stay the same.
+    package enum Action: Sendable { case create, update, delete }
+
+    /// What the write does.
+    package let action: Action
+    /// The todo.
+    package let address: TodoAddress
+    /// `nil`: an update leaves the text as it is.
+    package let text: String?
+    /// The same; a new todo is open.
+    package let isCompleted: Bool?
+    /// The `created_at` of a new todo; `nil`: now.
+    package var createdAtMilliseconds: Int64?
+    /// Gets the todo, if it exists. The write fails unless this holds. Runs on the writer's thread.
+    package var condition: (@Sendable (Todo) -> Bool)?
+
+    /// Creates a write without a condition.
+    package init(_ action: Action, _ address: TodoAddress, text: String? = nil, isCompleted: Bool? = nil) {
+        (self.action, self.address, self.text, self.isCompleted) = (action, address, text, isCompleted)
+    }
+
+    /// `nil` for a todo that is named by its id.
+    package var key: RowKey? { if case .externID(let text) = address { RowKey(.todo, ByteString(text)) } else { nil } }
+
+    /// The result for a todo that exists, if the write leaves it as it is.
+    package func idleOutcome(for todo: Todo) -> TodoOutcome? {
+        guard action != .create else { return .exists(todo) }
+        guard condition?(todo) != false else { return .refused(todo) }
+        return action == .update && text == nil && isCompleted == nil ? .unchanged(todo) : nil
+    }
+}
+
+/// The result of a `TodoWrite`.
+package enum TodoOutcome: Hashable, Sendable {
+    case created(Todo), updated(Todo), deleted
+    /// There was no value to write.
+    case unchanged(Todo)
+    /// A create has met this todo. `nil`: another program has spoilt the row with its key.
+    case exists(Todo?)
+    case missing
+    /// The todo, as it is, does not meet the condition.
+    case refused(Todo)
+}

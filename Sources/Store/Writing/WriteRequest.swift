@@ -1,0 +1,36 @@
+internal import ACSReplication
+
+/// A client's writes of todos or records, for the writer's queue. `body` runs in the transaction.
+struct WriteRequest<Value: Sendable>: Sendable {
+    /// The size of their keys and values.
+    let bytes: Int
+    let body: @Sendable (WriterCore) throws(StoreError) -> Value
+
+    /// Throws `tooLarge` for a key or a text that no row can hold.
+    private static func bytes(of write: TodoWrite) throws(StoreError) -> Int {
+        let (key, text): (Int, Int) = (write.key?.text.utf8.count ?? 0, write.text?.utf8.count ?? 0)
+        guard write.action != .create || key <= Row.maxKeyBytes else {
+            throw .tooLarge(bytes: key, limit: Row.maxKeyBytes)
+        }
+        guard text <= Row.maxTextBytes else { throw .tooLarge(bytes: text, limit: Row.maxTextBytes) }
+        return (write.action == .create ? key : 0) + text
+    }
+
+    static func todo(_ write: TodoWrite) throws(StoreError) -> Self where Value == TodoOutcome {
+        Self(bytes: try bytes(of: write)) { (core) throws(StoreError) in try core.rows.write(write) }
+    }
+
+    static func todos(_ writes: [TodoWrite]) throws(StoreError) -> Self where Value == Int {
+        Self(bytes: try writes.map(bytes).reduce(0, +)) { (core) throws(StoreError) in
+            try core.database.expect(rowCount: writes.count)
+            return try core.rows.write(writes, core.database.connection)
+        }
+    }
+
+    static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode) -> Self where Value == [RecordOutcome] {
+        Self(bytes: writes.reduce(0) { $0 + $1.bytes }) { (core) throws(StoreError) in
+            try core.database.expect(rowCount: mode == .separate ? writes.count : 0)
+            return try core.rows.write(writes, mode: mode, core.database.connection)
+        }
+    }
+}
