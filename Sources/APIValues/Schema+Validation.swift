@@ -22,8 +22,11 @@ extension Schema {
                 return faults.add("expected integer", at: location(), value)
             }
             check(integer, range, at: location(), value, &faults)
-        case (.number, .number), (.boolean, .boolean), (.any, _):
+        case (.either(_, let schema), .object), (.either(let schema, _), _):
+            schema.check(value, at: location(), &faults)
+        case (.number, .number), (.boolean, .boolean), (.null, .null), (.any, _):
             break
+        case (.null, _): faults.add("expected null", at: location(), value)
         case (.object, _): faults.add("expected object", at: location(), value)
         case (.array, _): faults.add("expected array", at: location(), value)
         case (.string, _): faults.add("expected string", at: location(), value)

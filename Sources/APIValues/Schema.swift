@@ -8,6 +8,9 @@ package struct Schema: Sendable {
         case integer(ClosedRange<Int64>)
         case number
         case boolean
+        case null
+        /// An object has to meet the second schema, and any other value the first.
+        case either(Schema, object: Schema)
         /// Any value.
         case any
     }
@@ -124,6 +127,11 @@ extension Schema {
     /// A whole number in `range`.
     package static func integer(_ range: ClosedRange<Int64>) -> Self { Self(kind: .integer(range)) }
 
+    /// See `Kind.either`.
+    package static func either(_ other: Self, _ object: Self) -> Self { Self(kind: .either(other, object: object)) }
+
+    /// Only `null`.
+    package static let null: Self = Self(kind: .null)
     /// Any number.
     package static let number = Self(kind: .number)
     /// `true` or `false`.

@@ -277,9 +277,9 @@ package struct NodeCore: Sendable {
         carryOut(membership.setCluster(tag, at: moment.time), moment, &out)
     }
 
-    /// With its first record the node gives up the versions that cannot carry one.
+    /// The node gives up the versions that cannot carry its records.
     private mutating func noteRecords(_ moment: Moment, _ out: inout [Effect]) {
-        guard moment.hasRecords, replication.noteRecords() else { return }
+        guard replication.noteRecords(of: moment.recordVersion) else { return }
         let versions = VersionChoice.tag(of: replication.versions)
         carryOut(membership.setTag(MemberTags.Key.replication, to: versions, at: moment.time), moment, &out)
         if membership.clusterSize > 1 { changePeers(moment, &out) }

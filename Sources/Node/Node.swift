@@ -37,11 +37,14 @@ public final class Node: Sendable {
     let turns: (backups: AsyncSemaphore, keys: AsyncSemaphore) = (
         .init(1, maximumWaiting: 8), .init(1, maximumWaiting: 8)
     )
+    /// See `noteCrowding`.
+    let crowdings: LockedBox<RepeatedLog> = LockedBox(RepeatedLog())
     private let settings: NodeSettings
     private let clock = HeldClock()
     private let scrubPasses = AtomicCount()
     private let isOpening = AtomicFlag()
-    private let admitsRecords = AtomicFlag()
+    /// See `StoreConfiguration.commonVersion`.
+    private let commonVersion: LockedBox<UInt8> = LockedBox(0)
     /// Each request of a client reads this several times, so it takes no lock.
     private let parts = AtomicLazyReference<Parts>()
 
@@ -72,21 +75,24 @@ public final class Node: Sendable {
         return parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
     }
 
-    /// The names of the replicas that the cluster's first record has to wait for. Call this before a write of records: the
-    /// store goes by the last answer.
-    package func replicasWithoutRecords() async -> [String] {
-        guard store?.hasRecords == false, let driver else { return [] }
-        let names = await driver.look { core, _ in core.replication.replicasWithoutRecords }
-        admitsRecords.set(names.isEmpty && isServing)
-        return names
+    /// The names of the replicas that the cluster's first record of this `wireVersion` has to wait for. Call this before a
+    /// write of records: the store goes by the last answer.
+    func replicas(before version: UInt8) async -> [String] {
+        let (first, latest): (UInt8, UInt8) = (ReplicationMessage.recordsVersion, ReplicationMessage.livesVersion)
+        guard let store, store.recordVersion < latest, let driver else { return [] }
+        let names: (first: [String], latest: [String]) = await driver.look { core, _ in
+            (core.replication.replicas(before: first), core.replication.replicas(before: latest))
+        }
+        commonVersion.value = !isServing || !names.first.isEmpty ? 0 : names.latest.isEmpty ? latest : first
+        return version == latest ? names.latest : names.first
     }
 
-    /// Asks each second until there is a record, since another program may write the first one.
+    /// Asks each second until there is a record of the latest form, since another program may write the first one.
     private func awaitFirstRecord(in store: Store) async {
-        while !settings.database.collections.isEmpty, !store.hasRecords,
+        while !settings.database.collections.isEmpty, store.recordVersion < ReplicationMessage.livesVersion,
             (try? await Task.sleep(for: .seconds(1))) != nil
         {
-            _ = await replicasWithoutRecords()
+            _ = await replicas(before: ReplicationMessage.livesVersion)
         }
     }
 
@@ -176,7 +182,10 @@ public final class Node: Sendable {
             ClusterPlace(name: $0.name, leads: $0.seeds.map(\.description).sorted().joined(separator: " "))
         }
         configuration.collections = settings.database.collections
-        configuration.admitsRecords = { [admitsRecords, standsAlone] in standsAlone || admitsRecords.isSet }
+        if !standsAlone {
+            configuration.commonVersion = { [commonVersion] in commonVersion.value }
+            configuration.isProved = { [weak self] in self?.parts.load()?.member?.gate.isProved.isSet == true }
+        }
         configuration.onCommit = hooks.onCommit
         configuration.onChanges = hooks.onChanges
         configuration.onOutsideChanges = { [logger] in logger.note($0) }

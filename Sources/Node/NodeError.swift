@@ -48,6 +48,10 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         public static let storage: Code = Code("storage")
         /// The cluster refuses an eviction, a leave or a change of keys in its present state. Nothing has changed.
         public static let refused: Code = Code("refused")
+        /// A set or a counter of the record has no room for the write. The description names the remedy.
+        public static let full: Code = Code("full")
+        /// The history of this node does not reach back to the time of an undo.
+        public static let beyondHistory: Code = Code("beyondHistory")
         /// The calling task was cancelled.
         public static let cancelled: Code = Code("cancelled")
     }
@@ -100,6 +104,7 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
             switch error {
             case .closed: .notReady
             case .overloaded, .busy, .recordsNotAdmitted: .unavailable
+            case .beyondHistory: .beyondHistory
             default: .storage
             }
         self.init(code, error.description)

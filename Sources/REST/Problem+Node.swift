@@ -43,7 +43,8 @@ extension Problem {
             self =
                 switch error.code {
                 case .notFound: Problem(status: .notFound, detail: detail)
-                case .alreadyExists, .refused: Problem(status: .conflict, detail: detail)
+                case .invalid: Problem(status: .unprocessableContent, detail: detail)
+                case .alreadyExists, .refused, .full: Problem(status: .conflict, detail: detail)
                 case .versionMismatch: Problem(status: .preconditionFailed, detail: detail)
                 case .tooLarge: Problem(status: .contentTooLarge, detail: detail)
                 case .unusableToken: Problem(status: .gone, detail: detail)
@@ -68,6 +69,7 @@ extension Problem {
         }
         guard let error = failure as? StoreError else { return nil }
         switch error {
+        case .beyondHistory: self = Problem(status: .gone, detail: error.description)
         case .diskFull: self = .storageFull
         case .overloaded, .closed, .cancelled, .busy, .recordsNotAdmitted: self = .unavailable
         case .cannotOpen, .notADatabase, .inUse, .ioError, .diskHangs, .corrupt, .rowChanged: self = .storageFailed

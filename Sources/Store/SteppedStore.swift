@@ -34,8 +34,8 @@ package final class SteppedStore {
     package var streamStart: UInt64 { opened.streamStart }
     /// See `Store.damageCount`.
     package var damageCount: Int { opened.rows.shared.damageCount }
-    /// See `Store.hasRecords`.
-    package var hasRecords: Bool { opened.rows.shared.hasRecords }
+    /// See `Store.recordVersion`.
+    package var recordVersion: UInt8 { opened.rows.shared.recordVersion }
     /// See `Store.nextExpiry`.
     package var nextExpiry: Int64? { opened.rows.shared.nextExpiry }
     /// See `Store.isBulkLoading`.

@@ -51,7 +51,8 @@ extension Store {
     /// The query without the records that have expired.
     func hidingExpired(_ query: RecordQuery) -> RecordQuery {
         var query = query
-        if query.layout.hasExpiry || nextExpiry != nil { query.expiredUpTo = wallMilliseconds }
+        let now: Int64 = wallMilliseconds
+        if query.layout.hasExpiry || nextExpiry ?? .max <= now { query.expiredUpTo = now }
         return query
     }
 }

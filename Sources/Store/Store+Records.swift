@@ -2,8 +2,8 @@ package import ACSReplication
 
 /// The records of collections.
 extension Store {
-    /// Whether the file has ever held a record. Read from memory.
-    package var hasRecords: Bool { rows.shared.hasRecords }
+    /// The greatest `wireVersion` of a record that the file has ever held; 0: none. Read from memory.
+    package var recordVersion: UInt8 { rows.shared.recordVersion }
 
     /// Number of records in all collections, declared or not, without tombstones. Read from memory.
     package var recordCount: Int { rows.shared.read { index, _ in index.recordCount } }
@@ -34,7 +34,7 @@ extension Store {
         }
     }
 
-    /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.admitsRecords`.
+    /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.commonVersion`.
     package func write(_ writes: [RecordWrite], mode: RecordWrite.Mode = .atomic) async throws(StoreError)
         -> [RecordOutcome]
     {

@@ -20,8 +20,11 @@ package struct StoreConfiguration: Sendable {
     package var place: ClusterPlace?
     /// The collections that get a table. Records of all others are stored too.
     package var collections: [CollectionLayout] = []
-    /// Whether all replicas can carry records. Asked until the file has held one. Must return at once.
-    package var admitsRecords: @Sendable () -> Bool = { true }
+    /// A version of replication that all replicas speak. Records are written in no later form than this one, or than one
+    /// that the file has held. Must return at once.
+    package var commonVersion: @Sendable () -> UInt8 = { ReplicationMessage.versions.upperBound }
+    /// Whether a comparison has proved that the file has the cluster's data: see `ShareWriter`. Must return at once.
+    package var isProved: @Sendable () -> Bool = { true }
     /// The wall time. It may jump.
     package var wallClock: @Sendable () -> WallReading = { WallReading(milliseconds: WallClock.milliseconds()) }
     /// Writes that may wait at the same time, and as many reads. Further ones fail with `overloaded`.

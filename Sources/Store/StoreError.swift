@@ -40,6 +40,8 @@ package enum StoreError: Error, Hashable, Sendable {
     case nameTaken(path: String, name: String)
     /// Some replica may not be able to carry records. Nothing has changed. A retry helps once all replicas can.
     case recordsNotAdmitted
+    /// The history of a collection is complete only from this later wall time on.
+    case beyondHistory(reachesTo: Int64)
     /// Too many requests wait. This one was not queued. Try again later.
     case overloaded
     /// `close` was called. The request was not queued.
@@ -62,7 +64,7 @@ package enum StoreError: Error, Hashable, Sendable {
     var concernsAllRequests: Bool {
         switch self {
         case .tooLarge, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt,
-            .recordsNotAdmitted:
+            .recordsNotAdmitted, .beyondHistory:
             false
         case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .busy, .diskFull, .ioError, .overloaded,
             .closed, .cancelled, .diskHangs, .nameTaken:
@@ -104,6 +106,7 @@ extension StoreError: CustomStringConvertible {
         case .nameTaken(let path, let name):
             "\(path) already has a table, view or index '\(name)' that is no collection; rename it or the collection"
         case .recordsNotAdmitted: "records cannot be written until every replica can carry them"
+        case .beyondHistory(let time): "the history of this node reaches back only to \(Timestamp.format(time))"
         case .overloaded: "too many requests wait for the database"
         case .closed: "the database is closed"
         case .cancelled: "the database was not opened: nobody wanted it any more"

@@ -19,7 +19,7 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Data",
                 subcommands: [
                     BackupCommand.self, VerifyCommand.self, RestoreCommand.self, ExportCommand.self, ImportCommand.self,
-                    DeclareCommand.self,
+                    DeclareCommand.self, UndoCommand.self,
                 ]),
             CommandGroup(
                 name: "Cluster",
@@ -28,6 +28,7 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Repair",
                 subcommands: [
                     CheckCommand.self, RescuedCommand.self, AdoptCommand.self, DetachCommand.self, ClockCommand.self,
+                    CompactCommand.self,
                 ]),
             CommandGroup(name: "Shell", subcommands: [CompletionsCommand.self, ManualCommand.self]),
         ],

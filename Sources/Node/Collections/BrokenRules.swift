@@ -25,7 +25,7 @@ package final class BrokenRules: Sendable {
         _ faults: [RequestFault], _ action: RecordWrite.Action, _ body: JSONObject, by rules: RecordRules,
         absentIsNull: Bool = false
     ) {
-        guard !faults.isEmpty, action == .put || action == .patch,
+        guard !faults.isEmpty, action == .put || action == .patch || action == .upsert,
             faults.allSatisfy({ $0.location.utf8.starts(with: "body.".utf8) }),
             case .object(let properties) = (action == .put ? rules.replace : rules.patch).kind
         else { return nil }

@@ -34,7 +34,7 @@ package struct ExportedRecord: Sendable {
     package init?(_ record: UserRecord) {
         guard let time = record.createdAtMilliseconds else { return nil }
         (key, createdAtMilliseconds) = (record.key, time)
-        values = record.fields.filter { $0.value != .null }.map { ($0.name, $0.value) }
+        values = record.values
     }
 
     /// `nil` unless the line is as an export of this collection has written it.

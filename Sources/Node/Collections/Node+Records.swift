@@ -45,6 +45,16 @@ extension Node {
         }
     }
 
+    /// About `maxBytes` of a collection's records after this id, by id. Empty at the end.
+    func records(of collection: String, after id: String?, maxBytes: Int) async throws(NodeError) -> [Item] {
+        let (store, last): (Store, RowKey?) = (
+            try servingStore, id.map { RowKey(.record, ByteString("\(collection)/\($0)")) }
+        )
+        do { return try await store.items(of: .collection(collection), after: last, maxBytes: maxBytes) } catch {
+            throw NodeError(error)
+        }
+    }
+
     /// The number of records that meet the query's conditions.
     package func count(_ query: RecordQuery) async throws(NodeError) -> Int {
         let store: Store = try servingStore
@@ -64,14 +74,18 @@ extension Node {
     package func write(_ writes: [RecordWrite], _ mode: RecordWrite.Mode) async throws(NodeError) -> [RecordOutcome] {
         guard !writes.isEmpty else { return [] }
         let store: Store = try servingStore
-        let names: [String] = await replicasWithoutRecords()
+        let names: [String] = await replicas(before: writes.wireVersion)
         guard names.isEmpty else {
+            let need: String =
+                writes.wireVersion == ReplicationMessage.recordsVersion
+                ? "records need every replica" : "$add and $remove need release 0.4.0 on every replica"
             throw NodeError(
-                .unavailable,
-                "records need every replica; upgrade, start or evict \(names.prefix(10).joined(separator: ", "))")
+                .unavailable, "\(need); upgrade, start or evict \(names.prefix(10).joined(separator: ", "))")
         }
         do {
-            return try await store.write(writes, mode: mode)
+            let outcomes: [RecordOutcome] = try await store.write(writes, mode: mode)
+            noteCrowding(in: outcomes)
+            return outcomes
         } catch {
             guard case .tooLarge(_, let limit) = error else { throw NodeError(error) }
             guard limit == FieldValue.maxBytes else {
@@ -82,6 +96,19 @@ extension Node {
                 RequestFault(message: "expected at most \(limit) bytes in a patched value", location: "body")
             ])
         }
+    }
+
+    /// Carries out any number of writes to one collection, each by itself. Throws at the first that a record rejects.
+    package func write(each writes: [RecordWrite], by rules: RecordRules) async throws(NodeError) -> [RecordOutcome] {
+        var outcomes: [RecordOutcome] = []
+        while outcomes.count < writes.count {
+            outcomes += try await write(Array(writes[outcomes.count...]), .separate)
+            for case (let write, .rejected(let rejection)) in zip(writes, outcomes) {
+                let error: NodeError = rules.error(for: rejection)
+                throw NodeError(error.code, "the record \(write.key.id.debugDescription): \(error)")
+            }
+        }
+        return outcomes
     }
 }
 

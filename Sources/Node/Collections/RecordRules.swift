@@ -21,6 +21,10 @@ package final class RecordRules: Sendable {
     package let replace: Schema
     /// The body of a patch.
     package let patch: Schema
+    /// See `FieldChanges.sets`.
+    let sets: [ArraySlice<UInt8>]
+    /// The fields that have a default, with its value.
+    private let defaults: [(name: String, value: RecordWrite.Value)]
     /// A hash of the fields' names and types, which decide what a read shows of a record.
     private let shape: UInt64
 
@@ -28,12 +32,16 @@ package final class RecordRules: Sendable {
     package init(_ declaration: CollectionDeclaration) {
         self.declaration = declaration
         let fields = declaration.fields
+        sets = declaration.layout.sets
+        defaults = fields.compactMap { field in
+            field.defaultValue.flatMap(field.value).map { (field.name, (field.column.storedName, $0)) }
+        }
         let whole = fields.map { field -> Schema.Property in
             guard field.isRequired else { return .optional(field.name, field.schema) }
             return field.defaultValue == nil ? .required(field.name, field.schema) : .notNull(field.name, field.schema)
         }
         let changes = fields.map { field -> Schema.Property in
-            field.isRequired ? .notNull(field.name, field.schema) : .optional(field.name, field.schema)
+            field.isRequired ? .notNull(field.name, field.patchSchema) : .optional(field.name, field.patchSchema)
         }
         let repeated: [Schema.Property] =
             [
@@ -67,8 +75,8 @@ package final class RecordRules: Sendable {
         switch action {
         case .create: create.check(body, at: "body", &faults)
         case .put, .sync: replace.check(body, at: "body", &faults)
-        case .patch: patch.check(body, at: "body", &faults)
-        case .delete: break
+        case .patch, .upsert: patch.check(body, at: "body", &faults)
+        case .delete, .restore, .compact: break
         }
     }
 
@@ -88,10 +96,11 @@ package final class RecordRules: Sendable {
         let key = try key(id ?? given ?? Self.newID())
         var write: RecordWrite =
             switch action {
-            case .create, .put, .sync: RecordWrite(action, key, values(in: body, isWhole: true))
-            case .patch: patch(key, body)
-            case .delete: RecordWrite(.delete, key)
+            case .create, .put, .sync: RecordWrite(action, key, values(in: body, isWhole: false))
+            case .patch, .upsert: patch(action, key, body)
+            case .delete, .restore, .compact: RecordWrite(action, key)
             }
+        (write.changes.sets, write.defaults) = (sets, defaults(besides: body))
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
         if action == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true)) }
@@ -104,30 +113,43 @@ package final class RecordRules: Sendable {
         // An exported record keeps its expiry. Null stands for none.
         let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
         let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
-        var write = RecordWrite(updates ? .sync : .create, key, values(in: record, isWhole: true) + expiry)
+        let named: [RecordWrite.Value] = values(in: record, isWhole: false) + expiry
+        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named))
+        (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
         write.createdAtMilliseconds = Self.createdAt(in: record)
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
-        if updates { write.valuesForRecord = keepingHidden(values(in: record, isWhole: false) + expiry) }
+        if updates { write.valuesForRecord = keepingHidden(named) }
         return write
     }
 
     /// Makes the record what it was at its export. It is no new input, so no rule, default or time to live applies.
     /// `updates`: as above, but a null clears only what this node shows.
     package func restored(_ record: ExportedRecord, updates: Bool) -> RecordWrite {
-        var write = RecordWrite(updates ? .sync : .create, record.key, record.values)
-        write.createdAtMilliseconds = record.createdAtMilliseconds
+        var write = RecordWrite(updates ? .sync : .create, record.key, Self.withoutNulls(record.values))
+        (write.createdAtMilliseconds, write.changes.sets) = (record.createdAtMilliseconds, sets)
         guard updates else { return write }
         let declared: [ArraySlice<UInt8>] = declaration.layout.fields.map(\.storedName)
         write.valuesForRecord = keepingHidden(record.values.filter { $0.value != .null || declared.contains($0.name) })
         return write
     }
 
-    /// A read shows a value of another type as null. That null must not clear the value when it comes back.
+    /// An empty cell of a file names no value for a new record. An empty end means never.
+    private static func withoutNulls(_ values: [RecordWrite.Value]) -> [RecordWrite.Value] {
+        values.filter { $0.value != .null || $0.name == UserRecord.expiryName }
+    }
+
+    private func defaults(besides body: JSONObject) -> [RecordWrite.Value] {
+        defaults.filter { body[$0.name] == nil }.map(\.value)
+    }
+
+    /// A read shows a value of another type as null, 0 or an empty set. That must not clear the value when it comes back.
     private func keepingHidden(_ values: [RecordWrite.Value]) -> @Sendable (UserRecord) -> [RecordWrite.Value] {
         { [fields = declaration.layout.fields] record in
             values.filter { name, value in
-                guard value == .null, record[name] != .null else { return true }
-                return !fields.contains { $0.storedName == name && record[name].isHidden(as: $0.type) }
+                guard value.bytes.count <= 2, case let stored = record[name], stored != .null,
+                    let column = fields.first(where: { $0.storedName == name }), column.hides(stored)
+                else { return true }
+                return value != .null && value != FieldValue(column.content(of: stored))
             }
         }
     }
@@ -136,32 +158,53 @@ package final class RecordRules: Sendable {
         if case .timestamp(let time)? = body["created_at"].flatMap(FieldType.timestamp.content) { time } else { nil }
     }
 
-    /// `isWhole`: a field that the body lacks gets its default, or null.
+    /// `isWhole`: a field that the body lacks gets its default, or null. A counter stays as it is.
     func values(in body: JSONObject, isWhole: Bool) -> [RecordWrite.Value] {
         var (values, place) = ([RecordWrite.Value](), 0)
         values.reserveCapacity(declaration.fields.count)
         for field in declaration.fields {
-            let value = body.value(of: field.name, near: &place) ?? (isWhole ? field.defaultValue ?? .null : nil)
-            if let content = value.flatMap(field.type.content) {
-                values.append((field.column.storedName, FieldValue(content)))
-            }
+            let isReset: Bool = isWhole && field.column.kind != .counter
+            let given = body.value(of: field.name, near: &place) ?? (isReset ? field.defaultValue ?? .null : nil)
+            if let value = given.flatMap(field.value) { values.append((field.column.storedName, value)) }
         }
         return values
     }
 
     /// An object in a patch changes only those members of a JSON value that it names.
-    private func patch(_ key: RowKey, _ body: JSONObject) -> RecordWrite {
-        var write = RecordWrite(.patch, key, values(in: body, isWhole: false))
-        guard body.pairs.contains(where: { if case .object = $0.value { true } else { false } }) else { return write }
-        write.valuesForRecord = { [self] record in
-            let patched = declaration.fields.compactMap { field in
-                body[field.name].map {
-                    (field.name, record[field.column.storedName].content(as: field.type).json.patched(by: $0))
-                }
-            }
-            return values(in: JSONObject(patched), isWhole: false)
+    private func patch(_ action: RecordWrite.Action, _ key: RowKey, _ body: JSONObject) -> RecordWrite {
+        var write = RecordWrite(action, key, values(in: body, isWhole: false))
+        if action == .upsert {
+            write.lacking =
+                declaration.fields.first { $0.isRequired && $0.defaultValue == nil && body[$0.name] == nil }?.column
+                .storedName
         }
+        guard body.members.contains(where: \.value.isObject) else { return write }
+        write.changes.operations = declaration.fields.compactMap { field in
+            field.operation(in: body[field.name]).map { (field.column.storedName, $0) }
+        }
+        guard mergesObjects(body) else { return write }
+        @Sendable func merged(over record: UserRecord?) -> [RecordWrite.Value] {
+            let patched: [(String, JSONValue)] = declaration.fields.compactMap { field in
+                guard let change = body[field.name] else { return nil }
+                guard field.column.kind == .plain else { return (field.name, change) }
+                return (field.name, (record?.content(of: field.column).json ?? .null).patched(by: change))
+            }
+            return self.values(in: JSONObject(patched), isWhole: false)
+        }
+        (write.changes.values, write.valuesForRecord) = (merged(over: nil), merged)
         return write
+    }
+
+    /// Whether the body of a patch has an object for a field of the type `json`.
+    package func mergesObjects(_ body: JSONObject) -> Bool {
+        declaration.fields.contains { $0.type == .json && $0.column.kind == .plain && body[$0.name]?.isObject == true }
+    }
+
+    /// Whether the body of a patch adds to a counter that has a minimum or a maximum.
+    package func addsWithinBounds(_ body: JSONObject) -> Bool {
+        declaration.fields.contains {
+            $0.column.kind == .counter && $0.integerRange != .min ... .max && body[$0.name]?.isObject == true
+        }
     }
 
     /// A UUID of version 7 (RFC 9562): it begins with the time, so new records are neighbours in the file.
@@ -170,4 +213,8 @@ package final class RecordRules: Sendable {
         let number = UInt128(time) << 64 | UInt128(UInt64.random(in: 2 << 62..<3 << 62))
         return withUnsafeBytes(of: number.bigEndian) { UUID(uuid: $0.load(as: uuid_t.self)) }.uuidString.lowercased()
     }
+}
+
+extension JSONValue {
+    fileprivate var isObject: Bool { if case .object = self { true } else { false } }
 }

@@ -25,7 +25,7 @@ package struct RecordSelection: Sendable {
         "eq": .equal, "ne": .notEqual, "lt": .less, "lte": .lessOrEqual, "gt": .greater, "gte": .greaterOrEqual,
     ]
     /// For messages and documents.
-    package static let operators = "eq, ne, lt, lte, gt, gte, in, contains, starts_with, null"
+    package static let operators = "eq, ne, lt, lte, gt, gte, in, contains, starts_with, null, has"
 
     /// Complete after `finish` and `Node.completeCursor`.
     package private(set) var query: RecordQuery
@@ -76,6 +76,9 @@ package struct RecordSelection: Sendable {
         switch parts.count > 1 ? parts[1] : "eq" {
         case "in": test = .oneOf(texts.compactMap { value($0, column.type, at: name) })
         case "null": test = value(text, .boolean, at: name).map { .isNull($0 == .boolean(true)) }
+        case "has":
+            if column.kind != .set { refuse(name, "applies only to a set") }
+            test = .has(text)
         case "contains": test = .contains(text)
         case "starts_with":
             // SQLite orders all numbers before all texts.

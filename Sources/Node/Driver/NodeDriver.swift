@@ -187,7 +187,7 @@ package actor NodeDriver {
         return Moment(
             time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
             gc: gc, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
-            damageCount: damageCount, hasRecords: store.hasRecords, nextExpiry: store.nextExpiry)
+            damageCount: damageCount, recordVersion: store.recordVersion, nextExpiry: store.nextExpiry)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.
@@ -306,6 +306,7 @@ package actor NodeDriver {
         }
         if movesGate || moment.damageCount != damageCount { positions.forgetHeld() }
         damageCount = moment.damageCount
+        gate.isProved.set(!core.replication.needsProof)
         if movesGate { gate.set(Self.closure(of: &core, at: moment)) }
         let deadline = Self.nextDeadline(of: &core)
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.

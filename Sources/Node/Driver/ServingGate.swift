@@ -6,6 +6,9 @@ final class ServingGate: Sendable {
     private let flag = AtomicFlag()
     private let reason = LockedBox(NodeReadiness.closed(.awaitingSeeds))
 
+    /// See `StoreConfiguration.isProved`.
+    let isProved: AtomicFlag = AtomicFlag()
+
     var isOpen: Bool { flag.isSet }
 
     /// `.ready`, or the reason why the gate is closed.

@@ -30,7 +30,7 @@ final class CollectionShape: Sendable {
     func preview(of body: JSONObject, id: String) -> [FieldValue.Content] {
         let time: FieldValue.Content = .timestamp(milliseconds: 0)
         let fields: [FieldValue.Content] = rules.declaration.fields.map { field in
-            (body[field.name] ?? field.defaultValue).flatMap(field.type.content) ?? .null
+            field.column.content(of: (body[field.name] ?? field.defaultValue).flatMap(field.value) ?? .null)
         }
         return [.string(id), time] + fields + (rules.declaration.layout.hasExpiry ? [time] : [])
     }
@@ -56,7 +56,7 @@ final class CollectionShape: Sendable {
         // The type of a record may have `created_at`, also when it is new.
         rules.check(action == .create ? .put : action, id: id, .object(body), &faults)
         if action == .put, (body["id"] ?? .null) == .null { faults.add("expected an id", at: "body.id", nil) }
-        for name in ["created_at", "expires_at"] where action == .patch && body[name] != nil {
+        for name in ["created_at", "expires_at"] where [.patch, .upsert].contains(action) && body[name] != nil {
             guard !rules.declaration.fields.contains(where: { $0.name == name }) else { continue }
             faults.add("cannot be set; `expires:` gives the expiry", at: "body.\(name)", nil)
         }
@@ -67,11 +67,13 @@ final class CollectionShape: Sendable {
         var write: RecordWrite = try rules.write(action, id: id, body, timeToLive: expires?.timeToLive)
         write.keepsExpiry = expires == .unchanged
         // A Swift value replaces a JSON value, and is not merged into it.
-        if action == .patch { write.valuesForRecord = nil }
+        if action == .patch || action == .upsert {
+            (write.changes.values, write.valuesForRecord) = (rules.values(in: body, isWhole: false), nil)
+        }
         if action == .put { keepHiddenValues(from: &write, body) }
         if let version { write.condition = { [rules] in $0.map(rules.version) == version } }
         broken?.restrict(&write)
-        return PlannedWrite(write: write, broken: broken)
+        return PlannedWrite(write: write, broken: broken, rules: rules)
     }
 
     /// A value of another type is read as `nil`, which a body leaves out. The field's default must not replace that value.
@@ -81,7 +83,7 @@ final class CollectionShape: Sendable {
         guard !absent.isEmpty, let all = write.valuesForRecord else { return }
         write.valuesForRecord = { record in
             all(record).filter { name, _ in
-                !absent.contains { $0.storedName == name && record[name].isHidden(as: $0.type) }
+                !absent.contains { $0.storedName == name && $0.hides(record[name]) }
             }
         }
     }
@@ -104,4 +106,5 @@ final class CollectionShape: Sendable {
 struct PlannedWrite: Sendable {
     let write: RecordWrite
     let broken: BrokenRules?
+    let rules: RecordRules
 }

@@ -43,6 +43,15 @@ extension Node {
                 shape.write(.patch, id: id, shape.body(setting: fields), expires: expires, ifVersion: version), shape)
         }
 
+        /// Adds an update that creates the record if there is none.
+        public mutating func upsert<Record>(
+            _ id: String, in collection: RecordCollection<Record>, set fields: [String: (any Encodable & Sendable)?],
+            expires: Expiry? = nil
+        ) throws(NodeError) {
+            let shape: CollectionShape = collection.shape
+            try add(shape.write(.upsert, id: id, shape.body(setting: fields), expires: expires, ifVersion: nil), shape)
+        }
+
         /// Adds a delete. The batch fails if there is no such record.
         public mutating func delete<Record>(
             _ id: String, in collection: RecordCollection<Record>, ifVersion version: String? = nil
@@ -81,6 +90,10 @@ extension Node {
         if outcomes.last?.isFailure == true, let error = planned[outcomes.count - 1].broken?.error {
             throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
         }
+        if case .rejected(let rejection)? = outcomes.last {
+            let error: NodeError = planned[outcomes.count - 1].rules.error(for: rejection)
+            throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
+        }
         if isRetried, outcomes.last == .refused { throw .otherVersion }
         await cover(writes, outcomes)
         var end: Wait.End = Wait.End(.met)
@@ -92,7 +105,7 @@ extension Node {
         for (index, outcome) in outcomes.enumerated() {
             let failure: NodeError? =
                 switch outcome {
-                case .created, .updated, .unchanged, .deleted: nil
+                case .created, .updated, .unchanged, .deleted, .rejected: nil
                 case .exists: NodeError(.alreadyExists, "a record with this id already exists")
                 case .missing: .noSuchRecord
                 case .refused: .otherVersion

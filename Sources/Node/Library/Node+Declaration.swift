@@ -3,7 +3,7 @@ internal import ACSAPIValues
 extension Node {
     /// A collection, with what its declaration in YAML has. Every record also has `id` and `created_at`.
     public struct Declaration: Sendable {
-        let json: JSONValue
+        private(set) var json: JSONValue
 
         /// - Parameters:
         ///   - fields: in the order of the table's columns.
@@ -22,6 +22,21 @@ extension Node {
                 "ttl": expires.map { .string($0.text) }, "write_concern": concern.map { .string($0.text) },
                 "access": access.map { ["read": list($0.read), "write": list($0.write)] },
             ])
+        }
+
+        /// The same collection with a history of what was overwritten or deleted, and a list of conflicts.
+        ///
+        /// - Parameters:
+        ///   - age: how long each node keeps a replaced version.
+        ///   - maximumBytes: the size at which the oldest versions go earlier; by default 256 MiB.
+        public func keepingHistory(for age: Duration, maximumBytes: Int? = nil) -> Declaration {
+            guard case .object(var object) = json else { return self }
+            object.members.removeAll { $0.name.hasPrefix("history") }
+            object.append("history", .string(Expiry.after(age).text))
+            if let maximumBytes { object.append("history_size", .integer(maximumBytes)) }
+            var declaration: Declaration = self
+            declaration.json = .object(object)
+            return declaration
         }
     }
 
@@ -50,6 +65,17 @@ extension Node {
         public static let timestamp: Field = Field("timestamp")
         /// For any `Codable` value. Of two writes at once, one whole value stays.
         public static let json: Field = Field("json")
+        /// For an `Int` whose changes on different nodes add up: see ``FieldOperation``. It is never `nil`.
+        public static let counter: Field = Field("counter")
+        /// For `Set<String>` or `[String]`. It merges element by element, and is never `nil`.
+        public static let set: Field = Field("set")
+
+        /// A counter with rules. They judge the result on the writing node.
+        public static func counter(default value: Int? = nil, minimum: Int? = nil, maximum: Int? = nil) -> Field {
+            func json(_ value: Int?) -> JSONValue? { value.map { .integer($0) } }
+            return Field(
+                "counter", false, ["default": json(value), "minimum": json(minimum), "maximum": json(maximum)])
+        }
 
         /// A string with rules. `length` counts Unicode scalars.
         public static func string(

@@ -61,6 +61,9 @@ extension Node {
             Condition(field, "starts_with", [text])
         }
 
+        /// A set has this element.
+        public static func has(_ field: String, _ element: String) -> Condition { Condition(field, "has", [element]) }
+
         /// The field is `nil`.
         public static func isNull(_ field: String) -> Condition { Condition(field, "null", [true]) }
 
@@ -70,7 +73,7 @@ extension Node {
         func add(to selection: inout RecordSelection, of shape: CollectionShape) {
             let column: CollectionLayout.Column? = shape.column(field)
             let name: String = "\(column?.name ?? field):\(operation)"
-            let wantsJSON: Bool = column?.type == .json && !["contains", "starts_with"].contains(operation)
+            let wantsJSON: Bool = column?.type == .json && !["contains", "starts_with", "has"].contains(operation)
             var texts: [String] = []
             for value in values {
                 switch try? RecordCoding.json(of: value) {

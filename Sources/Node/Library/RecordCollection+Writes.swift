@@ -39,8 +39,18 @@ extension RecordCollection {
             shape.write(.patch, id: id, shape.body(setting: fields), expires: expires, ifVersion: version), concern)
     }
 
+    /// Writes these fields, and creates the record with them and the defaults if there is none.
+    @discardableResult
+    public func upsert(
+        _ id: String, set fields: [String: (any Encodable & Sendable)?], expires: Node.Expiry? = nil,
+        concern: Node.WriteConcern? = nil
+    ) async throws(NodeError) -> Record {
+        try await write(
+            shape.write(.upsert, id: id, shape.body(setting: fields), expires: expires, ifVersion: nil), concern)
+    }
+
     /// Reads the record, and writes the fields that `change` has changed. If this node takes another write to the record
-    /// in between, `change` runs again, up to 1,000 times.
+    /// in between, `change` runs again, up to 1,000 times. A counter changes by the difference, as an increment.
     ///
     /// Throws ``NodeError/Code/notFound`` if there is no such record.
     @discardableResult
@@ -57,7 +67,14 @@ extension RecordCollection {
             let new: JSONObject = try shape.body(of: record)
             let cleared: [(String, JSONValue)] = old.pairs.filter { new[$0.name] == nil }.map { ($0.name, .null) }
             let changed: JSONObject = JSONObject(
-                cleared + new.pairs.filter { old[$0.name] != $0.value }.map { ($0.name, $0.value) })
+                cleared
+                    + new.pairs.filter { old[$0.name] != $0.value }.map { name, value in
+                        guard shape.column(name)?.kind == .counter, let before = old.integer(name),
+                            let after = new.integer(name),
+                            case (let amount, false) = after.subtractingReportingOverflow(before)
+                        else { return (name, value) }
+                        return (name, ["$add": .integer(amount)])
+                    })
             do throws(NodeError) {
                 return try await write(
                     shape.write(.patch, id: id, changed, expires: expires, ifVersion: entry.version), concern,
@@ -113,7 +130,7 @@ extension RecordCollection {
         (given?.rule ?? shape.rules.declaration.writeConcern).map { [$0] } ?? []
     }
 
-    private func write(_ write: PlannedWrite, _ concern: Node.WriteConcern?, isRetried: Bool = false)
+    func write(_ write: PlannedWrite, _ concern: Node.WriteConcern?, isRetried: Bool = false)
         async throws(NodeError) -> Record
     {
         switch try await node.commit([write], concerns(concern), isBatch: false, isRetried: isRetried).first {

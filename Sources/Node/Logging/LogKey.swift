@@ -19,6 +19,7 @@ package enum LogKey: String {
     case seed
     case cause
     case count
+    case collection
     case since
     case repeats
     case path

@@ -34,6 +34,8 @@ package struct CollectionDeclaration: Sendable, Equatable {
             ("fields", .object(JSONObject(fields.map { ($0.name, $0.json) }))),
             ("indexes", .array(layout.indexes.map { .array($0.map { .string($0.name) }) })),
             ("ttl", timeToLive?.json), ("write_concern", writeConcern.map { .string($0.text) }),
+            ("history", layout.history.map { TimeToLive.milliseconds($0.milliseconds).json }),
+            ("history_size", layout.history.map { .integer($0.bytes) }),
             ("access", readers.followsServer ? nil : ["read": names(readers), "write": names(writers)]),
         ]
         return members.compactMap { name, value in value.map { (name, $0) } }
@@ -76,10 +78,17 @@ package struct FieldDeclaration: Sendable, Equatable {
     /// The declared type.
     package var type: FieldType { column.type }
 
+    /// The names of the types in a declaration.
+    static let types: [(name: String, type: FieldType, kind: CollectionLayout.Column.Kind)] =
+        FieldType.allCases.map { ("\($0)", $0, .plain) } + [("counter", .integer, .counter), ("set", .json, .set)]
+
+    /// The type as a declaration names it.
+    package var typeName: String { column.kind == .plain ? "\(type)" : column.kind.rawValue }
+
     fileprivate var json: JSONValue {
         let stored = String(decoding: column.storedName, as: UTF8.self)
         let members: [(String, JSONValue?)] = [
-            ("type", .string("\(type)")), ("required", .boolean(isRequired)), ("default", defaultValue),
+            ("type", .string(typeName)), ("required", .boolean(isRequired)), ("default", defaultValue),
             ("min_length", minimumLength.map { .integer($0) }), ("max_length", maximumLength.map { .integer($0) }),
             ("enum", choices.isEmpty ? nil : .array(choices.map { .string($0) })),
             ("minimum", minimum.map { .number($0) }), ("maximum", maximum.map { .number($0) }),
@@ -105,8 +114,8 @@ extension CollectionDeclaration {
 extension FieldDeclaration {
     fileprivate init?(_ name: String, _ shown: JSONObject) {
         func number(_ key: String) -> String? { if case .number(let text) = shown[key] { text } else { nil } }
-        guard let type = FieldType.allCases.first(where: { "\($0)" == shown.string("type") }),
-            let column = CollectionLayout.Column(name, type, storedAs: shown.string("stored_as"))
+        guard let (_, type, kind) = Self.types.first(where: { $0.name == shown.string("type") }),
+            let column = CollectionLayout.Column(name, type, storedAs: shown.string("stored_as"), kind: kind)
         else { return nil }
         self.init(
             column: column, isRequired: shown.boolean("required") == true, defaultValue: shown["default"],

@@ -12,7 +12,6 @@ struct DeclarationReader {
         "unique": "two nodes can both take the same value, even as an id; one winner needs one node",
         "references":
             "one node can delete a record while another refers to it; keep the id in a string, and join in SQL",
-        "counter": "of two writes at once only one stays; write a record for each event or each writer, and use SUM",
     ]
     private static let otherNames = ["relation": "references", "reference": "references", "foreign_key": "references"]
 
@@ -40,7 +39,8 @@ struct DeclarationReader {
             fault(entry, "the node needs this name for a table of its own; choose another one")
         }
         let parts = entries(
-            of: entry.node, at: entry.path, keys: ["fields", "indexes", "ttl", "write_concern", "access"])
+            of: entry.node, at: entry.path,
+            keys: ["fields", "indexes", "ttl", "write_concern", "history", "history_size", "access"])
         let fields = parts.first { $0.name == "fields" }.map { self.fields($0) } ?? []
         guard faults.count == faultCount else { return nil }
         let ttl = parts.first { $0.name == "ttl" && !$0.node.isAbsent }
@@ -55,12 +55,33 @@ struct DeclarationReader {
             parsed($0, WriteConcern.expectation, WriteConcern.init)
         }
         let rights = parts.first { $0.name == "access" }.map { access($0) }
-        guard faults.count == faultCount, let layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
+        let history: HistoryLimits? = history(parts)
+        guard faults.count == faultCount, var layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
         else { return nil }
+        layout.history = history
         var declaration = CollectionDeclaration(
             layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern)
         if let rights { (declaration.readers, declaration.writers) = rights }
         return declaration
+    }
+
+    private mutating func history(_ parts: [Entry]) -> HistoryLimits? {
+        let size: Entry? = parts.first { $0.name == "history_size" && !$0.node.isAbsent }
+        guard let age = parts.first(where: { $0.name == "history" }) else {
+            if let size { fault(size, "needs history, such as `history: 7d`") }
+            return nil
+        }
+        let milliseconds: Int64? = parsed(age, "a duration such as 12h or 7d, from 1s to 36500d") {
+            if case .milliseconds(let count)? = TimeToLive($0), count >= 1_000 { count } else { nil }
+        }
+        let bytes: Int? = size.flatMap { entry in
+            parsed(entry, "a size such as 64MiB or 2GiB, from 1MiB to 1024GiB") {
+                Quantity.bytes($0).flatMap { (1 << 20...1 << 40).contains($0) ? $0 : nil }
+            }
+        }
+        return milliseconds.map {
+            HistoryLimits(milliseconds: $0, bytes: bytes.map(Int64.init) ?? HistoryLimits.defaultBytes)
+        }
     }
 
     /// A right that is not named is nobody's. An `access` without a value is a fault, since it may have lost its lines.
@@ -113,9 +134,9 @@ struct DeclarationReader {
             entry.node.text == nil
             ? entries(of: entry.node, at: entry.path, keys: keys) : [("type", entry.node, entry.path)]
         func part(_ name: String) -> Entry? { parts.first { $0.name == name && !$0.node.isAbsent } }
-        guard let type = type(part("type") ?? entry), faults.count == faultCount else { return nil }
+        guard let (type, kind) = type(part("type") ?? entry), faults.count == faultCount else { return nil }
         let stored = part("stored_as").flatMap { text($0) }
-        guard let column = CollectionLayout.Column(entry.name, type, storedAs: stored) else {
+        guard let column = CollectionLayout.Column(entry.name, type, storedAs: stored, kind: kind) else {
             let rule = "expected a name of at most \(RowKey.maxNameBytes) of A-Z, a-z, 0-9 and _, with a letter first"
             fault(RowKey.isFieldName(entry.name.utf8) ? part("stored_as") ?? entry : entry, rule)
             return nil
@@ -133,10 +154,10 @@ struct DeclarationReader {
         return field
     }
 
-    private mutating func type(_ entry: Entry) -> FieldType? {
+    private mutating func type(_ entry: Entry) -> (FieldType, CollectionLayout.Column.Kind)? {
         let name = entry.node.text ?? ""
-        if let type = FieldType.allCases.first(where: { "\($0)" == name }) { return type }
-        let names = FieldType.allCases.map { "\($0)" }.joined(separator: ", ")
+        if let found = FieldDeclaration.types.first(where: { $0.name == name }) { return (found.type, found.kind) }
+        let names = FieldDeclaration.types.map(\.name).joined(separator: ", ")
         let found = name.isEmpty ? "none" : ConfigurationFault.quoted(name)
         fault(entry, Self.refusal(name) ?? "expected a type, one of \(names); found \(found)")
         return nil
@@ -153,7 +174,7 @@ struct DeclarationReader {
         case ("minimum", .integer), ("minimum", .number): field.minimum = number(entry, field.type)
         case ("maximum", .integer), ("maximum", .number): field.maximum = number(entry, field.type)
         case ("type", _), ("default", _), ("stored_as", _): break
-        default: fault(entry, "does not apply to the type \(field.type)")
+        default: fault(entry, "does not apply to the type \(field.typeName)")
         }
     }
 

@@ -1,15 +1,16 @@
 package import ACSAPIValues
-internal import ACSReplication
+package import ACSReplication
+package import ACSStore
 
 extension FieldDeclaration {
     /// What a client may write. Each value that passes has a `FieldType.content(of:)`.
     package var schema: Schema {
+        guard column.kind != .set else { return Self.elements.checked(by: checkSize) }
         switch type {
         case .string:
             let length = (minimumLength ?? 0)...(maximumLength ?? FieldValue.maxBytes)
             return .string(length: length, values: choices).checked(by: checkSize)
-        case .integer:
-            return .integer((minimum.flatMap { Int64($0) } ?? .min)...(maximum.flatMap { Int64($0) } ?? .max))
+        case .integer: return .integer(integerRange)
         case .number:
             let bounds = [("minimum", minimum), ("maximum", maximum)].compactMap { name, text in
                 text.map { (name, JSONValue.number($0)) }
@@ -21,6 +22,24 @@ extension FieldDeclaration {
             return .any.checked { $0 == .null ? "expected a value" : checkSize($0) }.example(
                 JSONValue.object(JSONObject()))
         }
+    }
+
+    /// The elements of a set.
+    package static let elements: Schema = .array(
+        of: .string().checked {
+            guard case .string(let text) = $0, text.utf8.count > StringSet.maxElementBytes else { return nil }
+            return "expected at most \(StringSet.maxElementBytes) bytes"
+        })
+
+    /// The values that the rules allow an integer or a counter.
+    package var integerRange: ClosedRange<Int64> {
+        (minimum.flatMap { Int64($0) } ?? .min)...(maximum.flatMap { Int64($0) } ?? .max)
+    }
+
+    /// What a record keeps of a value; `nil`: the value is not of the field's type.
+    package func value(of json: JSONValue) -> FieldValue? {
+        let value: FieldValue? = type.content(of: json).map(FieldValue.init)
+        return column.kind == .set && json != .null ? value.flatMap { StringSet($0) }?.value : value
     }
 
     private func checkSize(_ value: JSONValue) -> String? {
@@ -36,6 +55,13 @@ extension FieldDeclaration {
         if let minimum, let least = Double(minimum), number < least { return "expected number >= \(minimum)" }
         if let maximum, let most = Double(maximum), number > most { return "expected number <= \(maximum)" }
         return nil
+    }
+}
+
+extension CollectionLayout.Column {
+    /// What a read can show.
+    package var schema: Schema {
+        kind == .plain ? type.schema.orNull : kind == .set ? .array(of: .string()) : type.schema
     }
 }
 

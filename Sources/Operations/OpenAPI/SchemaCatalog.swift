@@ -56,6 +56,10 @@ struct SchemaCatalog {
             object.append("maximum", .number(String(range.upperBound)))
         case .number: object.append("type", type("number"))
         case .boolean: object.append("type", type("boolean"))
+        case .null: object.append("type", "null")
+        case .either(let other, let named):
+            let second: JSONValue = named.name == "" ? .object(description(of: named)) : reference(to: named)
+            object.append("anyOf", [.object(description(of: other, isNullable: isNullable)), second])
         case .any: break
         }
         for (name, value) in schema.keywords { object.append(name, value) }
@@ -90,7 +94,8 @@ extension Schema {
         case .integer(let range): return .number(String(range.lowerBound))
         case .number: return 0
         case .boolean: return false
-        case .any: return .null
+        case .either(let other, let object): return other.sample == .null ? object.sample : other.sample
+        case .null, .any: return .null
         }
     }
 }

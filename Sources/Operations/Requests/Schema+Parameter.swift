@@ -22,7 +22,7 @@ extension Schema {
                 faults.add("expected true or false", at: location, .string(text))
                 return nil
             }
-        case .string, .number, .array, .object, .any:
+        case .string, .number, .array, .object, .null, .either, .any:
             checkText(text, at: location, &faults)
             return faults.list.count == faultCount ? .text(text) : nil
         }

@@ -48,7 +48,7 @@ final class ImportEndpoints: Sendable {
             let writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
                 try Self.writes(body, rules)
             }.value
-            let (counts, size) = try await write { try await carryOut(writes) }
+            let (counts, size) = try await write { try await carryOut(writes, rules) }
             return .json(
                 .ok,
                 [
@@ -71,18 +71,14 @@ final class ImportEndpoints: Sendable {
         }
     }
 
-    private func carryOut(_ writes: [RecordWrite]) async throws -> Counts {
-        var (rest, counts): ([RecordWrite], Counts) = (writes, (0, 0, 0))
-        while !rest.isEmpty {
-            let outcomes: [RecordOutcome] = try await node.write(rest, .separate)
-            rest = Array(rest.dropFirst(outcomes.count))
-            for outcome in outcomes {
-                switch outcome {
-                case .created: counts.created += 1
-                case .updated: counts.updated += 1
-                case .deleted: counts.deleted += 1
-                case .unchanged, .exists, .missing, .refused: break
-                }
+    private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> Counts {
+        var counts: Counts = (0, 0, 0)
+        for outcome in try await node.write(each: writes, by: rules) {
+            switch outcome {
+            case .created: counts.created += 1
+            case .updated: counts.updated += 1
+            case .deleted: counts.deleted += 1
+            case .unchanged, .exists, .missing, .refused, .rejected: break
             }
         }
         return counts

@@ -79,6 +79,10 @@ enum NodeMetrics {
             "acs_store_mistyped_values",
             "Values in declared collections that show as null, since they have another type than their field."
         ) { $0.database?.mistypedCounts.values.reduce(0, +) ?? 0 },
+        .counter(
+            "acs_store_conflicts_total",
+            "Values in collections with history that have lost to a write or a delete which had not seen them."
+        ) { $0.database?.conflictCount ?? 0 },
         .gauge("acs_store_rows", "Rows in this node's hash tree: todos, records, and tombstones of deleted ones.") {
             Int(clamping: $0.database?.summary.count ?? 0)
         },

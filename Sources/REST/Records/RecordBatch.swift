@@ -65,9 +65,18 @@ struct RecordBatch {
         else { throw .wrongBatchMethod }
         var faults = RequestFaults()
         resource.rules.check(RecordResource.action(of: method), id: id, request["body"] ?? .null, &faults)
-        let ttl: String? = query.starts(with: "ttl=".utf8) ? PercentEncoding.decode(query.dropFirst(4)) : nil
-        if ttl.map(TimeToLive.isOfQuery) != true, !query.isEmpty {
-            faults.add("expected no other query than ttl, with \(TimeToLive.queryExpectation)", at: "url", nil)
+        var (ttl, creates): (String?, Bool) = (nil, false)
+        for item in query.split(separator: UInt8(ascii: "&")) {
+            let text: String = PercentEncoding.decode(item) ?? ""
+            if ttl == nil, text.hasPrefix("ttl="), TimeToLive.isOfQuery(String(text.dropFirst(4))) {
+                ttl = String(text.dropFirst(4))
+            } else if method == .patch, ["create=true", "create=false"].contains(text) {
+                creates = text == "create=true"
+            } else {
+                faults.add(
+                    "expected no other query than ttl, with \(TimeToLive.queryExpectation), and create=true for a PATCH",
+                    at: "url", nil)
+            }
         }
         // A misspelt condition must not become a write without one.
         for (name, _) in request.object("headers").pairs where !Self.headers.contains(name.lowercased()) {
@@ -78,6 +87,7 @@ struct RecordBatch {
         writes.append(
             try resource.write(
                 method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions, ttl: ttl,
+                creates: creates,
                 for: caller))
         broken?.restrict(&writes[writes.count - 1])
         brokenRules.append(broken)

@@ -40,6 +40,7 @@ struct RecordEndpoints: Sendable {
             imports.ofRecords(byName),
         ]
         return common
+            + HistoryEndpoints(node: node, resources: resources, lists: lists, basePath: basePath).all(consistency)
             + resources.flatMap { resource in
                 let operations = resource.operations
                 let concerns = resource.declaration.writeConcern.map { [$0] } ?? []
@@ -127,7 +128,8 @@ struct RecordEndpoints: Sendable {
         let broken = try resource.brokenRules(arguments.bodyFaults, method, arguments.body, for: arguments.caller)
         var write = try resource.write(
             method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments),
-            ttl: arguments.text(TimeToLive.parameter.name), for: arguments.caller)
+            ttl: arguments.text(TimeToLive.parameter.name), creates: arguments.boolean("create") == true,
+            for: arguments.caller)
         broken?.restrict(&write)
         guard let outcome = try await commit([write], .atomic).first else { throw Problem.unexpected }
         let answer = try resource.answer(to: outcome, despite: broken, for: arguments.caller)
@@ -147,7 +149,7 @@ struct RecordEndpoints: Sendable {
 
     private func response(_ status: HTTPResponse.Status, _ row: EncodedRow, _ resource: RecordResource) -> Response {
         var headers = HTTPFields.json(resource.tag(of: row))
-        if status == .created { headers[.location] = resource.location(of: row) }
+        if status == .created { headers[.location] = resource.location(of: row.key) }
         return .json(status, resource.text(row), headers)
     }
 }

@@ -41,7 +41,8 @@ extension Operation {
                     [
                         .required("name", .string()), .required("count", .integer(0...Int64.max)),
                         .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
-                        .optional("ttl", .any), .optional("write_concern", .string()), .optional("access", .any),
+                        .optional("ttl", .any), .optional("write_concern", .string()), .optional("history", .number),
+                        .optional("history_size", .integer(0...Int64.max)), .optional("access", .any),
                     ])))
     ).onRecords()
 
@@ -84,7 +85,7 @@ extension Operation {
 extension RecordResource {
     /// A record in an answer.
     var shown: Schema {
-        let fields = declaration.layout.fields.map { Schema.Property.optional($0.name, $0.type.schema.orNull) }
+        let fields = declaration.layout.fields.map { Schema.Property.optional($0.name, $0.schema) }
         return .object(
             named: declaration.name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
     }
@@ -126,8 +127,15 @@ extension RecordResource {
             answer: Operation.Answer(
                 status: .ok, note: "The records.", schema: .array(of: record), headers: [.listTag, .nextPage])
         ).onRecords(query: .free)
+        var patch: Operation = one("patch", .patch, "Write the named fields; null clears one", rules.patch, shown)
+        patch.parameters.append(.init("create", in: .query, .boolean, "Create the record if there is none."))
+        patch.otherAnswers = [created]
+        if declaration.fields.contains(where: { $0.column.kind != .plain }) {
+            patch.note = "A counter takes `$add`, and a set `$add` and `$remove`. A repeated request counts again."
+            patch.errors.append(Problem(status: .conflict, detail: "a set or a counter of the record is full"))
+        }
         let writes = [
-            post, put, one("patch", .patch, "Write the named fields; null clears one", rules.patch, shown),
+            post, put, patch,
             one("delete", .delete, "Delete a record", nil, .init(status: .noContent, note: "The record was deleted.")),
         ]
         let guarded = writes.map { write in

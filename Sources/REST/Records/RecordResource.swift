@@ -33,15 +33,15 @@ final class RecordResource: Sendable {
         (form, rules) = (RecordForm(columns.map(\.name)), RecordRules(declaration))
     }
 
-    func location(of row: EncodedRow) -> String { "\(path)/\(PercentEncoding.encode(row.key.id, keeping: "-._~"))" }
+    func location(of key: RowKey) -> String { "\(path)/\(PercentEncoding.encode(key.id, keeping: "-._~"))" }
 
     /// `id`: that in the path. The body must have passed the schema of its method. `ttl`: the valid one of the query.
+    /// `creates`: a patch makes the record if there is none.
     func write(
         _ method: HTTPRequest.Method, id: String?, _ body: JSONObject, if conditions: Preconditions,
-        ttl: String? = nil, for caller: Caller = Caller()
+        ttl: String? = nil, creates: Bool = false, for caller: Caller = Caller()
     ) throws(Problem) -> RecordWrite {
-        if let cause = Self.causeToRead(method, body, conditions), var refusal = caller.refusal(by: declaration.readers)
-        {
+        if let cause = causeToRead(method, body, conditions), var refusal = caller.refusal(by: declaration.readers) {
             refusal.detail = "\(cause) needs the right to read: \(refusal.detail)"
             throw refusal
         }
@@ -49,7 +49,8 @@ final class RecordResource: Sendable {
         // `rules` refuses any time to live for a collection that declares none.
         let timeToLive: TimeToLive? = keepsExpiry ? declaration.timeToLive ?? .never : ttl.flatMap(TimeToLive.init)
         do throws(NodeError) {
-            var write = try rules.write(Self.action(of: method), id: id, body, timeToLive: timeToLive)
+            var write = try rules.write(
+                creates ? .upsert : Self.action(of: method), id: id, body, timeToLive: timeToLive)
             write.keepsExpiry = keepsExpiry
             if !conditions.isEmpty { write.condition = { [self] in conditions.allowWrite(over: $0.map(tag)) } }
             return write
@@ -57,13 +58,13 @@ final class RecordResource: Sendable {
     }
 
     /// The part of a write whose outcome depends on stored values, and so would reveal them.
-    private static func causeToRead(_ method: HTTPRequest.Method, _ body: JSONObject, _ conditions: Preconditions)
+    private func causeToRead(_ method: HTTPRequest.Method, _ body: JSONObject, _ conditions: Preconditions)
         -> String?
     {
         if conditions.namesTags { return "a condition with a tag" }
-        let merges: Bool =
-            method == .patch && body.pairs.contains { if case .object = $0.value { true } else { false } }
-        return merges ? "merging an object into a field" : nil
+        guard method == .patch else { return nil }
+        if rules.addsWithinBounds(body) { return "adding to a counter with a minimum or a maximum" }
+        return rules.mergesObjects(body) ? "merging an object into a field" : nil
     }
 
     /// Throws `faults`, unless the record may have the faulty values already. Only a reader may learn whether it has.
@@ -100,9 +101,10 @@ final class RecordResource: Sendable {
         case .deleted: return Answer(status: .noContent)
         case .missing: throw .noSuchRecord
         case .refused: throw .preconditionFailed
+        case .rejected(let rejection): throw Problem(rules.error(for: rejection))
         case .exists(let row):
             var problem = Problem.duplicateRecord
-            problem.headers[.location] = location(of: row)
+            problem.headers[.location] = location(of: row.key)
             if !isHidden { problem.members = JSONObject([("record", json(row))]) }
             throw problem
         }
@@ -126,7 +128,7 @@ final class RecordResource: Sendable {
     }
 
     /// The id, `created_at` and every declared field.
-    func json(_ row: EncodedRow) -> JSONValue {
-        row.record.map { .object(JSONObject($0.members(declaration.layout))) } ?? .null
-    }
+    func json(_ record: UserRecord) -> JSONValue { .object(JSONObject(record.members(declaration.layout))) }
+
+    func json(_ row: EncodedRow) -> JSONValue { row.record.map(json) ?? .null }
 }

@@ -15,7 +15,7 @@ extension UserRecord {
     /// All fields that the record has. A field that the layout renames has its new name. One whose name is taken is left out.
     fileprivate func allFields(namedBy layout: CollectionLayout?) -> [ExportedRecord.Shown] {
         let declared = layout?.fields ?? []
-        return fields.compactMap { field -> ExportedRecord.Shown? in
+        return values.compactMap { field -> ExportedRecord.Shown? in
             let stored = String(decoding: field.name, as: UTF8.self)
             let name = (declared + [.expiresAt]).first { $0.storedName == field.name }?.name
             // A field of the user may have the name under which the expiry shows.
@@ -47,7 +47,11 @@ extension ByteBuffer {
                 let name: String = record.key.collection
                 let layout: CollectionLayout? = layouts.first { $0.name == name }
                 let shown: [ExportedRecord.Shown]? =
-                    areRescued ? nil : layout?.fields.map { ($0.name, $0.storedName, record.content(of: $0)) }
+                    areRescued
+                    ? nil
+                    : layout?.fields.map {
+                        ($0.name, $0.storedName, $0.hides(record[$0.storedName]) ? .null : record.content(of: $0))
+                    }
                 ExportedRecord(record)?.write(
                     showing: shown ?? record.allFields(namedBy: layout),
                     after: areRescued ? [(UserRecord.collectionMember, .string(name))] : [], to: &self)

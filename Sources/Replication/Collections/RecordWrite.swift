@@ -12,6 +12,12 @@ package struct RecordWrite: Sendable {
         case sync
         /// Writes the fields, and fails if the record is missing.
         case patch
+        /// Writes the fields, or creates the record with them and the defaults.
+        case upsert
+        /// Makes the record have these values and no others, and this `createdAtMilliseconds`.
+        case restore
+        /// Begins a new life with the values that the record shows, and so without entries.
+        case compact
         case delete
     }
 
@@ -36,8 +42,12 @@ package struct RecordWrite: Sendable {
     package let key: RowKey
     /// What the write does.
     package let action: Action
-    /// Their names differ. Fields that are not named stay as they are.
-    let values: [Value]
+    /// What the write names.
+    package var changes: FieldChanges
+    /// For a new record, the values of other fields. They lose to any value of a concurrent create.
+    package var defaults: [Value] = []
+    /// The stored name of a field without which the write may not create the record.
+    package var lacking: ArraySlice<UInt8>?
     /// The `created_at` of a new record; `nil`: now.
     package var createdAtMilliseconds: Int64?
     /// `nil`: the write leaves the expiry as it is, or has it among its values.
@@ -51,14 +61,21 @@ package struct RecordWrite: Sendable {
 
     /// Creates a write without a condition.
     package init(_ action: Action, _ key: RowKey, _ values: [Value] = []) {
-        (self.action, self.key, self.values) = (action, key, values)
+        (self.action, self.key, changes) = (action, key, FieldChanges(values))
     }
 
     /// Whether the write makes a record where there is none, without a further look.
-    package var alwaysCreates: Bool { action != .patch && action != .delete && condition == nil }
+    package var alwaysCreates: Bool { [.create, .put, .sync].contains(action) && condition == nil }
 
     /// The size of the key and the values.
-    package var bytes: Int { values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count } }
+    package var bytes: Int { changes.values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count } }
+}
+
+extension [RecordWrite] {
+    /// The version of replication that every replica has to speak before these writes.
+    package var wireVersion: UInt8 {
+        allSatisfy(\.changes.operations.isEmpty) ? ReplicationMessage.recordsVersion : ReplicationMessage.livesVersion
+    }
 }
 
 /// The result of a `RecordWrite`.
@@ -73,12 +90,14 @@ package enum RecordOutcome: Hashable, Sendable {
     case missing
     /// The condition does not hold.
     case refused
+    /// A counter or a set cannot take the write.
+    case rejected(FieldRejection)
 
     /// Whether the write was not carried out.
     package var isFailure: Bool {
         switch self {
         case .created, .updated, .unchanged, .deleted: false
-        case .exists, .missing, .refused: true
+        case .exists, .missing, .refused, .rejected: true
         }
     }
 }

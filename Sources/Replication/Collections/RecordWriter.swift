@@ -13,6 +13,8 @@ package protocol RecordWriter {
 
     /// The record with this key, which may be a tombstone.
     func record(_ key: RowKey) throws(Failure) -> (stored: Stored, row: EncodedRow)?
+    /// The terms of a write to this record.
+    func terms(for key: RowKey) -> WriteTerms
     /// The stamp of an update or a delete.
     func stamp(after earlier: HybridTime) throws(Failure) -> Stamp
     /// The `created_at` and the stamp of a new record.
@@ -77,51 +79,84 @@ extension RecordWriter {
         guard write.condition?(living) != false else { return (.refused, nil) }
         guard write.action != .create else { return (.exists(living), nil) }
         guard write.action != .delete else { return (.deleted, try tombstone(of: record)) }
-        var values: [RecordWrite.Value] = write.valuesForRecord?(record) ?? write.values
-        if write.action == .sync { values.removeAll { record[$0.name] == $0.value } }
-        if !write.keepsExpiry, write.action != .sync || !values.isEmpty { values += expiry(of: write) }
-        guard !values.isEmpty else { return (.unchanged(living), nil) }
+        if write.action == .compact
+            || write.action == .restore && write.createdAtMilliseconds != record.createdAtMilliseconds
+        {
+            let (outcome, row): (RecordOutcome, EncodedRow?) = try create(write, over: record)
+            return (row.map(RecordOutcome.updated) ?? outcome, row)
+        }
+        var changes: FieldChanges = write.changes
+        if let values = write.valuesForRecord?(record) { changes.values = values }
+        if write.action == .restore {
+            changes.values += record.values.filter { old in !changes.values.contains { $0.name == old.name } }
+                .map { ($0.name, .null) }
+        }
+        if write.action == .sync || write.action == .restore {
+            changes.values.removeAll { record[$0.name] == $0.value }
+        }
+        if !write.keepsExpiry, write.action != .sync || !changes.values.isEmpty {
+            changes.values = expiring(changes.values, by: write)
+        }
+        guard !changes.values.isEmpty || !changes.operations.isEmpty else { return (.unchanged(living), nil) }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
-        let row: EncodedRow = try encoded(
-            record.writing(values.map { .init(name: $0.name, value: $0.value, stamp: stamp) }))
+        let new: UserRecord?
+        do { new = try record.applying(changes, at: stamp, terms(for: write.key)) } catch {
+            return (.rejected(error), nil)
+        }
+        guard let new else { return (.unchanged(living), nil) }
+        let row: EncodedRow = try encoded(new)
         return (.updated(row), row)
     }
 
     /// A write that finds no living record. `hidden`: a tombstone, or a record that has expired.
     private func plan(_ write: RecordWrite, hiding hidden: UserRecord?) throws(Failure) -> (RecordOutcome, EncodedRow?)
     {
-        guard write.action != .patch else { return (.missing, nil) }
+        guard write.action != .patch, write.action != .compact else { return (.missing, nil) }
         guard write.action != .delete else {
             // A renewal may be on its way, and would bring the record back.
             guard let hidden, !hidden.isDeleted, write.condition?(nil) != false else { return (.missing, nil) }
             return (.missing, try tombstone(of: hidden))
         }
         guard write.condition?(nil) != false else { return (.refused, nil) }
-        let row: EncodedRow = try created(by: write, after: hidden?.timeBeforeCreate)
+        return try create(write, over: hidden)
+    }
+
+    /// Begins a life, and ends those of `old`.
+    package func create(_ write: RecordWrite, over old: UserRecord?) throws(Failure) -> (RecordOutcome, EncodedRow?) {
+        if let name = write.lacking { return (.rejected(FieldRejection(name, .missing)), nil) }
+        var (changes, time): (FieldChanges, Int64?) = (write.changes, write.createdAtMilliseconds)
+        if write.action == .compact, let old { (changes, time) = (FieldChanges(old.values), old.createdAtMilliseconds) }
+        if write.action == .compact || write.action == .restore {
+            // A set is smaller as one value, if it fits into one.
+            changes.sets = changes.values.filter { $0.value.bytes.count > FieldValue.maxBytes }.map(\.name)
+        }
+        changes.values = expiring(changes.values, by: write)
+        let terms: WriteTerms = terms(for: write.key)
+        // A create of version 3 ends all older fields, and a field that a record lacks is null.
+        if !terms.hasLives { changes.values.removeAll { $0.value == .null } }
+        let (shown, stamp): (Int64, Stamp) = try creation(after: old?.timeBeforeCreate, atMilliseconds: time)
+        let empty: UserRecord = UserRecord(
+            creating: write.key, atMilliseconds: shown, defaults: write.defaults, over: old, at: stamp, terms)
+        var new: UserRecord
+        do { new = try empty.applying(changes, at: stamp, terms) ?? empty } catch {
+            // A set with too many elements for entries may still fit into one value.
+            changes.sets = []
+            guard error.cause == .tooManyEntries, let whole = try? empty.applying(changes, at: stamp, terms) else {
+                return (.rejected(error), nil)
+            }
+            new = whole
+        }
+        let row: EncodedRow = try encoded(new)
         return (.created(row), row)
     }
 
-    /// The record that a write makes where there is none. `earlier`: the time before it, of a hidden record.
-    package func created(by write: RecordWrite, after earlier: HybridTime?) throws(Failure) -> EncodedRow {
-        let (shown, stamp): (Int64, Stamp) = try creation(after: earlier, atMilliseconds: write.createdAtMilliseconds)
-        var fields: [UserRecord.Field] = []
-        fields.reserveCapacity(write.values.count + 1)
-        // A field that a record lacks is null, and a create ends all older fields.
-        func add(_ name: ArraySlice<UInt8>, _ value: FieldValue) {
-            if value != .null { fields.append(UserRecord.Field(name: name, value: value, stamp: stamp)) }
-        }
-        for (name, value) in write.values { add(name, value) }
-        for (name, value) in expiry(of: write) { add(name, value) }
-        return try encoded(
-            UserRecord(key: write.key, presence: Register(.created(atMilliseconds: shown), stamp), fields: fields))
-    }
-
     private func tombstone(of record: UserRecord) throws(Failure) -> EncodedRow {
-        EncodedRow(UserRecord(key: record.key, presence: Register(.deleted, try stamp(after: record.latestStamp.time))))
+        EncodedRow(record.deleted(at: try stamp(after: record.latestStamp.time), terms(for: record.key)))
     }
 
-    private func expiry(of write: RecordWrite) -> [RecordWrite.Value] {
-        write.timeToLive.map { [$0.field(at: wallReading, clock)] } ?? []
+    private func expiring(_ values: [RecordWrite.Value], by write: RecordWrite) -> [RecordWrite.Value] {
+        guard let expiry = write.timeToLive?.field(at: wallReading, clock) else { return values }
+        return values.filter { $0.name != expiry.name } + [expiry]
     }
 
     private func encoded(_ record: UserRecord) throws(Failure) -> EncodedRow {
@@ -138,7 +173,9 @@ extension RecordPlan {
         let last: Stamp = rows.reduce(.least) { max($0, $1.new.header.latestStamp) }
         func moved(_ row: EncodedRow) -> EncodedRow {
             let earlier: Stamp = before(row.key)?.header.latestStamp ?? .least
-            return row.record.map { EncodedRow($0.restamped { $0 > earlier ? last : $0 }) } ?? row
+            // A new record also has a `since` and marks, which are no writes of the batch.
+            func isNew(_ stamp: Stamp) -> Bool { stamp > earlier && stamp.origin == last.origin && stamp.time > .zero }
+            return row.record.map { EncodedRow($0.restamped { isNew($0) ? last : $0 }) } ?? row
         }
         var final: [RowKey: (old: EncodedRow, new: EncodedRow)] = [:]
         for index in rows.indices {
@@ -155,7 +192,7 @@ extension RecordPlan {
             case .created(let row): .created(shown(row))
             case .updated(let row): .updated(shown(row))
             case .unchanged(let row): .unchanged(shown(row))
-            case .deleted, .exists, .missing, .refused: outcome
+            case .deleted, .exists, .missing, .refused, .rejected: outcome
             }
         }
     }

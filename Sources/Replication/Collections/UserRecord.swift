@@ -1,51 +1,57 @@
-/// A record of a collection, as replicas exchange it: presence, and a register for each field. It describes itself, so a
-/// node needs no declaration to merge it. A lattice under `merged(with:)`.
-///
-/// Two rules keep the merge associative, although nodes write different sets of fields:
-/// - A field that is older than presence is dropped, in living records too. So a create begins anew.
-/// - Beyond `maxFieldCount`, the latest fields stay. So the merge of two valid records is valid.
+internal import Transport
+
+/// A record of a collection, as replicas exchange it. It describes itself, so a node needs no declaration to merge it.
+/// A lattice under `merged(with:)`; see DESIGN.md, "Records".
 package struct UserRecord: Hashable, Sendable {
-    /// One named register.
-    package struct Field: Hashable, Sendable {
-        /// ASCII: see `RowKey.isFieldName` and `expiryName`.
-        package let name: ArraySlice<UInt8>
-        /// What was written.
-        package let value: FieldValue
-        /// When and by which node it was written.
-        package let stamp: Stamp
-
-        /// Creates a field.
-        package init(name: ArraySlice<UInt8>, value: FieldValue, stamp: Stamp) {
-            (self.name, self.value, self.stamp) = (name, value, stamp)
-        }
-
-        fileprivate func precedes(_ other: Self) -> Bool { name.lexicographicallyPrecedes(other.name) }
-    }
-
     /// Twice as many as a declaration may have, so that hidden fields find room.
     package static let maxFieldCount = 256
+    /// The names of entries that a merge keeps. Writes stop far earlier: see `maxWrittenEntryCount`.
+    static let maxEntryCount: Int = 16_384
+    /// The marks that a merge keeps.
+    static let maxMarkCount: Int = 64
 
     /// Of the kind `record`.
     package let key: RowKey
-    /// Whether the record exists.
+    /// The latest create or delete.
     package let presence: Register<Presence>
-    /// Sorted by name.
+    /// Lives before this stamp have ended. Never later than presence.
+    package let since: Stamp
+    /// The plain values. See `Field.reduced` for their order.
     package let fields: [Field]
+    /// The shares of counters and the elements of sets. See `EntryKind`.
+    package let entries: [Field]
+    /// For each node, its latest write to this record that a later write has seen and replaced. Ascending by node.
+    package let marks: [Stamp]
 
-    /// Sorts the fields, whose names must differ, and applies the two rules.
-    package init(key: RowKey, presence: Register<Presence>, fields: [Field] = []) {
-        let isSorted = fields.indices.dropFirst().allSatisfy { fields[$0 - 1].precedes(fields[$0]) }
-        var fields = isSorted ? fields : fields.sorted { $0.precedes($1) }
-        if fields.contains(where: { $0.stamp < presence.stamp }) { fields.removeAll { $0.stamp < presence.stamp } }
-        if fields.count > Self.maxFieldCount {
-            let byAge = fields.sorted { $0.stamp == $1.stamp ? $0.precedes($1) : $0.stamp < $1.stamp }
-            fields = byAge.suffix(Self.maxFieldCount).sorted { $0.precedes($1) }
-        }
-        self.init(key: key, presence: presence, validFields: fields)
+    /// Takes registers and marks in any order, and applies the rules of a merge. `since`: by default that of presence.
+    package init(
+        key: RowKey, presence: Register<Presence>, since: Stamp? = nil, fields: [Field] = [], entries: [Field] = [],
+        marks: [Stamp] = []
+    ) {
+        let start: Stamp = presence.value == .deleted ? presence.stamp : min(since ?? presence.stamp, presence.stamp)
+        self.init(
+            key: key, presence: presence, since: start,
+            validFields: Field.reduced(fields, since: start, maxNameCount: Self.maxFieldCount),
+            entries: Field.reduced(entries, since: start, maxNameCount: Self.maxEntryCount), marks: Self.reduced(marks))
     }
 
-    init(key: RowKey, presence: Register<Presence>, validFields: [Field]) {
-        (self.key, self.presence, fields) = (key, presence, validFields)
+    init(
+        key: RowKey, presence: Register<Presence>, since: Stamp, validFields: [Field], entries: [Field], marks: [Stamp]
+    ) {
+        (self.key, self.presence, self.since) = (key, presence, since)
+        (fields, self.entries, self.marks) = (validFields, entries, marks)
+    }
+
+    /// The latest mark of each node; of too many nodes, the latest marks.
+    static func reduced(_ marks: [Stamp]) -> [Stamp] {
+        guard marks.count > 1 else { return marks }
+        var latest: [Stamp] = []
+        for mark in marks.sorted(by: { ($0.origin, $1.time) < ($1.origin, $0.time) })
+        where latest.last?.origin != mark.origin {
+            latest.append(mark)
+        }
+        return latest.count > maxMarkCount
+            ? latest.sorted().suffix(maxMarkCount).sorted { $0.origin < $1.origin } : latest
     }
 
     /// Whether the record is a tombstone.
@@ -56,8 +62,19 @@ package struct UserRecord: Hashable, Sendable {
         if case .created(let milliseconds) = presence.value { milliseconds } else { nil }
     }
 
+    /// The life that a write to this record belongs to: the latest one.
+    package var life: Stamp { entries.reduce(fields.reduce(presence.stamp) { max($0, $1.life) }) { max($0, $1.life) } }
+
     /// The greatest stamp in the record.
-    package var latestStamp: Stamp { fields.reduce(presence.stamp) { max($0, $1.stamp) } }
+    package var latestStamp: Stamp {
+        entries.reduce(fields.reduce(presence.stamp) { max($0, $1.latestStamp) }) { max($0, $1.latestStamp) }
+    }
+
+    /// The first version of replication that can carry the record.
+    package var wireVersion: UInt8 {
+        since == presence.stamp && entries.isEmpty && marks.isEmpty && fields.allSatisfy { $0.life == $0.stamp }
+            ? ReplicationMessage.recordsVersion : ReplicationMessage.livesVersion
+    }
 
     /// The record as replication knows it.
     package var header: RowHeader {
@@ -72,55 +89,55 @@ package struct UserRecord: Hashable, Sendable {
                 (RowKey.isFieldName($0.name) || $0.name == Self.expiryName)
                     && $0.value.bytes.count <= FieldValue.maxBytes
             }
+            && entries.allSatisfy(\.isValidEntry)
     }
 
-    /// The value of a field; null if the record lacks it.
+    /// The value of a field, with its entries; null if the record lacks it.
     package subscript(name: ArraySlice<UInt8>) -> FieldValue {
-        name.withUnsafeBufferPointer { name in
-            var (low, high) = (0, fields.count)
-            while low < high {
-                let middle = (low + high) / 2
-                let order = fields[middle].name.withUnsafeBufferPointer { other in
-                    for index in 0..<min(other.count, name.count) where other[index] != name[index] {
-                        return Int(other[index]) - Int(name[index])
-                    }
-                    return other.count - name.count
-                }
-                if order == 0 { return fields[middle].value }
-                if order < 0 { low = middle + 1 } else { high = middle }
-            }
-            return .null
+        let base: Field? = fields.shown(name)
+        return entries.isEmpty ? base?.value ?? .null : value(of: name, base: base)
+    }
+
+    /// The values that are not null, by name.
+    package var values: [RecordWrite.Value] {
+        var names: [ArraySlice<UInt8>] = fields.shown.map(\.name)
+        if !entries.isEmpty {
+            names = Set(names + entries.map(\.fieldName)).sorted { $0.lexicographicallyPrecedes($1) }
         }
+        return names.map { ($0, self[$0]) }.filter { $0.value != .null }
+    }
+
+    /// Whether no read tells the two versions apart.
+    package func showsSame(as other: Self) -> Bool {
+        presence.value == other.presence.value && values.elementsEqual(other.values, by: ==)
     }
 
     /// The least upper bound of both records, which must have the same key.
     package func merged(with other: Self) -> Self {
         precondition(key == other.key, "merging records of two keys")
-        var (all, ours) = ([Field](), fields[...])
-        all.reserveCapacity(max(fields.count, other.fields.count))
-        for their in other.fields {
-            while let our = ours.first, our.precedes(their) { all.append(ours.removeFirst()) }
-            guard let our = ours.first, our.name == their.name else {
-                all.append(their)
-                continue
-            }
-            ours.removeFirst()
-            let isOlder = our.stamp == their.stamp ? our.value.precedes(their.value) : our.stamp < their.stamp
-            all.append(isOlder ? their : our)
-        }
-        return Self(key: key, presence: presence.merged(with: other.presence), fields: all + ours)
-    }
-
-    /// This record with some fields written. All others stay, known or not.
-    package func writing(_ written: [Field]) -> Self {
-        merged(with: Self(key: key, presence: presence, fields: written))
-    }
-
-    /// The record with other stamps. `move` must keep the order of times; no field ends before presence.
-    package func restamped(_ move: (Stamp) -> Stamp) -> Self {
-        let stamp = move(presence.stamp)
         return Self(
-            key: key, presence: Register(presence.value, stamp),
-            validFields: fields.map { Field(name: $0.name, value: $0.value, stamp: max(move($0.stamp), stamp)) })
+            key: key, presence: presence.merged(with: other.presence), since: max(since, other.since),
+            fields: fields.interleaved(with: other.fields), entries: entries.interleaved(with: other.entries),
+            marks: marks == other.marks ? marks : marks + other.marks)
+    }
+
+    /// This record with some registers written. All others stay, known or not.
+    package func writing(_ written: [Field], entries new: [Field] = []) -> Self {
+        merged(with: Self(key: key, presence: presence, since: since, fields: written, entries: new))
+    }
+
+    /// The record with other stamps. `move` must keep the order of times. No register's life ends by that.
+    package func restamped(_ move: (Stamp) -> Stamp) -> Self {
+        let stamp: Stamp = move(presence.stamp)
+        let start: Stamp = min(move(since), stamp)
+        func moved(_ field: Field) -> Field {
+            let life: Stamp = max(move(field.life), start)
+            return Field(
+                name: field.name, value: field.value, stamp: field.stamp == field.life ? life : move(field.stamp),
+                life: life)
+        }
+        return Self(
+            key: key, presence: Register(presence.value, stamp), since: start, fields: fields.map(moved),
+            entries: entries.map(moved), marks: marks.map(move))
     }
 }

@@ -53,17 +53,18 @@ struct OwnStream: Sendable {
     }
 
     /// Packs the rows into messages with the next numbers, each as full as the transport allows. A larger row gets a
-    /// message of its own. Todos and records share none.
+    /// message of its own. Rows of different `wireVersion` share none.
     mutating func number(_ rows: [EncodedRow]) -> [[UInt8]] {
         var messages: [[UInt8]] = []
         var rest = rows.parts[...]
         while let first = rest.first {
             head += 1
-            let kind = first.key.kind
-            var message = ReplicationMessage.changesHeader(stream: id, sequence: head, cluster: cluster, kind: kind)
+            let version: UInt8 = first.wireVersion
+            var message = ReplicationMessage.changesHeader(
+                stream: id, sequence: head, cluster: cluster, version: version)
             var (count, bytes) = (1, message.count + first.bytes.count)
             for row in rest.dropFirst() {
-                guard bytes + row.bytes.count <= maxMessageBytes, row.key.kind == kind else { break }
+                guard bytes + row.bytes.count <= maxMessageBytes, row.wireVersion == version else { break }
                 (count, bytes) = (count + 1, bytes + row.bytes.count)
             }
             // The message is kept for pulls. An array that grows by itself would take up to twice the room.

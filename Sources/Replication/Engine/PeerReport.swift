@@ -19,7 +19,7 @@ struct PeerReport: Hashable, Sendable {
     /// It is not synced, and knows of a node that it has not met.
     private(set) var missesNodes = false
     /// See `GCState.commonVersion`.
-    private(set) var allCarryRecords: Bool = false
+    private(set) var isVersionCommon: Bool = false
     /// For which members the peer is a witness, as in `ReplicationMessage.Heartbeat`; `nil`: it is none.
     private(set) var witness: UInt64?
     /// Since when `witness` has had this value.
@@ -45,7 +45,7 @@ struct PeerReport: Hashable, Sendable {
         lastSign = now
         (summary, mark) = (heartbeat.summary, heartbeat.mark ?? 0)
         (isReady, isSynced, isBlank) = (heartbeat.isReady, heartbeat.isSynced, heartbeat.isBlank)
-        (missesNodes, allCarryRecords) = (heartbeat.missesNodes, heartbeat.allCarryRecords)
+        (missesNodes, isVersionCommon) = (heartbeat.missesNodes, heartbeat.isVersionCommon)
         if witness != heartbeat.witness { witnessSince = now }
         witness = heartbeat.witness
         unequalSince = heartbeat.summary == own ? nil : unequalSince ?? now

@@ -24,13 +24,13 @@ struct PeerVersions: Sendable {
     /// Number of present peers that do not speak the chosen version.
     var leftOutCount: Int { leftOut.count }
 
-    /// Whether the store has held a record. The node then speaks no version without records.
-    private(set) var hasRecords = false
+    /// The greatest `wireVersion` of a record that the store has held; 0: none. The node speaks no older version.
+    private(set) var recordVersion: UInt8 = 0
 
     /// Returns whether the versions have changed.
-    mutating func noteRecords() -> Bool {
-        guard !hasRecords, own.carriesRecords else { return false }
-        (own, hasRecords) = (max(own.lowerBound, ReplicationMessage.recordsVersion)...own.upperBound, true)
+    mutating func noteRecords(of version: UInt8) -> Bool {
+        guard version > recordVersion, version <= own.upperBound else { return false }
+        (own, recordVersion) = (max(own.lowerBound, version)...own.upperBound, version)
         return true
     }
 
@@ -41,7 +41,7 @@ struct PeerVersions: Sendable {
         let choice = VersionChoice(among: peers, own: own)
         spoken = choice.version
         let news = choice.leftOut.filter { !leftOut.contains($0.nodeID) && !tooOld.contains($0.nodeID) }
-        tooOld = Set(choice.leftOut.filter { hasRecords && !$0.versions.carriesRecords }.map(\.nodeID))
+        tooOld = Set(choice.leftOut.filter { $0.versions.upperBound < recordVersion }.map(\.nodeID))
         leftOut = Set(choice.leftOut.map(\.nodeID)).subtracting(tooOld)
         return (choice.peers, news)
     }
@@ -54,29 +54,29 @@ extension ReplicationEngine {
     /// The versions of the replication channel that this node speaks.
     package var versions: ClosedRange<UInt8> { table.versions.own }
 
-    /// The store has held a record. Returns whether `versions` has changed; tell the members, and set the peers anew then.
-    package mutating func noteRecords() -> Bool { table.versions.noteRecords() }
+    /// The store has held a record of this `wireVersion`. Returns whether `versions` has changed; tell the members, and
+    /// set the peers anew then.
+    package mutating func noteRecords(of version: UInt8) -> Bool { table.versions.noteRecords(of: version) }
 
     /// Sets the members whose tags are known, also those that have failed or left.
     package mutating func setVersions(of members: [ReplicationPeer]) {
         table.versions.highest = Dictionary(members.map { ($0.nodeID, $0.versions.upperBound) }, uniquingKeysWith: min)
     }
 
-    /// The names of the replicas that are not known to carry records, sorted. While there is one, the node must not write
-    /// the cluster's first record: a node of version 2 refuses each walk that has one.
-    package var replicasWithoutRecords: [String] {
-        guard !table.versions.hasRecords else { return [] }
+    /// The names of the replicas that are not known to speak this version, sorted. While there is one, the node must not
+    /// write the cluster's first record of that `wireVersion`: an older node refuses each walk that has one.
+    package func replicas(before version: UInt8) -> [String] {
+        guard table.versions.recordVersion < version else { return [] }
         let common: UInt8 = commonVersion
-        return otherReplicas.filter { table.versions.highest[$0.nodeID] ?? common < ReplicationMessage.recordsVersion }
-            .map(\.name).sorted()
+        return otherReplicas.filter { table.versions.highest[$0.nodeID] ?? common < version }.map(\.name).sorted()
     }
 
     /// What `GCState.commonVersion` should be. The word of a peer counts for replicas that this node has never met.
     var commonVersion: UInt8 {
         guard uses(.commonVersion) else { return 0 }
         guard isReady, knowsCluster else { return gc.state.commonVersion }
-        let told: Bool = peers.contains { table.state($0.nodeID).report.allCarryRecords }
-        let earlier: UInt8 = max(gc.state.commonVersion, told ? ReplicationMessage.recordsVersion : 0)
+        let told: [ReplicationPeer] = peers.filter { table.state($0.nodeID).report.isVersionCommon }
+        let earlier: UInt8 = told.reduce(gc.state.commonVersion) { max($0, $1.versions.upperBound) }
         return otherReplicas.reduce(versions.upperBound) { min($0, table.versions.highest[$1.nodeID] ?? earlier) }
     }
 }

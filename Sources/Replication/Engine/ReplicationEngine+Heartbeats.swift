@@ -32,7 +32,7 @@ extension ReplicationEngine {
             stream: own.id, head: own.head, summary: summary, isReady: isReady && !isLeaving,
             isSynced: isSynced, isBlank: readiness.isBlank,
             missesNodes: !proof.holds && versions.hasGC && missesNodes,
-            allCarryRecords: gc.state.commonVersion >= ReplicationMessage.recordsVersion,
+            isVersionCommon: versions.carriesRecords && gc.state.commonVersion >= versions.upperBound,
             witness: hearsAll(at: now) ? membersSum : nil, cluster: own.unfounded, others: others,
             mark: gc.state.mark)
     }

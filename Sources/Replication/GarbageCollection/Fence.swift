@@ -80,7 +80,7 @@ package struct Fence: Sendable {
     {
         guard let stored = stored.record, let merged = merged.record else { return false }
         return merged.isDeleted && state.roster.isOut(node) && stored.mayBeAlive(at: wall)
-            && merged.fields.contains { $0.name == UserRecord.expiryName && stored[$0.name] == $0.value }
+            && stored.fields.shown(UserRecord.expiryName).map { $0.stamp > merged.presence.stamp } == true
     }
 
     /// Notes a merge of `row` that has changed `stored`.

@@ -64,6 +64,9 @@ package struct EncodedRow: Hashable, Sendable {
         }
     }
 
+    /// The first version of replication that can carry the row.
+    package var wireVersion: UInt8 { record?.wireVersion ?? 1 }
+
     /// The same row with a copy of its bytes.
     package var compacted: EncodedRow {
         guard var reader = record.map({ _ in ByteReader(Array(bytes)) }), let copy = try? RowCodec.decode(from: &reader)

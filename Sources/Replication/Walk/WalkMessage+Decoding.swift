@@ -95,7 +95,7 @@ extension WalkMessage {
 
     private static func readRows(_ reader: inout ByteReader, _ own: ClosedRange<UInt8>) throws -> [EncodedRow] {
         let rows = try RowCodec.decodeAll(from: &reader)
-        guard own.carriesRecords || rows.allSatisfy({ $0.record == nil }) else { throw Failure.unknownRecord }
+        guard rows.allSatisfy({ $0.wireVersion <= own.upperBound }) else { throw Failure.unknownRecord }
         return rows
     }
 

@@ -5,7 +5,7 @@ internal import Transport
 ///
 ///     origin u64, start, head, root u128, count, wall clock in ms since 1970
 ///                   In version 2 the wall clock is sent as its exclusive or with `start`, which is a time too.
-///     flags u8      bit 0: ready, bit 1: synced, bit 2: blank, bit 6: misses nodes, bit 7: all carry records
+///     flags u8      bit 0: ready, bit 1: synced, bit 2: blank, bit 6: misses nodes, bit 7: its version is common
 ///     witness       with bit 3: u64 in version 1, and its lower half in version 2
 ///     cluster       with bit 4: see `ClusterIdentity`
 ///     mark u32      with bit 5, from version 2 on; otherwise the mark is 0
@@ -25,7 +25,7 @@ extension ReplicationMessage.Heartbeat {
         bytes.append(
             UInt8(
                 bits: isReady, isSynced, isBlank, witness != nil, cluster != nil, mark != nil, missesNodes,
-                allCarryRecords))
+                isVersionCommon))
         if let witness {
             if version == 1 {
                 bytes.append(bigEndian: witness)
@@ -54,7 +54,7 @@ extension ReplicationMessage.Heartbeat {
         self.init(
             stream: own.stream, head: own.head, summary: summary, wallMilliseconds: wallMilliseconds,
             isReady: flags & 1 != 0, isSynced: flags & 2 != 0, isBlank: flags & 4 != 0, missesNodes: flags & 64 != 0,
-            allCarryRecords: flags & 128 != 0)
+            isVersionCommon: flags & 128 != 0)
         if flags & 8 != 0 {
             witness = version == 1 ? try reader.integer(UInt64.self) : UInt64(try reader.integer(UInt32.self))
         }

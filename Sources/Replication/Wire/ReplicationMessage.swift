@@ -54,8 +54,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var isBlank = false
         /// The sender is not synced, and knows of a node that it has not met. Release 0.2.0 neither sets nor reads this.
         package var missesNodes = false
-        /// See `GCState.commonVersion`. Releases up to 0.3.0 neither set nor read this.
-        package var allCarryRecords: Bool = false
+        /// The sender's `GCState.commonVersion` is its highest one. Releases up to 0.3.0 neither set nor read this.
+        package var isVersionCommon: Bool = false
         /// The members for which the sender is a witness: all data that each of them had a few seconds ago is at the
         /// sender, by their own messages. The value is the exclusive or of their ids and the
         /// sender's; `nil`: it is no witness.
@@ -113,15 +113,17 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The versions of the replication channel that this program has. `ReplicationConfiguration.versions` may limit a
     /// node to some of them.
-    package static let versions: ClosedRange<UInt8> = 1...3
+    package static let versions: ClosedRange<UInt8> = 1...4
     /// The first version that carries records.
     package static let recordsVersion: UInt8 = 3
+    /// The first version whose records have lives, entries and marks.
+    package static let livesVersion: UInt8 = 4
 
-    /// The beginning of a changes message. The encoded rows follow it, and are all of one kind.
+    /// The beginning of a changes message. The encoded rows follow it, and all have this `wireVersion`.
     package static func changesHeader(
-        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), kind: RowKey.Kind = .todo
+        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), version: UInt8 = 1
     ) -> [UInt8] {
-        var bytes = [kind == .todo ? 1 : recordsVersion, Kind.changes.rawValue]
+        var bytes = [version, Kind.changes.rawValue]
         bytes.append(bigEndian: stream.origin.rawValue)
         bytes.append(bigEndian: stream.start)
         bytes.append(bigEndian: sequence)
@@ -195,7 +197,7 @@ package enum ReplicationMessage: Hashable, Sendable {
             guard sequence > 0 else { throw Failure.malformed }
             let cluster = try ClusterMark(from: &reader)
             let rows = try RowCodec.decodeAll(from: &reader)
-            guard version >= recordsVersion || rows.allSatisfy({ $0.key.kind == .todo }) else {
+            guard rows.allSatisfy({ $0.wireVersion <= version }) else {
                 throw Failure.unknownRecord
             }
             return .changes(Changes(stream: stream, sequence: sequence, cluster: cluster, rows: rows))

@@ -75,6 +75,14 @@ extension CollectionLayout.Column {
                 "a text of 1 to \(RowKey.maxIDLength) characters, but not . or .."
             )
         }
+        guard kind != .set else {
+            let isWrong: String = "type <> 'text' OR length(CAST(atom AS BLOB)) > \(StringSet.maxElementBytes)"
+            return (
+                "\(value) ISNULL OR CASE WHEN \(isText) AND json_valid(\(value)) THEN json_type(\(value)) = 'array'"
+                    + " AND NOT EXISTS (SELECT 1 FROM json_each(\(value)) WHERE \(isWrong)) ELSE 0 END",
+                "a JSON array of at most \(FieldValue.maxBytes) bytes, with strings of at most \(StringSet.maxElementBytes)"
+            )
+        }
         let (condition, expected) =
             switch type {
             case .boolean: ("\(value) IN (0, 1)", "0 or 1")

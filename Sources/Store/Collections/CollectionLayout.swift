@@ -4,6 +4,16 @@ package import ACSReplication
 package struct CollectionLayout: Hashable, Sendable {
     /// A column of the table.
     package struct Column: Hashable, Sendable {
+        /// How concurrent writes to a field merge.
+        package enum Kind: String, Sendable {
+            /// The later write wins.
+            case plain
+            /// An integer whose increments add up.
+            case counter
+            /// A JSON array of strings, which merges element by element.
+            case set
+        }
+
         /// The record's id.
         package static let id = Column(builtIn: "id", .string)
         /// The time of the record's create.
@@ -17,18 +27,35 @@ package struct CollectionLayout: Hashable, Sendable {
         package let storedName: ArraySlice<UInt8>
         /// The column shows a value of another type as NULL.
         package let type: FieldType
+        /// A counter has the type `integer`, and a set `json`.
+        package let kind: Kind
 
         /// `nil`: a name is not valid.
-        package init?(_ name: String, _ type: FieldType, storedAs: String? = nil) {
+        package init?(_ name: String, _ type: FieldType, storedAs: String? = nil, kind: Kind = .plain) {
+            self.kind = kind
             (self.name, storedName, self.type) = (name, ArraySlice((storedAs ?? name).utf8), type)
             guard RowKey.isFieldName(name.utf8), RowKey.isFieldName(storedName) else { return nil }
         }
 
         private init(builtIn name: String, _ type: FieldType, storedAs stored: ArraySlice<UInt8> = []) {
-            (self.name, storedName, self.type) = (name, stored, type)
+            (self.name, storedName, self.type, kind) = (name, stored, type, .plain)
         }
 
         var quoted: String { "\"\(name)\"" }
+
+        /// What the column shows of a value. A counter and a set are never null.
+        package func content(of value: FieldValue) -> FieldValue.Content {
+            switch kind {
+            case .plain: value.content(as: type)
+            case .counter: .integer(value.count)
+            case .set: (StringSet(value) ?? StringSet()).value.content ?? .json("[]")
+            }
+        }
+
+        /// Whether the column does not show this value, since it has another type.
+        package func hides(_ value: FieldValue) -> Bool {
+            kind == .set ? value != .null && StringSet(value) == nil : value.isHidden(as: type)
+        }
     }
 
     /// Most fields of one collection.
@@ -40,6 +67,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package let fields: [Column]
     /// Each has at least one of `columns`.
     package let indexes: [[Column]]
+    /// `nil`: the collection keeps no history.
+    package var history: HistoryLimits?
 
     /// `nil`: the name is not valid, there are too many fields, names repeat without regard to case, stored names repeat,
     /// or an index is empty or names no column.
@@ -70,20 +99,27 @@ package struct CollectionLayout: Hashable, Sendable {
     /// Whether the table shows when its records expire.
     package var hasExpiry: Bool { fields.last == .expiresAt }
 
+    /// See `FieldChanges.sets`.
+    package var sets: [ArraySlice<UInt8>] { fields.filter { $0.kind == .set }.map(\.storedName) }
+
     var quoted: String { "\"\(name)\"" }
 
-    /// The fields as `acs_tables` keeps them: a line of name, stored name and tag for each.
+    /// The fields as `acs_tables` keeps them: a line of name, stored name and tag for each, and any kind but `plain`.
     var text: String {
-        fields.map { "\($0.name) \(String(decoding: $0.storedName, as: UTF8.self)) \($0.type.rawValue)\n" }.joined()
+        fields.map {
+            let kind: String = $0.kind == .plain ? "" : " \($0.kind.rawValue)"
+            return "\($0.name) \(String(decoding: $0.storedName, as: UTF8.self)) \($0.type.rawValue)\(kind)\n"
+        }.joined()
     }
 
     /// A layout without indexes, from its `text`.
     init?(_ name: String, text: String) {
         var fields: [Column] = []
         for words in text.split(separator: "\n").map({ $0.split(separator: " ").map(String.init) }) {
-            guard words.count == 3, let type = UInt8(words[2]).flatMap(FieldType.init),
+            guard words.count >= 3, let type = UInt8(words[2]).flatMap(FieldType.init),
+                let kind = words.count == 3 ? .plain : Column.Kind(rawValue: words[3]),
                 let column = words[1].utf8.elementsEqual(UserRecord.expiryName)
-                    ? .expiresAt : Column(words[0], type, storedAs: words[1])
+                    ? .expiresAt : Column(words[0], type, storedAs: words[1], kind: kind)
             else { return nil }
             fields.append(column)
         }
@@ -94,7 +130,7 @@ package struct CollectionLayout: Hashable, Sendable {
 extension UserRecord {
     /// What a column shows of a living record.
     package func content(of column: CollectionLayout.Column) -> FieldValue.Content {
-        guard column.storedName.isEmpty else { return self[column.storedName].content(as: column.type) }
+        guard column.storedName.isEmpty else { return column.content(of: self[column.storedName]) }
         return column.type == .string
             ? .string(key.id) : createdAtMilliseconds.map { .timestamp(milliseconds: $0) } ?? .null
     }

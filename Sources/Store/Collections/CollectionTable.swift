@@ -40,7 +40,7 @@ final class CollectionTable {
         try put.bind(id, at: first)
         try put.bind(record.createdAtMilliseconds.map(Timestamp.format), at: first + 1)
         for (field, index) in zip(layout.fields, (first + 2)...) {
-            try put.bind(record[field.storedName].content(as: field.type), at: index)
+            try put.bind(record.content(of: field), at: index)
         }
     }
 
@@ -49,13 +49,13 @@ final class CollectionTable {
         guard let row = try reader.row(id: record.key.id), row.createdAt == record.createdAtMilliseconds else {
             return false
         }
-        return row.fields.allSatisfy { record[$0.column.storedName].content(as: $0.column.type) == $0.content }
+        return row.fields.allSatisfy { record.content(of: $0.column) == $0.content }
     }
 
     /// The number of the record's values that the table hides, since they have another type than their column.
     func mistypedCount(in record: UserRecord?) -> Int {
         guard let record, !record.isDeleted else { return 0 }
-        return layout.fields.count { record[$0.storedName].isHidden(as: $0.type) }
+        return layout.fields.count { $0.hides(record[$0.storedName]) }
     }
 
     /// Fills the empty table from the records, and returns the sum of their `mistypedCount`. Damaged ones are left out;

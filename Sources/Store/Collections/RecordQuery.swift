@@ -13,6 +13,8 @@ package struct RecordQuery: Sendable {
         case contains(String)
         case startsWith(String)
         case isNull(Bool)
+        /// Whether a set has this element.
+        case has(String)
         /// Whether the column is one of these JSON values, or is none of them: see `byValue`.
         case json(comparable: [String], isOneOf: Bool)
     }
@@ -62,7 +64,7 @@ package struct RecordQuery: Sendable {
         for (column, test) in conditions {
             switch test {
             case .compare(.equal, _), .isNull(true): equal.append(column)
-            case .compare(.notEqual, _), .contains, .json: break
+            case .compare(.notEqual, _), .contains, .json, .has: break
             case .compare, .oneOf, .startsWith, .isNull: ranges.append(column)
             }
         }

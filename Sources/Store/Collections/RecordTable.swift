@@ -36,6 +36,10 @@ final class RecordTable: RowStorage {
         into: "acs_records", columns: ["extern_id", "bytes", "checksum", "presence_time"])
     let oldTombstones: RowScanner
     let collections: CollectionTables
+    let history: HistoryTables
+    private let countKeys: Statement
+    /// For each collection, the conflicts that still find room, and when they were counted.
+    private var conflictRoom: [String: (count: Int, countedAt: Int64)] = [:]
 
     init(on connection: borrowing Connection) throws(StoreError) {
         living = try Space(.records, on: connection)
@@ -54,6 +58,9 @@ final class RecordTable: RowStorage {
         markStale = try Statement("UPDATE acs_tables SET is_stale = 1", on: connection)
         oldTombstones = try RowScanner(.recordTombstones, .upToTime, on: connection)
         collections = try CollectionTables(on: connection)
+        history = try HistoryTables(on: connection)
+        countKeys = try Statement(
+            "SELECT count(*) FROM acs_records WHERE extern_id > ?1 AND extern_id < ?1 || 'g'", on: connection)
     }
 
     /// Only a valid record can be decoded.
@@ -147,11 +154,26 @@ final class RecordTable: RowStorage {
     func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
 
     /// A repair has changed records without their tables. `CollectionTables` then fills these anew.
-    func noteRepair() throws(StoreError) { try markStale.run() }
+    func noteRepair() throws(StoreError) {
+        try markStale.run()
+        try history.noteGap()
+    }
+
+    /// Whether the collection has room for another conflict. Its conflicts are counted at most every ten seconds.
+    func takeRoom(forConflictOf collection: String, at now: Int64) throws(StoreError) -> Bool {
+        var room: (count: Int, countedAt: Int64) = conflictRoom[collection] ?? (0, 0)
+        if abs(now - room.countedAt) > 10_000 {
+            defer { countKeys.reset() }
+            try countKeys.bind("\(Conflict.collection)/\(Conflict.idPrefix(of: collection))", at: 1)
+            room = (RowWriter.maxConflictCount - (try countKeys.step() ? Int(countKeys.integer(0)) : 0), now)
+        }
+        conflictRoom[collection] = (room.count - 1, room.countedAt)
+        return room.count > 0
+    }
 }
 
-/// The tables belong to no version of the schema. A file gets `Schema.recordsVersion` with its first record, so until then
-/// 0.2.0 opens it.
+/// The tables belong to no version of the schema. A file gets a version with its first record of each form, so until then
+/// the release before opens it.
 extension RecordTable {
     static let inKeyRange: String =
         RowTable.select(.all, in: .records) + " WHERE extern_id >= ?1 AND extern_id < ?2 ORDER BY extern_id"
@@ -180,26 +202,36 @@ extension RecordTable {
               mistyped INTEGER NOT NULL) WITHOUT ROWID;
             CREATE TABLE IF NOT EXISTS acs_edits (collection TEXT, record_id);
             \(EditTimes.install)
+            \(HistoryTables.install)
             """)
     }
 
     /// Whether the file has all tables that `install` makes.
     static func isInstalled(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        let names: String = "'acs_records', 'acs_tombstones', 'acs_rescued', 'acs_tables', 'acs_edits', 'acs_times'"
-        return try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN (\(names))") == 6
+        let names: String =
+            "'acs_records', 'acs_tombstones', 'acs_rescued', 'acs_tables', 'acs_edits', 'acs_times', 'acs_histories'"
+        return try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN (\(names))") == 7
     }
 
-    /// Whether the file has ever held a record. Another program may have changed the header, so the rows count too.
-    static func hasRecords(_ connection: borrowing Connection) throws(StoreError) -> Bool {
-        guard try connection.integer("PRAGMA user_version") < Schema.recordsVersion else { return true }
-        // A file of 0.2.0 lacks these tables.
-        return ["acs_records", "acs_tombstones", "acs_rescued"].contains {
-            (try? connection.integer("SELECT 1 FROM \($0)")) == 1
+    /// The greatest `wireVersion` of a record that the file has ever held; 0: none. Another program may have changed the
+    /// header, so the rows count too.
+    static func recordVersion(_ connection: borrowing Connection) throws(StoreError) -> UInt8 {
+        let stated: Int64 = try connection.integer("PRAGMA user_version")
+        guard stated < Schema.recordsVersion else {
+            return stated < Schema.livesVersion ? ReplicationMessage.recordsVersion : ReplicationMessage.livesVersion
         }
+        // A file of 0.2.0 lacks these tables.
+        func has(_ condition: String) -> Bool {
+            ["acs_records", "acs_tombstones", "acs_rescued"].contains {
+                (try? connection.integer("SELECT 1 FROM \($0) WHERE \(condition)")) == 1
+            }
+        }
+        guard has("1") else { return 0 }
+        return has("substr(bytes, 2, 1) >= x'02'") ? ReplicationMessage.livesVersion : ReplicationMessage.recordsVersion
     }
 
-    static func noteFirstRecord(_ connection: borrowing Connection) throws(StoreError) {
-        try connection.execute("PRAGMA user_version = \(Schema.recordsVersion)")
+    static func noteRecords(of version: UInt8, _ connection: borrowing Connection) throws(StoreError) {
+        try connection.execute("PRAGMA user_version = \(Schema.version(withRecordsOf: version))")
     }
 }
 

@@ -20,7 +20,8 @@ package enum Item: Hashable, Sendable {
     package var byteCount: Int {
         switch self {
         case .todo(let todo): 200 + todo.externID.utf8.count + todo.text.utf8.count
-        case .record(let record): record.fields.reduce(128) { $0 + 96 + $1.value.bytes.count }
+        case .record(let record):
+            record.fields.reduce(128 + 160 * record.entries.count) { $0 + 96 + $1.value.bytes.count }
         }
     }
 }

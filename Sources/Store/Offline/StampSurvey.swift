@@ -100,7 +100,9 @@ package struct StampSurvey: Sendable {
             while try records.next() {
                 guard let record = records.verifiedRow()?.record else { continue }
                 let presence: (Kind, Stamp) = (record.isDeleted ? .delete : .presence, record.presence.stamp)
-                for (kind, stamp) in [presence] + record.fields.map({ (.field, $0.stamp) }) {
+                for (kind, stamp) in [presence]
+                    + (record.fields + record.entries).filter({ $0.stamp != .least }).map({ (.field, $0.stamp) })
+                {
                     groups[kind, default: [:]][stamp.origin, default: Group(kind: kind, origin: stamp.origin)].note(
                         stamp.time)
                 }

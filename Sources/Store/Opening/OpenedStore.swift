@@ -62,7 +62,7 @@ struct OpenedStore {
         let shared = SharedIndex(
             opening.loaded.index, cluster: opening.cluster, changes: opening.loaded.changes, fence: rows.fence,
             rescuedCount: try connection.rescuedCount())
-        if rows.hasRecords { shared.noteRecords() }
+        shared.noteRecords(of: rows.recordVersion)
         shared.nextExpiry = try rows.table.records.nextExpiry()
         shared.asideTables = try AsideTables.names(connection)
         shared.resumeKey = try BulkLoad.lastKey(connection)

@@ -143,7 +143,7 @@ extension Reader {
     ) throws(StoreError) -> PreparedQuery {
         let layout = source.layout
         let terms =
-            conditions.map { $0.test.sql(on: $0.column.quoted) }
+            conditions.map { $0.test.sql(on: "\(layout.quoted).\($0.column.quoted)") }
             + (source.expiredUpTo.map { [layout.unexpired(at: $0)] } ?? [])
         let filter = terms.isEmpty ? "" : " WHERE " + terms.map(\.text).joined(separator: " AND ")
         let query = try prepared(select + " FROM " + layout.quoted + filter + end)
@@ -195,6 +195,7 @@ extension RecordQuery.Test {
                 "acs_json(\(column)) \(isOneOf ? "IN" : "NOT IN") (\(texts.map { _ in "?" }.joined(separator: ", ")))",
                 texts.map { .string($0) }
             )
+        case .has(let element): ("EXISTS (SELECT 1 FROM json_each(\(column)) _e WHERE _e.atom = ?)", [.string(element)])
         case .contains(let text): ("instr(\(column), ?) > 0", [.string(text)])
         // UTF-8 has no byte 0xFF. As a range, this can use an index.
         case .startsWith(let text): ("\(column) >= ? AND \(column) < ? || x'ff'", [.string(text), .string(text)])

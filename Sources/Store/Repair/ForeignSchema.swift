@@ -90,7 +90,8 @@ enum ForeignSchema {
         let own: [String] = Schema.listIndexConditions.keys.sorted() + ["acs_expiries"]
         return try objects(
             where: """
-                s.type = 'index' AND s.name NOT GLOB 'acs:*' AND s.name NOT IN (\(list(own)))
+                s.type = 'index' AND s.name NOT GLOB 'acs:*' AND s.name NOT GLOB 'acs_history:*'
+                AND s.name NOT IN (\(list(own)))
                 AND (lower(s.tbl_name) IN (\(list(CollectionLayout.reservedTables))) OR s.tbl_name GLOB 'acs_*'
                   OR lower(s.tbl_name) IN (SELECT name FROM acs_tables)) AND \(condition)
                 """, connection)

@@ -18,7 +18,7 @@ enum RowSpace: String, CaseIterable {
 
     /// The spaces of a file that no node may have opened since it was made, such as a backup.
     static func all(in connection: borrowing Connection) throws(StoreError) -> [RowSpace] {
-        try RecordTable.hasRecords(connection) ? allCases : [.todos, .tombstones]
+        try RecordTable.recordVersion(connection) > 0 ? allCases : [.todos, .tombstones]
     }
 }
 

@@ -1,3 +1,5 @@
+internal import ACSReplication
+
 /// The header of a file has this program's mark and the version of the tables. But `.dump` drops both, and tools for
 /// migrations put their own numbers there. So the tables count too.
 extension Schema {
@@ -18,7 +20,13 @@ extension Schema {
             guard try connection.has(new.table, new.column) else { return found }
             found = new.version
         }
-        return try RecordTable.hasRecords(connection) ? recordsVersion : found
+        let records: UInt8 = try RecordTable.recordVersion(connection)
+        return records > 0 ? version(withRecordsOf: records) : found
+    }
+
+    /// The version of a file that has held a record of this `wireVersion`.
+    static func version(withRecordsOf wireVersion: UInt8) -> Int32 {
+        wireVersion < ReplicationMessage.livesVersion ? recordsVersion : livesVersion
     }
 
     /// Makes the header of a node's file say what its tables show. Runs within the caller's transaction.

@@ -10,6 +10,8 @@ enum Schema {
     static let version: Int32 = 6
     /// The version of a file that has held a record. It has the same tables, and keeps 0.2.0 from opening the file.
     static let recordsVersion: Int32 = 7
+    /// The same for a record that 0.3.0 cannot read.
+    static let livesVersion: Int32 = 8
 
     /// Brings a blank database, the seed's, or an older one of this program to `version`. Runs within the caller's
     /// transaction, which reads all rows before it commits, so that a refused file stays as it was. Returns `true` if
@@ -39,8 +41,8 @@ enum Schema {
     }
 
     static func checkVersion(_ found: Int32, path: String) throws(StoreError) {
-        guard found <= recordsVersion else {
-            throw .newerVersion(path: path, found: Int(found), supported: Int(recordsVersion))
+        guard found <= livesVersion else {
+            throw .newerVersion(path: path, found: Int(found), supported: Int(livesVersion))
         }
     }
 

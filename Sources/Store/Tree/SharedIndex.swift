@@ -15,7 +15,7 @@ final class SharedIndex: @unchecked Sendable {
     private var damage: (first: Int, last: Int)
     private var fence: Fence
     private var rescued: Int
-    private var isRecordHolder = false
+    private var heldVersion: UInt8 = 0
     private var mistyped: [String: Int] = [:]
     private var aside: [String] = []
     private var earliestExpiry: Int64?
@@ -28,6 +28,10 @@ final class SharedIndex: @unchecked Sendable {
     let committedRows = AtomicCount()
     /// See `Store.changedRowCount`.
     let changedRows: AtomicCount = AtomicCount()
+    /// See `Store.conflictCount`.
+    let conflicts: AtomicCount = AtomicCount()
+    /// The wall time until which an undo may need the history.
+    let historyHeldUntil: LockedBox<Int64> = LockedBox(.min)
 
     /// `changes`: the numbers from the first reading of the rows.
     init(_ index: TreeIndex, cluster: ClusterIdentity, changes: OutsideChanges, fence: Fence, rescuedCount: Int) {
@@ -44,7 +48,7 @@ final class SharedIndex: @unchecked Sendable {
     }
 
     var cluster: ClusterIdentity { lock.withLock { ownCluster } }
-    var hasRecords: Bool { lock.withLock { isRecordHolder } }
+    var recordVersion: UInt8 { lock.withLock { heldVersion } }
     var rescuedCount: Int { lock.withLock { rescued } }
 
     var nextExpiry: Int64? {
@@ -82,7 +86,7 @@ final class SharedIndex: @unchecked Sendable {
     var damageCount: Int { lock.withLock { damage.last - damage.first } }
     var spoiltCount: Int { lock.withLock { spoilt } }
 
-    func noteRecords() { lock.withLock { isRecordHolder = true } }
+    func noteRecords(of version: UInt8) { lock.withLock { heldVersion = max(heldVersion, version) } }
 
     func count(_ found: OutsideChanges) { lock.withLock { changes += found } }
 

@@ -37,7 +37,8 @@ struct CommitNews {
             shared.replace(with: item.reloaded, of: item.cluster)
             if let reloaded = item.reloaded, reloaded.changes != OutsideChanges() { onOutsideChanges(reloaded.changes) }
         }
-        if item.changes.hasRecords { shared.noteRecords() }
+        if item.changes.recordVersion > 0 { shared.noteRecords(of: item.changes.recordVersion) }
+        shared.conflicts.add(item.changes.conflictCount)
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
         if let tables = item.changes.asideTables { shared.asideTables = tables }
         shared.nextExpiry = item.nextExpiry

@@ -13,6 +13,7 @@ extension RowWriter {
     func reconcileCollections(_ connection: borrowing Connection, isStart: Bool, waitingSince: Int64?)
         throws(StoreError)
     {
+        try table.records.history.reconcile(with: collections, at: wallReading.milliseconds, connection)
         try table.collections.open(connection, declared: collections)
         changes.outside.invalidIDs += try table.collections.setInvalidRowsAside(connection)
         if admitsRecords { try takeEdits(waitingSince: waitingSince) }
@@ -50,43 +51,57 @@ extension RowWriter {
         throws(StoreError) -> UserRecord?
     {
         let living: UserRecord? = old?.isDeleted == false ? old : nil
+        let terms: WriteTerms = terms(for: edit.key)
         guard let row = edit.row else {
             guard let living else { return nil }
-            let stamp: Stamp = try stamp(ofEditAt: edit.times.deleted, after: living.latestStamp.time, at: wall)
-            return UserRecord(key: edit.key, presence: Register(.deleted, stamp))
+            return living.deleted(
+                at: try stamp(ofEditAt: edit.times.deleted, after: living.latestStamp.time, at: wall), terms)
         }
         let record: UserRecord
         if let living, edit.times.deleted == nil {
             record = living
         } else {
-            record = try created(by: edit, over: old, at: wall)
+            record = try created(by: edit, over: old, at: wall, terms)
         }
         let isNew: Bool = record.presence.stamp != living?.presence.stamp
-        var fields: [UserRecord.Field] = []
-        for (place, column, written) in row.fields {
-            let shown: FieldValue.Content = record[column.storedName].content(as: column.type)
+        var new: UserRecord = record
+        for (place, column, given) in row.fields {
+            let shown: FieldValue.Content = record.content(of: column)
+            let written: FieldValue.Content = column.kind == .plain ? given : column.content(of: FieldValue(given))
             // A value that was changed back is a write too. The triggers cannot tell that from a new spelling.
             let hasOneSpelling: Bool = column.type != .json && column.type != .timestamp
             let isUpdated: Bool = edit.times.updated[place] != nil && (isNew || hasOneSpelling)
-            guard isUpdated || !written.isSameValue(as: shown) else { continue }
+            // A new row without an end must not get that of a concurrent create.
+            let isNamed: Bool = isUpdated || isNew && terms.hasLives && column == .expiresAt
+            guard isNamed || !written.isSameValue(as: shown) else { continue }
             let value: FieldValue = FieldValue(written.compacted)
             // The triggers refuse larger values, unless bytes that are no UTF-8 have grown.
-            guard value.bytes.count <= FieldValue.maxBytes, isUpdated || value != FieldValue(shown) else { continue }
+            guard value.bytes.count <= FieldValue.maxBytes, isNamed || value != FieldValue(shown) else { continue }
             // The values of a plain insert share its stamp.
             var stamp: Stamp = record.presence.stamp
             if living != nil || isUpdated {
                 stamp = try self.stamp(ofEditAt: edit.times.of(column: place), after: record.latestStamp.time, at: wall)
             }
-            fields.append(UserRecord.Field(name: column.storedName, value: value, stamp: stamp))
+            let plain: FieldChanges = FieldChanges([(column.storedName, value)])
+            var merging: FieldChanges = plain
+            if column.kind == .set { merging.sets = [column.storedName] }
+            if column.kind == .counter, terms.hasLives, !isNew, edit.times.inserted == nil, given != .null,
+                case (let amount, false) = value.count.subtractingReportingOverflow(FieldValue(shown).count)
+            {
+                (merging.values, merging.operations) = ([], [(column.storedName, .add(amount, within: .min ... .max))])
+            }
+            // The other program has its answer already. So a full record takes the whole value.
+            new = (try? new.applying(merging, at: stamp, terms)) ?? (try? new.applying(plain, at: stamp, terms)) ?? new
         }
-        let new: UserRecord = record.writing(fields)
         return new == old ? nil : new
     }
 
     /// The record that an insert begins, before it has the row's values. A row that was deleted and inserted again keeps
     /// the values that the table hides, since `REPLACE` does just that if recursive triggers are on.
-    private func created(by edit: CollectionTables.Edit, over old: UserRecord?, at wall: WallReading) throws(StoreError)
-        -> UserRecord
+    private func created(
+        by edit: CollectionTables.Edit, over old: UserRecord?, at wall: WallReading, _ terms: WriteTerms
+    )
+        throws(StoreError) -> UserRecord
     {
         let earlier: HybridTime = max(old?.timeBeforeCreate ?? .zero, fence.timeBeforeCreate(by: nodeID, at: wall))
         let stamp: Stamp = try stamp(ofEditAt: edit.times.inserted, after: earlier, at: wall)
@@ -94,7 +109,9 @@ extension RowWriter {
             edit.row?.createdAt ?? old?.createdAtMilliseconds
             ?? min(wall.shownMilliseconds, stamp.time.milliseconds)
         let createdAt: Int64 = min(max(shown, Row.createdRange.lowerBound), Row.createdRange.upperBound)
-        let kept: [UserRecord.Field] = old?.isDeleted == false ? old?.restamped { _ in stamp }.fields ?? [] : []
-        return UserRecord(key: edit.key, presence: Register(.created(atMilliseconds: createdAt), stamp), fields: kept)
+        let kept: [RecordWrite.Value] =
+            old?.isDeleted == false ? old?.values.filter { $0.value.bytes.count <= FieldValue.maxBytes } ?? [] : []
+        let empty: UserRecord = UserRecord(creating: edit.key, atMilliseconds: createdAt, over: old, at: stamp, terms)
+        return (try? empty.applying(FieldChanges(kept), at: stamp, terms)) ?? empty
     }
 }

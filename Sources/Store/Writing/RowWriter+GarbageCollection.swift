@@ -39,7 +39,8 @@ extension RowWriter: FencedRows {
             create.createdAtMilliseconds = todo.createdAtMilliseconds
             if case .created = try write(create) { return true } else { return false }
         case .record(let record):
-            var create = RecordWrite(.create, record.key, record.fields.map { ($0.name, $0.value) })
+            var create = RecordWrite(.restore, record.key, record.values)
+            create.condition = { $0 == nil }
             create.createdAtMilliseconds = record.createdAtMilliseconds
             return try !write([create], mode: .atomic, connection).contains(where: \.isFailure)
         }

@@ -10,16 +10,18 @@ extension RowWriter: RecordWriter {
     func write(_ writes: [RecordWrite], mode: RecordWrite.Mode, _ connection: borrowing Connection) throws(StoreError)
         -> [RecordOutcome]
     {
-        guard admitsRecords else { throw .recordsNotAdmitted }
+        guard admits(writes.wireVersion) else { throw .recordsNotAdmitted }
         var outcomes: [RecordOutcome] = []
         let limit: Int = changes.touchedBytes + RecordWrite.maxTouchedBytes
         for run in mode == .separate ? MultiRowStatement.runs(of: writes) : [writes[...]] {
             if mode == .separate, run.allSatisfy(\.alwaysCreates), try table.areNew(run.map(\.key), connection) {
-                let rows: [EncodedRow] = try run.map { (write) throws(StoreError) in try created(by: write, after: nil)
+                let created: [(RecordOutcome, EncodedRow?)] = try run.map { (write) throws(StoreError) in
+                    try create(write, over: nil)
                 }
+                let rows: [EncodedRow] = created.compactMap(\.1)
                 try touch(rows.reduce(0) { $0 + $1.bytes.count })
                 try insert(rows[...], areLocal: true, connection)
-                outcomes += rows.lazy.map(RecordOutcome.created)
+                outcomes += created.lazy.map(\.0)
             } else {
                 let plan: RecordPlan<StoredRow> = try plan(Array(run), mode: mode)
                 try touch(plan.touchedBytes)

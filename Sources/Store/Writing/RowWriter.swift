@@ -21,7 +21,10 @@ final class RowWriter {
         /// The sizes of the records that local writes have read or made.
         var touchedBytes = 0
         var outside = OutsideChanges()
-        var hasRecords = false
+        /// The greatest `wireVersion` of a written record.
+        var recordVersion: UInt8 = 0
+        /// See `Store.conflictCount`.
+        var conflictCount: Int = 0
     }
 
     /// Replaced when the database is written anew.
@@ -39,13 +42,15 @@ final class RowWriter {
     var changes = Changes()
     /// The declared collections.
     let collections: [CollectionLayout]
-    /// Whether a committed transaction has held a record.
-    var hasRecords: Bool
+    /// See `Store.recordVersion`; as committed.
+    var recordVersion: UInt8
+    var shareWriter: ShareWriter
     /// Other programs have written to the tables of collections while records were not admitted.
     var hasWaitingEdits = false
     /// Readers of changes know of all expiries up to here.
     var reportedExpiry: ExpiryPlace
-    private let isAdmitting: @Sendable () -> Bool
+    private let commonVersion: @Sendable () -> UInt8
+    private let isProved: @Sendable () -> Bool
 
     init(
         on connection: borrowing Connection, nodeID: NodeID, cluster: ClusterIdentity,
@@ -56,12 +61,24 @@ final class RowWriter {
         self.nodeID = nodeID
         hasher = cluster.hasher
         (wallClock, self.clock) = (configuration.wallClock, clock)
-        (collections, isAdmitting) = (configuration.collections, configuration.admitsRecords)
-        hasRecords = try RecordTable.hasRecords(connection)
+        (collections, commonVersion) = (configuration.collections, configuration.commonVersion)
+        (shareWriter, isProved) = (ShareWriter(nodeID, at: configuration.wallClock()), configuration.isProved)
+        recordVersion = try RecordTable.recordVersion(connection)
         reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
     }
 
-    var admitsRecords: Bool { hasRecords || changes.hasRecords || isAdmitting() }
+    var admitsRecords: Bool { admits(ReplicationMessage.recordsVersion) }
+
+    /// Whether the node may write a record of this `wireVersion`.
+    func admits(_ version: UInt8) -> Bool {
+        max(recordVersion, changes.recordVersion) >= version || commonVersion() >= version
+    }
+
+    func terms(for key: RowKey) -> WriteTerms {
+        WriteTerms(
+            hasLives: admits(ReplicationMessage.livesVersion), writer: shareWriter.writer(isProved: isProved()),
+            collectedUpTo: fence.state.floor.time, keepsHistory: table.records.history.limits(of: key) != nil)
+    }
 
     /// The changes since the last call. Call this after each commit.
     func takeChanges() -> Changes {
@@ -118,7 +135,7 @@ final class RowWriter {
         (hasher, self.fence) = (cluster.hasher, fence)
         _ = takeChanges()
         // The transaction may have taken the edits that waited.
-        hasWaitingEdits = !hasRecords && !collections.isEmpty
+        hasWaitingEdits = recordVersion == 0 && !collections.isEmpty
     }
 
     /// The row with this key, as the transaction sees it. See `RowStorage.load`.
@@ -150,6 +167,7 @@ final class RowWriter {
         let stored: RowHeader? = old?.encoded.header
         guard !fence.refuses(header, over: stored, trust) else { return .refused }
         let merged: EncodedRow = old?.encoded.merged(with: encoded) ?? encoded
+        if let old { try keepConflicts(of: old.encoded, with: encoded, in: merged) }
         guard merged.body != old?.encoded.body else { return .known }
         noteMerge(of: header, over: stored, trust, at: wall)
         if let old, fence.rescues(old.encoded, endedBy: merged, on: nodeID, at: wall) { try rescue(old) }
@@ -193,8 +211,9 @@ final class RowWriter {
         guard case let stored?? = try ignoringInvalidRow({ () throws(StoreError) in try row(key) }),
             condition(stored.encoded)
         else { return nil }
-        if stored.encoded.mayBeAlive(at: wallReading) { try rescue(stored) }
+        if stored.encoded.mayBeAlive(at: wallReading), !Conflict.isKey(key) { try rescue(stored) }
         try table.storage(of: key.kind).remove(stored)
+        try keepHistory(from: stored.encoded, to: nil, origin: nil)
         noteChange(from: stored, to: nil, origin: nil)
         return stored.encoded.header
     }
@@ -253,10 +272,12 @@ final class RowWriter {
     /// Writes many new, living rows of one kind together, for a bulk load or for an import.
     func insert(_ rows: ArraySlice<EncodedRow>, areLocal: Bool, _ connection: borrowing Connection) throws(StoreError) {
         guard let kind = rows.first?.key.kind else { return }
+        if kind == .record, !areLocal { try table.records.history.noteGap() }
         let firstID: Int64 = try table.storage(of: kind).insert(rows, connection)
         for (row, id) in zip(rows, firstID...) {
             let stored: StoredRow = StoredRow(
                 reference: RowReference(RowSpace(kind, isDeleted: false), id), encoded: row)
+            if areLocal { try keepHistory(from: nil, to: row, origin: nil) }
             noteChange(from: nil, to: stored, origin: areLocal ? nil : row.header.latestStamp.origin)
         }
         if areLocal { changes.local += rows }
@@ -266,6 +287,7 @@ final class RowWriter {
     private func write(_ row: EncodedRow, over old: StoredRow?, from origin: NodeID?) throws(StoreError) -> RowReference
     {
         let reference: RowReference = try table.storage(of: row.key.kind).store(row, replacing: old)
+        try keepHistory(from: old?.encoded, to: row, origin: origin)
         noteChange(from: old, to: StoredRow(reference: reference, encoded: row), origin: origin)
         return reference
     }
@@ -276,7 +298,12 @@ final class RowWriter {
             TreeIndex.Entry(digest: hasher.digest(row.encoded), reference: row.reference)
         }
         changes.tree.append(RowChange(old: old.map(entry), new: new.map(entry)))
-        if new?.reference.space.kind == .record { changes.hasRecords = true }
+        if let record = new?.encoded.record {
+            if recordVersion < ReplicationMessage.livesVersion {
+                changes.recordVersion = max(changes.recordVersion, record.wireVersion)
+            }
+            if old == nil, !record.isDeleted, Conflict.isKey(record.key) { changes.conflictCount += 1 }
+        }
         var (before, after): (Item?, Item?) = (old?.item, new?.item)
         if before?.record?.expiresAtMilliseconds ?? after?.record?.expiresAtMilliseconds != nil {
             changes.hasExpiryChanged = true

@@ -6,7 +6,7 @@ internal import ACSRuntime
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
     /// What a transaction without requests does.
-    private enum Upkeep { case readAll, saveTree, forgetTree, reconcile, endBulkLoad }
+    private enum Upkeep { case readAll, saveTree, forgetTree, reconcile, endBulkLoad, trimHistory }
 
     /// The rows that each `repair` reads for the audit: about 2 ms.
     private static let auditRowCount = 1_024
@@ -171,6 +171,14 @@ final class WriterCore {
         try? database.relax()
         try repairRows(buckets: buckets)
         try endBulkLoadIfDue()
+        // The next call tries again. Writes report a fault of the disk.
+        if (try? excessHistory().isEmpty) == false, let item = try? transaction([], .trimHistory) { news.publish(item) }
+    }
+
+    private func excessHistory() throws(StoreError) -> [String: Int64] {
+        let now: Int64 = rows.wallReading.milliseconds
+        return try rows.table.records.history.excess(
+            at: now, isHeld: now < news.shared.historyHeldUntil.value, database.connection)
     }
 
     private func repairRows(buckets: [UInt16]) throws(StoreError) {
@@ -305,11 +313,11 @@ final class WriterCore {
 
     private func readAll() throws(StoreError) -> Loader.Loaded {
         readingCount += 1
-        if try RecordTable.hasRecords(database.connection) {
-            rows.changes.hasRecords = true
-        } else if rows.hasRecords {
-            try RecordTable.noteFirstRecord(database.connection)
+        rows.changes.recordVersion = try RecordTable.recordVersion(database.connection)
+        if rows.changes.recordVersion < rows.recordVersion {
+            try RecordTable.noteRecords(of: rows.recordVersion, database.connection)
         }
+        rows.shareWriter.noteLoss(at: rows.wallReading)
         return try rows.reload(database.connection, path: path, waitingSince: queue.oldestArrival)
     }
 
@@ -408,7 +416,10 @@ final class WriterCore {
             if let key = rows.changes.lastBulkKey, try BulkLoad.note(key, database.connection) {
                 try keeper.renewHeader(cluster, database.connection)
             }
-            if rows.changes.hasRecords, !rows.hasRecords { try RecordTable.noteFirstRecord(database.connection) }
+            if rows.changes.recordVersion > rows.recordVersion {
+                try RecordTable.noteRecords(of: rows.changes.recordVersion, database.connection)
+            }
+            if upkeep == .trimHistory { try rows.table.records.history.trim(try excessHistory(), database.connection) }
             if let rehashed = adoption?.loaded {
                 let changes = reloaded?.changes ?? OutsideChanges()
                 reloaded = rehashed
@@ -438,7 +449,7 @@ final class WriterCore {
             database.clockBound.durable = bound
             database.dataVersion.known = version
             (self.keeper, rows.table.collections.isInDoubt) = (keeper, false)
-            rows.hasRecords = rows.hasRecords || rows.changes.hasRecords
+            rows.recordVersion = max(rows.recordVersion, rows.changes.recordVersion)
             cluster = adoption?.cluster ?? cluster
             adoption = nil
             return CommitNews.Item(

@@ -30,7 +30,7 @@ struct CollectionBenchmark: Sendable {
                 \(options.todos) rows. Pages: the ids are random, so \
                 each record of a page lies in another place of the file. Memory: MB resident after a start and some reads.
                 """)
-        var rows = try await Blocking.run { try requests(progress) + imports(progress) }
+        var rows = try await Blocking.run { try requests(progress) + updates(progress) + imports(progress) }
         if options.largeTodos > 0 { rows += try await large(progress) }
         for (name, samples) in rows { table.add(name, samples.figures) }
         return table
@@ -86,6 +86,41 @@ struct CollectionBenchmark: Sendable {
             progress("records: \(name)")
             let samples = try compare(nodes, connections: connections, status: 201) {
                 Self.create("\(connections)-\($1)-\($2)", on: $0)
+            }
+            rows.append((name, samples))
+        }
+        return rows
+    }
+
+    /// Increments, and updates with history, each against plain updates.
+    private func updates(_ progress: (String) -> Void) throws(BenchmarkError) -> [(String, PairedSamples)] {
+        let declarations: [(name: String, text: String)] = [
+            ("increment", "{pages: {fields: {title: string, views: counter}}}"),
+            ("update with history", "{pages: {fields: {title: string, views: integer}, history: 7d}}"),
+            ("plain update", "{pages: {fields: {title: string, views: integer}}}"),
+        ]
+        var nodes: [MeasuredNode] = []
+        defer { for node in nodes { node.stop() } }
+        for (index, declaration) in declarations.enumerated() {
+            nodes.append(try MeasuredNode.alone("updates-\(index)", in: fleet, collections: declaration.text))
+            _ = try HTTPLoad(port: nodes[index].httpPort, connections: 16, expectedStatus: 201).run(
+                until: .requests(Self.smallCount)
+            ) {
+                HTTPRequestText.write("POST", "/api/pages", #"{"id":"page-\#($0)","title":"About our teas","views":0}"#)
+            }
+        }
+        var rows: [(String, PairedSamples)] = []
+        for (index, connections) in [(0, 1), (0, 64), (1, 1), (1, 64)] {
+            let name: String =
+                "\(declarations[index].name), \(connections) connection\(connections == 1 ? "" : "s"), against a plain update"
+            progress("records: \(name)")
+            let samples: PairedSamples = try compare([nodes[index], nodes[2]], connections: connections) {
+                side, round, number in
+                let (id, value): (Int, String) = (
+                    (round * 104_729 + number * 7_919) % Self.smallCount,
+                    index + side == 0 ? #"{"$add":1}"# : "\(number)"
+                )
+                return HTTPRequestText.write("PATCH", "/api/pages/page-\(id)", #"{"views":\#(value)}"#)
             }
             rows.append((name, samples))
         }

@@ -4,7 +4,7 @@ internal import Transport
 /// What clients did and were told. The checkers of data rely on nothing else.
 ///
 /// The ledger keeps every write to every register, and judges replicas by one rule: the write with the greatest (time,
-/// origin) stands. The rule is written out here again, so that a mistake in `Row.merged` does not hide itself.
+/// origin) stands. In a record, only the writes of lives that no delete has ended count. The rule is written out here again, so that a mistake in `Row.merged` does not hide itself.
 package struct ClientLedger: Sendable {
     /// One write to one register.
     struct Version<Value: Hashable & Sendable>: Sendable {
@@ -13,6 +13,8 @@ package struct ClientLedger: Sendable {
         var span: Span
         /// The client was told that the write is done.
         var isAcknowledged: Bool
+        /// For a field of a record, if the outcome is known.
+        var field: UserRecord.Field?
 
         func isLater(than other: Stamp) -> Bool {
             (stamp.time.rawValue, stamp.origin.rawValue) > (other.time.rawValue, other.origin.rawValue)
@@ -35,6 +37,25 @@ package struct ClientLedger: Sendable {
         var presence: [Version<Presence>] = []
         var text: [Version<ByteString>] = []
         var completed: [Version<Bool>] = []
+        /// For a record: creates may have ended the lives before this stamp, as in the old form, or over an expired record.
+        var replacedUpTo: Stamp = .least
+
+        /// The lives of a record before these stamps have ended, for certain and perhaps.
+        var ends: (certain: Stamp, possible: Stamp) {
+            let deletes: [Version<Presence>] = presence.filter { $0.value == .deleted }
+            return (
+                deletes.filter(\.isAcknowledged).map(\.stamp).max() ?? .least,
+                deletes.map(\.stamp).reduce(replacedUpTo, max)
+            )
+        }
+
+        /// Without the writes of lives that may have ended.
+        var living: Todo {
+            var (todo, end): (Todo, Stamp) = (self, ends.possible)
+            todo.text.removeAll { $0.field.map { $0.life < end } ?? false }
+            todo.completed.removeAll { $0.field.map { $0.life < end } ?? false }
+            return todo
+        }
     }
 
     private(set) var todos: [ByteString: Todo] = [:]
@@ -61,23 +82,43 @@ package struct ClientLedger: Sendable {
     mutating func noteTime(_ milliseconds: Int64) { latestMilliseconds = max(latestMilliseconds, milliseconds) }
 
     /// Records a client's write that a node has committed. `row` is the todo after it; the write is those registers
-    /// that have the latest stamp of the row.
-    mutating func committed(_ row: Row, _ span: Span, isAcknowledged: Bool) {
+    /// that have the latest stamp of the row. `record`: the same as a record, with the row `before`.
+    mutating func committed(
+        _ row: Row, _ span: Span, isAcknowledged: Bool, record: UserRecord? = nil, over before: Row? = nil
+    ) {
         if isAcknowledged { acknowledgedCount += 1 }
         let stamp = row.latestStamp
         noteTime(stamp.time.milliseconds)
-        func version<Value>(_ register: Register<Value>?) -> Version<Value>? {
+        func version<Value>(_ register: Register<Value>?, _ name: ArraySlice<UInt8> = []) -> Version<Value>? {
             guard let register, register.stamp == stamp else { return nil }
-            return Version(value: register.value, stamp: stamp, span: span, isAcknowledged: isAcknowledged)
+            return Version(
+                value: register.value, stamp: stamp, span: span, isAcknowledged: isAcknowledged,
+                field: record?.fields.shown(name))
+        }
+        if !row.isDeleted, row.presence.stamp == stamp, Things.key(row.key).kind == .record {
+            let seen: Stamp = before.map { Stamp(time: $0.latestStamp.time.successor, origin: NodeID(0)) } ?? .least
+            let end: Stamp = record.map { $0.since == stamp ? stamp : min($0.since, seen) } ?? stamp
+            let earlier: Stamp = todos[row.key]?.replacedUpTo ?? .least
+            todos[row.key, default: Todo()].replacedUpTo = max(end, earlier)
         }
         if let new = version(row.presence) { todos[row.key, default: Todo()].presence.append(new) }
-        if let new = version(row.text) { todos[row.key, default: Todo()].text.append(new) }
-        if let new = version(row.completed) { todos[row.key, default: Todo()].completed.append(new) }
+        if let new = version(row.text, Things.text) { todos[row.key, default: Todo()].text.append(new) }
+        if let new = version(row.completed, Things.completed) { todos[row.key, default: Todo()].completed.append(new) }
     }
 
     /// Whether `row` shows an acknowledged write, and `held` has neither that write nor a later one that replaces it.
-    func isLacking(_ row: Row, in held: Row?) -> Bool {
-        guard let todo = todos[row.key] else { return false }
+    func isLacking(_ row: EncodedRow, in held: EncodedRow?) -> Bool {
+        guard let todo = todos[row.key.text] else { return false }
+        guard let record = row.record else { return isLacking(row.row, todo, in: held?.row) }
+        let written: [UserRecord.Field] =
+            todo.text.filter(\.isAcknowledged).compactMap(\.field)
+            + todo.completed.filter(\.isAcknowledged).compactMap(\.field)
+        return record.fields.contains { written.contains($0) && held?.record?.settles($0) != true }
+            || isLacking(
+                Row(key: row.key.text, presence: record.presence, text: nil, completed: nil), todo, in: held?.todo)
+    }
+
+    private func isLacking(_ row: Row, _ todo: Todo, in held: Row?) -> Bool {
         let end = held.flatMap { $0.isDeleted ? $0.presence.stamp : nil }
         func isLacking<Value>(_ versions: [Version<Value>], _ stamp: Stamp?, _ heldStamp: Stamp?) -> Bool {
             guard let stamp, versions.contains(where: { $0.isAcknowledged && $0.stamp == stamp }) else { return false }
@@ -95,11 +136,13 @@ package struct ClientLedger: Sendable {
         let survivors = survivors.map(\.rows)
         for (key, discarded) in discarded.rows {
             guard var todo = todos[key] else { continue }
-            let held = survivors.compactMap { $0[key]?.todo }
+            let held = survivors.compactMap { $0[key] }
             func exempt<Value>(_ versions: inout [Version<Value>], _ stamp: (Row) -> Stamp) {
                 for (index, version) in versions.enumerated() where version.isAcknowledged {
-                    guard stamp(discarded.todo) >= version.stamp, !held.contains(where: { stamp($0) >= version.stamp })
-                    else { continue }
+                    func has(_ row: EncodedRow) -> Bool {
+                        version.field.flatMap { row.record?.settles($0) } ?? (stamp(row.todo) >= version.stamp)
+                    }
+                    guard has(discarded), !held.contains(where: has) else { continue }
                     versions[index].isAcknowledged = false
                     exempted.insert(.init(key: key, stamp: version.stamp))
                 }
@@ -133,9 +176,14 @@ extension ClientLedger {
             {
                 continue
             }
-            if let fault = Self.loss(todo, rows[key]?.todo) { report(fault, "\(key)") }
+            if let fault = Self.loss(todo.living, rows[key]?.todo) { report(fault, "\(key)") }
+            if let record = rows[key]?.record, !record.isDeleted, graveyard.contested[key] == nil,
+                record.fields.contains(where: { $0.life < todo.ends.certain && $0.life != .least })
+            {
+                report(.resurrection, "\(key) has a field of a deleted life")
+            }
         }
-        for row in replica.sortedRows {
+        for row in replica.sortedRows where !Conflict.isKey(row.key) {
             if let fault = invention(row.todo) { report(.inventedWrite, "\(row.key): \(fault)") }
         }
         return faults
@@ -148,7 +196,7 @@ extension ClientLedger {
             guard let todo = todos[key], case let presence = Self.latest(todo.presence)?.stamp ?? .least,
                 graveyard.isContested(key, presence),
                 rows[key]?.todo.isDeleted == false || !graveyard.hasEnded(key, presence),
-                Self.loss(todo, rows[key]?.todo) != nil
+                Self.loss(todo.living, rows[key]?.todo) != nil
             else { return nil }
             let last: Stamp = max(
                 presence, Self.latest(todo.text)?.stamp ?? .least, Self.latest(todo.completed)?.stamp ?? .least)
@@ -198,7 +246,8 @@ extension ClientLedger {
         }
         if !contains(todo.presence, row.presence) { return "its presence" }
         if let text = row.text, !contains(todo.text, text) { return "its text" }
-        if let completed = row.completed, !contains(todo.completed, completed) { return "its tick" }
+        let isDefault: Bool = Things.key(row.key).kind == .record && row.completed == Register(false, .least)
+        if let completed = row.completed, !isDefault, !contains(todo.completed, completed) { return "its tick" }
         if row.presence.value != .deleted, row.text == nil || row.completed == nil { return "it is not whole" }
         return nil
     }

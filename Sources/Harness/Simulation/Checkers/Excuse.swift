@@ -13,6 +13,9 @@ package enum Excuse: String, Sendable, CaseIterable {
     case evictedRenewal = "evicted renewal"
     case secondCreate = "second create"
     case partOfBatch = "part of a batch"
+    case oldForm = "old form"
+    case oldShare = "old share"
+    case collectedDelete = "collected delete"
 
     /// The words of the manual. A test looks for them there.
     package var limit: (page: String, words: String) {
@@ -26,7 +29,11 @@ package enum Excuse: String, Sendable, CaseIterable {
             ("docs/operations.md", "even if the cluster has deleted and garbage-collected another todo with its id")
         case .wrongClock: ("README.md", "The nodes' clocks should agree within 2 s.")
         case .evictedRenewal: ("docs/consistency.md", "No sweep waits for an evicted node")
-        case .secondCreate: ("docs/collections.md", "the later create replaces the whole record")
+        case .secondCreate:
+            ("docs/collections.md", "a create on a node that was evicted, or has not joined yet, can lose its fields")
+        case .oldForm: ("docs/upgrading.md", "Until every replica has the new release, writes keep their old form")
+        case .oldShare: ("docs/counters.md", "can overwrite increments of its own that it has forgotten")
+        case .collectedDelete: ("docs/history.md", "an evicted node's write to a record that the cluster has deleted")
         case .partOfBatch: ("docs/collections.md", "peers can keep a part of a batch whose writer is lost")
         }
     }
@@ -66,7 +73,7 @@ extension EncodedRow {
     var latestWrite: ExcuseLedger.Write { ExcuseLedger.Write(key: key.text, stamp: header.latestStamp) }
 
     /// Whether this row has all that `other` has, or later writes.
-    func includes(_ other: EncodedRow) -> Bool { bytes == other.bytes || todo.merged(with: other.todo) == todo }
+    func includes(_ other: EncodedRow) -> Bool { bytes == other.bytes || merged(with: other).body == body }
 }
 
 extension World {
@@ -83,6 +90,7 @@ extension World {
         node.discardedAt = now
         let others: [any Replica] = nodes.filter { $0.index != index && !$0.isLost }.map(\.replica)
         noteLoss(of: node)
+        exemptTraces(in: lost, survivors: (others + [replacement].compactMap { $0 }).map(\.rows))
         for write in ledger.exempt(lost, survivors: others + [replacement].compactMap { $0 }) {
             excuses.exempt(write, .lostDisk)
         }

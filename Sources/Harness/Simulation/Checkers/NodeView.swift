@@ -61,9 +61,9 @@ struct NodeView {
         if isOlderTodo ? graveyard.isContested(key, last.todo.presence.stamp) : graveyard.excuses(last.todo) {
             return nil
         }
-        guard let row = encoded?.todo else { return .isGone }
-        guard last.todo.merged(with: row) != row else { return nil }
-        return last.todo.isDeleted && !row.isDeleted ? .isBack : .isOlder
+        guard let encoded else { return .isGone }
+        guard !encoded.includes(last) else { return nil }
+        return last.header.isDeleted && !encoded.header.isDeleted ? .isBack : .isOlder
     }
 
     /// The last sample from before `instant`. Earlier ones are dropped, so that later calls need a later `instant`.

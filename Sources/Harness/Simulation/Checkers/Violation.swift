@@ -58,6 +58,10 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case eviction
         /// The records of batches end with a part of one batch.
         case batch
+        /// A counter has lost an increment, or has one that it should not have.
+        case counter
+        /// A value of a collection with history was overwritten unseen, and is no listed conflict.
+        case trace
         /// A queue holds more than its limit.
         case queueBound = "queue bound"
         /// A table of a core holds more than its limit.

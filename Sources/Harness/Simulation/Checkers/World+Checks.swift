@@ -120,6 +120,8 @@ extension World {
     func checkData() {
         for disorder in ledger.disorders { violate(.disorder, disorder) }
         for overtaking in ledger.overtakings { violate(.hangingDisk, overtaking) }
+        contestSecondCreates()
+        checkTraces()
         for (write, excuse) in ledger.contestedLosses(in: present[0].replica, graveyard) {
             excuses.exempt(write, excuse)
         }
@@ -132,6 +134,17 @@ extension World {
             let hasEqualRoot = node.replica.summary == present[0].replica.summary
             if !isEqual { violate(.notEqual, "\(node.name) and \(present[0].name)") }
             if isEqual != hasEqualRoot { violate(.fingerprint, "\(node.name) and \(present[0].name)") }
+        }
+    }
+
+    /// A create ends the lives below its node's floor. That can hit a concurrent create which no round has waited for.
+    private func contestSecondCreates() {
+        guard graveyard.expectsGuests || hasShortRetention || !astray.isEmpty else { return }
+        for (key, row) in present[0].replica.rows {
+            guard let record = row.record, let todo = ledger.todos[key], case let end = todo.ends.possible,
+                todo.presence.contains(where: { $0.value != .deleted && $0.stamp >= end && $0.stamp < record.since })
+            else { continue }
+            graveyard.contest(key, upTo: record.presence.stamp, .secondCreate)
         }
     }
 
@@ -173,9 +186,9 @@ extension World {
         guard !node.isCopy else { return }
         for row in node.replica.sortedRows {
             // The row that the others will agree on once they have exchanged theirs.
-            let theirs = others.compactMap { $0.replica.rows[row.key.text]?.todo }
+            let theirs = others.compactMap { $0.replica.rows[row.key.text] }
             let joined = theirs.dropFirst().reduce(theirs.first) { $0?.merged(with: $1) }
-            guard ledger.isLacking(row.todo, in: joined), !graveyard.hasEnded(row.key.text, row.header.presenceStamp)
+            guard ledger.isLacking(row, in: joined), !graveyard.hasEnded(row.key.text, row.header.presenceStamp)
             else {
                 continue
             }
@@ -199,10 +212,10 @@ extension World {
         let open = openNodes(besides: index)
         guard let first = open.first else { return [:] }
         return first.replica.rows.compactMapValues { encoded in
-            let row = encoded.todo
+            let row = encoded.latestTodo
             var least = PromisedRow(row)
             for node in open.dropFirst() {
-                guard let other = node.replica.rows[row.key]?.todo else { return nil }
+                guard let other = node.replica.rows[row.key]?.latestTodo else { return nil }
                 least.lower(to: PromisedRow(other))
             }
             return least
@@ -215,7 +228,7 @@ extension World {
         for node in nodes {
             guard let process = node.process, process.openSince == nil, node.index != opened.index else { continue }
             process.promised = process.promised.reduce(into: [:]) { lowered, promise in
-                guard let row = opened.replica.rows[promise.key]?.todo else { return }
+                guard let row = opened.replica.rows[promise.key]?.latestTodo else { return }
                 var least = promise.value
                 least.lower(to: PromisedRow(row))
                 lowered[promise.key] = least
@@ -248,7 +261,7 @@ extension World {
         let lacking = process.promised.filter { key, stamp in
             // A start from a saved tree finds a damaged row only afterwards, by the proof.
             if node.disk.isDamaged, node.replica.read(key) == nil { return false }
-            return !((node.replica.rows[key]?.todo).map(stamp.isHeld) ?? false)
+            return !((node.replica.rows[key]?.latestTodo).map(stamp.isHeld) ?? false)
                 && !graveyard.excuses(key, stamp.presence)
         }
         guard let key = lacking.keys.min() else { return }
@@ -282,7 +295,7 @@ extension World {
                 donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
                     && (!node.replica.isBulkLoading || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && (reachesPeers && !hasLostPeer || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
-                    && !(node.isOld && donor.replica.hasRecords) && !(donor.isOld && node.replica.hasRecords)
+                    && node.carries(donor.replica) && donor.carries(node.replica)
                     && donor.process?.openSince.map { $0 <= since } == true
                     && network.hasConnected(node.index, donor.index, since: since)
                     && (isSeed(donor.index) || node.process?.core.membership.member(named: donor.name) != nil)

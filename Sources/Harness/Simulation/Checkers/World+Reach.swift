@@ -22,7 +22,7 @@ extension World {
                 }
                 guard hasWay else { continue }
                 for row in rows
-                where reader.replica.rows[row.key.text].map({ $0.todo.merged(with: row.todo) != $0.todo }) ?? true {
+                where reader.replica.rows[row.key.text]?.includes(row) != true {
                     world.violate(.lateWrite, "\(reader.name) has not got \(row.key) of node-\(writer) in \(Self.soon)")
                 }
             }

@@ -75,7 +75,12 @@ extension World {
     /// The tombstones of a sweep are no invention, and no client was told of them.
     func noteSweep(_ result: DatabaseResult, on node: SimulatedNode) {
         var tombstones = result.attempts
+        for attempt in tombstones { traces.noteUntraced(attempt.key, upTo: attempt.latestStamp) }
         if case .swept(let records) = result.outcome {
+            for record in records {
+                guard let text = record.fields.shown(Things.text) else { continue }
+                traces.seen.insert(.init(key: record.key.text, stamp: text.stamp))
+            }
             tombstones += records.map { EncodedRow($0.swept(by: node.nodeID)).todo }
         }
         for tombstone in tombstones {
@@ -117,5 +122,5 @@ extension World {
 
 extension UserRecord {
     /// The stamp of the write that has set the record's end.
-    fileprivate var renewalStamp: Stamp? { fields.first { $0.name == Self.expiryName }?.stamp }
+    fileprivate var renewalStamp: Stamp? { fields.shown(Self.expiryName)?.stamp }
 }

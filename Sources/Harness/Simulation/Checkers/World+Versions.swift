@@ -9,7 +9,7 @@ extension World {
         for node in nodes where node.process != nil && !node.versions.hasGC && node.hasGCState {
             violate(.version, "\(node.name) speaks version 1, and takes part in collection")
         }
-        for node in nodes where node.process != nil && node.isOld && node.replica.hasRecords {
+        for node in nodes where node.process != nil && node.isOld && !node.carries(node.replica) {
             violate(.version, "\(node.name) has got a record that its release cannot read")
         }
     }

@@ -55,14 +55,14 @@ extension World {
             let process = node.process, couldKnow(node, of: other)
         else { return }
         // What an old node takes beside a cluster with records counts from its upgrade.
-        if node.replica.hasRecords, other.upgradedAt ?? .zero > ago(Self.longestIgnorance) { return }
+        if node.replica.recordVersion > 0, other.upgradedAt ?? .zero > ago(Self.longestIgnorance) { return }
         let isSynced = process.withCore { $0.replication.isSynced }
         guard isPeer(other, of: process),
             isSynced || (hasKnown(other, for: Self.longestIgnorance, at: node) && lag(of: other, at: process) == .zero)
         else { return }
         let rows = node.replica.rows
         let lacking = old.rows.filter { key, old in
-            (rows[key].map { $0 != old && $0.todo.merged(with: old.todo) != $0.todo } ?? true)
+            rows[key]?.includes(old) != true
                 && !graveyard.excuses(old.todo)
         }
         guard let key = lacking.keys.min() else { return }

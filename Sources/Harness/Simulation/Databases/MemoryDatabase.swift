@@ -33,11 +33,16 @@ final class MemoryDatabase: NodeDatabase {
 
     func open(_ wall: WallReading, forgetsBound: Bool) -> UInt64 {
         committed = Self.makeQueue()
+        (replica.knowledge, replica.keepsHistory) = (.none, true)
         return replica.restart(wall, forgetsBound: forgetsBound)
     }
 
     var damageCount: Int { 0 }
-    var hasRecords: Bool { replica.hasRecords }
+    var recordVersion: UInt8 { replica.recordVersion }
+    var knowledge: StoreKnowledge {
+        get { replica.knowledge }
+        set { replica.knowledge = newValue }
+    }
     var nextExpiry: Int64? { replica.expiries.values.min() }
 
     var isBulkLoading: Bool { replica.resumeKey != nil }
@@ -100,6 +105,8 @@ final class MemoryDatabase: NodeDatabase {
         (batch, stall) = ([], StallWatch())
         if faults.isFull { return results }
         replica.commit()
+        if !replica.newConflicts.isEmpty { committed.append(replica.newConflicts) }
+        replica.newConflicts = []
         for result in results {
             if case .written(let row, _) = result.outcome { committed.append([row]) }
             if case .swept(let records) = result.outcome {

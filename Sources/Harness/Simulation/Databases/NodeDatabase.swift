@@ -53,8 +53,10 @@ protocol NodeDatabase: Replica, AnyObject {
     var gc: (state: GCState, tombstoneCount: Int) { get }
     /// See `Moment.damageCount`.
     var damageCount: Int { get }
-    /// See `Moment.hasRecords`.
-    var hasRecords: Bool { get }
+    /// See `Moment.recordVersion`.
+    var recordVersion: UInt8 { get }
+    /// What the process has told its store.
+    var knowledge: StoreKnowledge { get set }
     /// See `Moment.nextExpiry`.
     var nextExpiry: Int64? { get }
     /// See `Store.isBulkLoading`.
@@ -89,6 +91,15 @@ protocol NodeDatabase: Replica, AnyObject {
     func end(_ end: ProcessEnd, _ rest: LastCommit, at wall: WallReading) -> [DatabaseResult]
     /// A database with a copy of the current files.
     func copy(seed: UInt64) -> any NodeDatabase
+}
+
+/// See `StoreConfiguration.commonVersion` and `isProved`.
+struct StoreKnowledge: Sendable {
+    var commonVersion: UInt8 = ReplicationMessage.versions.upperBound
+    var isProved: Bool = true
+
+    /// At the start of a process.
+    static let none: StoreKnowledge = StoreKnowledge(commonVersion: 0, isProved: false)
 }
 
 /// The result of a read.
@@ -182,6 +193,15 @@ struct ClientWrite: Sendable {
     var batch: [ByteString] = []
     /// The number under which a session awaits the answer.
     var request: UInt64?
+    /// The write also adds this to the counter of each record.
+    var increment: Int64?
+
+    var namesText: Bool {
+        switch kind {
+        case .create, .update(text: _?, _): true
+        case .update, .delete: false
+        }
+    }
 
     /// The writes of records, as the REST API would give them to the store.
     var recordWrites: [RecordWrite] {
@@ -194,6 +214,8 @@ struct ClientWrite: Sendable {
         return (batch.isEmpty ? [key] : batch).map { key in
             var write = RecordWrite(action, Things.key(key), Things.values(of: self))
             write.timeToLive = timeToLive
+            if declaration.hasCompleted { write.defaults = [(Things.completed, FieldValue(.boolean(false)))] }
+            if let increment { write.changes.operations = [(Things.count, .add(increment, within: .min ... .max))] }
             return write
         }
     }

@@ -27,7 +27,10 @@ final class SQLiteDatabase: NodeDatabase {
     /// What the next process declares, and what the last one has made the table for.
     var declaration = (next: Things.Declaration.none, made: Things.Declaration.none)
     private var store: SteppedStore?
-    private var hadRecords = false
+    private var heldVersion: UInt8 = 0
+    private let told: LockedBox<StoreKnowledge> = LockedBox(StoreKnowledge())
+    /// The keys of the conflicts that the store has written or merged since the last look at its rows.
+    private let conflictKeys: LockedBox<[ByteString]> = LockedBox([])
     /// Results of work, in the order in which the store gave them.
     private var results: [DatabaseResult] = []
     private var lastGC = (state: GCState(), tombstoneCount: 0)
@@ -63,7 +66,7 @@ final class SQLiteDatabase: NodeDatabase {
         self.wall.value = wall
         contents.forget()
         contents.isKept = true
-        outside.counts = nil
+        (outside.counts, told.value) = (nil, .none)
         if without.contains(.checksums) { forgetChecksums() }
         do throws(StoreError) {
             // A failed start may have changed the table.
@@ -135,6 +138,12 @@ final class SQLiteDatabase: NodeDatabase {
         configuration.place = ClusterPlace(name: clusterName, leads: "")
         configuration.checkpointPages = checkpointPages
         configuration.collections = declaration.next.layouts
+        configuration.commonVersion = { [told] in told.value.commonVersion }
+        configuration.isProved = { [told] in told.value.isProved }
+        configuration.onChanges = { [conflictKeys] changes in
+            let keys: [RowKey] = changes[.record]?.compactMap(\.new?.key).filter(Conflict.isKey) ?? []
+            conflictKeys.update { $0 += keys.map(\.text) }
+        }
         configuration.hasAudit = !without.contains(.audit)
         // The tree is saved often, so that crashes, full disks and flipped bits meet it.
         configuration.minUnsavedRows = checkpointPages / 2
@@ -174,9 +183,14 @@ final class SQLiteDatabase: NodeDatabase {
     var isBulkLoading: Bool { store?.isBulkLoading == true }
     /// See `VirtualDisk.writtenBytes`.
     var writtenBytes: Int { disk.writtenBytes }
-    var hasRecords: Bool {
-        hadRecords = store?.hasRecords ?? (hadRecords || rows.values.contains { $0.record != nil })
-        return hadRecords
+    var recordVersion: UInt8 {
+        heldVersion = store?.recordVersion ?? rows.values.reduce(heldVersion) { max($0, $1.record?.wireVersion ?? 0) }
+        return heldVersion
+    }
+
+    var knowledge: StoreKnowledge {
+        get { told.value }
+        set { told.value = newValue }
     }
 
     /// Whether the running process has a table of `Things` with other rows than its records.
@@ -185,7 +199,7 @@ final class SQLiteDatabase: NodeDatabase {
         var query = RecordQuery(layout)
         (query.columns, query.limit) = ([.id] + layout.fields, .max - 1)
         let expected = sortedRows.compactMap(\.record).filter { !$0.isDeleted }.map { record in
-            [.string(record.key.id)] + layout.fields.map { record[$0.storedName].content(as: $0.type) }
+            [.string(record.key.id)] + layout.fields.map(record.content)
         }
         return disk.undisturbed { try? store.page(query).rows } != expected
     }
@@ -209,6 +223,7 @@ final class SQLiteDatabase: NodeDatabase {
     /// The rows in the file, whether or not a process runs. Where the file cannot be read, the rows of the last time.
     var rows: [ByteString: EncodedRow] {
         disk.undisturbed {
+            for key in conflictKeys.exchange([]) { contents.noteChange(of: key) }
             // Rows count as they were until the store has stamped their outside writes.
             if let store, hasOutsideWrites, store.outsideChanges == outside.counts { return contents.rows }
             if store != nil || contents.isRead && contents.isKept {

@@ -78,9 +78,13 @@ extension Chaos {
 extension SimulatedNode {
     /// Whether the executable lacks the latest version.
     var isOld: Bool { versions.upperBound < ReplicationMessage.versions.upperBound }
+
+    /// Whether the executable can carry the records of this database.
+    func carries(_ database: any NodeDatabase) -> Bool { database.recordVersion <= versions.upperBound }
 }
 
 extension World {
+    var hasHadOldNodes: Bool { nodes.contains { $0.isOld || $0.upgradedAt != nil } }
     var oldNodes: [SimulatedNode] { present.filter(\.isOld) }
 
     /// Kills the process, if there is one, and starts an executable with these versions on the same database.
@@ -103,7 +107,7 @@ extension World {
     /// learn of collected deletes.
     /// The other nodes then tell the operator to upgrade it.
     func upgradeIfCollected() {
-        if present.contains(where: \.replica.hasRecords) { return upgradeAll() }
+        if present.contains(where: { node in present.contains { !node.carries($0.replica) } }) { return upgradeAll() }
         guard present.contains(where: { !$0.versions.hasGC }),
             present.contains(where: { !$0.replica.gc.state.floor.isEmpty })
         else { return }
@@ -113,7 +117,7 @@ extension World {
     /// Other faults move databases between machines. An executable refuses the file of a newer release, and the
     /// operator installs that release.
     func upgradeIfFileIsNewer(_ node: SimulatedNode) {
-        guard !node.versions.hasGC && node.hasGCState || node.isOld && node.replica.hasRecords else { return }
+        guard !node.versions.hasGC && node.hasGCState || !node.carries(node.replica) else { return }
         say("\(node.name) needs the present release for its database")
         (node.versions, node.upgradedAt) = (ReplicationMessage.versions, now)
     }

@@ -156,4 +156,10 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case neverStamp
     /// A delete of an expired record writes a tombstone, with `StoreKind.memory`.
     case hiddenDelete
+    /// A field belongs to a life of its record, so concurrent creates merge and a delete ends later updates too.
+    case lives
+    /// A process without a proof adds to a new share of each counter.
+    case shareWriter
+    /// A merge writes a record for each value that it drops unseen, with `StoreKind.memory`.
+    case conflicts
 }

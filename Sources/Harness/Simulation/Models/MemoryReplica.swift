@@ -9,8 +9,15 @@ package struct MemoryReplica: Replica, Sendable {
     package let nodeID: NodeID
     /// All rows by the text of their keys, tombstones included. No todo may have the text of a record's key.
     package private(set) var rows: [ByteString: EncodedRow] = [:]
-    /// Whether a record was ever stored.
-    package private(set) var hasRecords = false
+    /// See `Store.recordVersion`.
+    package private(set) var recordVersion: UInt8 = 0
+    /// What the process has told the store.
+    var knowledge: StoreKnowledge = StoreKnowledge()
+    /// Whether the process declares history.
+    var keepsHistory: Bool = false
+    private var shareWriter: ShareWriter
+    /// The records of conflicts that merges have written, until they are taken for the broadcast.
+    var newConflicts: [EncodedRow] = []
     /// When the records with a time to live expire.
     private(set) var expiries: [RowKey: Int64] = [:]
     /// The hash tree over all rows.
@@ -43,13 +50,13 @@ package struct MemoryReplica: Replica, Sendable {
     ) {
         (self.nodeID, self.without) = (nodeID, without)
         self.cluster = cluster
-        hasher = cluster.hasher
+        (hasher, shareWriter) = (cluster.hasher, ShareWriter(nodeID, at: WallReading(milliseconds: 0)))
     }
 
     private subscript(key: RowKey) -> EncodedRow? {
         get { rows[key.text] }
         set {
-            (rows[key.text], hasRecords) = (newValue, hasRecords || key.kind == .record)
+            (rows[key.text], recordVersion) = (newValue, max(recordVersion, newValue?.record?.wireVersion ?? 0))
             if key.kind == .record { expiries[key] = newValue?.record?.expiresAtMilliseconds }
         }
     }
@@ -62,6 +69,7 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func restart(_ wall: WallReading, forgetsBound: Bool = false) -> UInt64 {
         clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
         (fence, isBulkLoadOver) = (Fence(fence.state), false)
+        (shareWriter, newConflicts) = (ShareWriter(nodeID, at: wall), [])
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
         return lastStart
     }
@@ -102,6 +110,7 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Carries out the writes as one batch, and gives the rows that have changed.
     mutating func write(_ writes: [RecordWrite], at wall: WallReading) -> [(old: EncodedRow?, new: EncodedRow)] {
+        guard terms.hasLives || writes.wireVersion < ReplicationMessage.livesVersion else { return [] }
         let writer = Planner(self, wall)
         let mode: RecordWrite.Mode = without.contains(.batchStamp) ? .separate : .atomic
         let planned = (try? writer.plan(writes.compactMap { mutated($0, at: wall) }, mode: mode))?.rows ?? []
@@ -111,6 +120,24 @@ package struct MemoryReplica: Replica, Sendable {
             put(new)
         }
         return planned
+    }
+
+    fileprivate var terms: WriteTerms {
+        WriteTerms(
+            hasLives: max(recordVersion, knowledge.commonVersion) >= ReplicationMessage.livesVersion,
+            writer: shareWriter.writer(isProved: knowledge.isProved), collectedUpTo: fence.state.floor.time,
+            keepsHistory: keepsHistory)
+    }
+
+    private mutating func keepConflicts(
+        of old: EncodedRow?, with theirs: EncodedRow, in merged: EncodedRow, _ wall: WallReading
+    ) {
+        guard let old = old?.record, let theirs = theirs.record, let merged = merged.record,
+            !without.contains(.conflicts)
+        else { return }
+        for conflict in old.conflicts(with: theirs, in: merged, fence.state.floor) where self[conflict.ownKey] == nil {
+            newConflicts += write([conflict.create(forMilliseconds: Things.historyMilliseconds)], at: wall).map(\.new)
+        }
     }
 
     /// The write without the stamps of the mechanisms that are off.
@@ -238,6 +265,7 @@ package struct MemoryReplica: Replica, Sendable {
             }
             var merged = old.map { $0.bytes == encoded.bytes ? $0 : $0.merged(with: encoded) } ?? encoded.compacted
             if without.contains(.fieldDrop) { merged = merged.keepingFields(of: old) }
+            keepConflicts(of: old, with: encoded, in: merged, wall)
             let isNews = merged.bytes != old?.bytes
             outcome.isNews.append(isNews)
             guard isNews else { continue }
@@ -327,10 +355,18 @@ private final class Planner: RecordWriter {
     var rows: [ByteString: EncodedRow]
     private let node: NodeID
     private let timeBeforeCreate: HybridTime
+    private let terms: WriteTerms
 
     init(_ replica: MemoryReplica, _ wall: WallReading) {
         (wallReading, clock, rows, node) = (wall, replica.clock, replica.rows, replica.nodeID)
         timeBeforeCreate = replica.fence.timeBeforeCreate(by: replica.nodeID, at: wall)
+        terms = replica.terms
+    }
+
+    func terms(for key: RowKey) -> WriteTerms {
+        var terms: WriteTerms = terms
+        if Conflict.isKey(key) { terms.keepsHistory = false }
+        return terms
     }
 
     func record(_ key: RowKey) throws(StoreError) -> (stored: EncodedRow, row: EncodedRow)? {

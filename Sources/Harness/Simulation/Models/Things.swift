@@ -1,7 +1,7 @@
 internal import ACSReplication
 internal import ACSStore
 
-/// The collection of simulated clients. Its records have the fields of a todo, so every checker judges them as todos. A key
+/// The collection of simulated clients. Its records have the fields of a todo, so most checkers judge them as todos, and a counter. A key
 /// with the collection's name before it is that of a record.
 enum Things {
     /// What one process declares. A node has another one at each start.
@@ -21,24 +21,31 @@ enum Things {
             let columns = [
                 CollectionLayout.Column(textColumn, .string, storedAs: "text"),
                 hasCompleted ? CollectionLayout.Column("completed", .boolean) : nil,
+                hasCompleted
+                    ? CollectionLayout.Column("count", .integer, kind: self == .whole ? .counter : .plain) : nil,
             ]
             let indexes = self == .renamed ? [["completed", textColumn]] : []
-            return [CollectionLayout(name, fields: columns.compactMap { $0 }, indexes: indexes)].compactMap { $0 }
+            var layout = CollectionLayout(name, fields: columns.compactMap { $0 }, indexes: indexes)
+            layout?.history = HistoryLimits(milliseconds: Things.historyMilliseconds, bytes: 64 << 10)
+            return [layout].compactMap { $0 }
         }
     }
 
     static let name = "things"
-    fileprivate static let (text, completed) = (ArraySlice("text".utf8), ArraySlice("completed".utf8))
+    static let (text, completed) = (ArraySlice("text".utf8), ArraySlice("completed".utf8))
+    static let count: ArraySlice<UInt8> = ArraySlice("count".utf8)
+    /// No wrong clock makes a conflict expire.
+    static let historyMilliseconds: Int64 = 36_500 * 86_400_000
 
     static func key(_ text: ByteString) -> RowKey {
-        RowKey(text.utf8.starts(with: "\(name)/".utf8) ? .record : .todo, text)
+        RowKey(text.utf8.starts(with: "\(name)/".utf8) || Conflict.isKey(RowKey(.record, text)) ? .record : .todo, text)
     }
 
     /// The fields that a write names.
     static func values(of write: ClientWrite) -> [RecordWrite.Value] {
         let (text, completed): (String?, Bool?) =
             switch write.kind {
-            case .create(let text): (text, write.declaration.hasCompleted ? false : nil)
+            case .create(let text): (text, nil)
             case .update(let text, let completed): (text, completed)
             case .delete: (nil, nil)
             }
@@ -52,17 +59,25 @@ enum Things {
 }
 
 extension EncodedRow {
-    /// A record of `Things` as a todo. A field that a living record lacks counts as written by its create.
-    var todo: Row {
+    /// A record of `Things` as a todo. A default, and a field that a living record lacks, have the least stamp.
+    var todo: Row { todo { $0.shown($1) } }
+
+    /// The same with only the writes of the latest life. While presence stays, no stamp of this todo goes back.
+    var latestTodo: Row {
+        todo { all, name in all.last { $0.name == name && $0.life >= header.presenceStamp } }
+    }
+
+    private func todo(_ choose: ([UserRecord.Field], ArraySlice<UInt8>) -> UserRecord.Field?) -> Row {
         guard let record else { return row }
-        let created = record.isDeleted ? nil : record.presence.stamp
-        func stamp(_ name: ArraySlice<UInt8>) -> Stamp? { record.fields.first { $0.name == name }?.stamp ?? created }
+        func field(_ name: ArraySlice<UInt8>) -> UserRecord.Field? {
+            choose(record.fields, name) ?? (record.isDeleted ? nil : .init(name: name, value: .null, stamp: .least))
+        }
         return Row(
             key: record.key.text, presence: record.presence,
-            text: stamp(Things.text).map {
-                Register(ByteString(String(decoding: record[Things.text].bytes, as: UTF8.self)), $0)
+            text: field(Things.text).map {
+                Register(ByteString(String(decoding: $0.value.bytes, as: UTF8.self)), $0.stamp)
             },
-            completed: stamp(Things.completed).map { Register(record[Things.completed].content == .boolean(true), $0) })
+            completed: field(Things.completed).map { Register($0.value.content == .boolean(true), $0.stamp) })
     }
 }
 
@@ -70,7 +85,7 @@ extension EncodedRow {
     /// A living record with the fields of its earlier version that it lacks. See `Mechanism.fieldDrop`.
     func keepingFields(of earlier: EncodedRow?) -> EncodedRow {
         guard let record, !record.isDeleted, let fields = earlier?.record?.fields else { return self }
-        let lacking = fields.filter { record[$0.name] == .null }
+        let lacking = fields.shown.filter { record[$0.name] == .null }
         return EncodedRow(
             record.writing(lacking.map { .init(name: $0.name, value: $0.value, stamp: record.presence.stamp) }))
     }

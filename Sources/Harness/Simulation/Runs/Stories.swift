@@ -38,10 +38,11 @@ struct Stories {
         guard world.now + wait < end else { return }
         world.perform(in: wait) { world in
             let number: UInt64 = world.sessions.nextRequest()
-            switch world.sessions.pick(5) {
+            switch world.sessions.pick(6) {
             case 0: renewal(Story(["renewed-\(number)"]), world)
             case 1: logout(Story(["ended-\(number)"]), world)
             case 2: repeatedCreate(Story(["order-\(number)"]), world)
+            case 3: successor(Story(["seat-\(number)"]), world)
             default: batches(Story(["a", "b", "c"].map { "batch-\(number)\($0)" }), world)
             }
             schedule(in: world)
@@ -91,8 +92,25 @@ struct Stories {
                 world.present[0].replica.visible(row.key.text)?.completed?.value != true
             else { return }
             let isRepeated: Bool = story.steps[2].map { $0.isDone != false } ?? false
-            let excuse: Excuse? = isRepeated ? .secondCreate : excuse(for: step, in: story, world)
+            let excuse: Excuse? = isRepeated && world.hasHadOldNodes ? .oldForm : excuse(for: step, in: story, world)
             world.violate(.lostWrite, "\(row.key) is not paid", of: row, unless: excuse)
+        }
+    }
+
+    /// A record is deleted, and its id is used for another one. Then a node that still has the first one updates that.
+    private func successor(_ story: Story, _ world: World) {
+        ask(0, .create(text: "anna"), nil, after: .zero, story, world)
+        ask(1, .delete, nil, after: Self.pause, story, world)
+        ask(2, .create(text: "bert"), nil, after: Self.pause * 2, story, world)
+        ask(3, .update(text: nil, completed: true), nil, after: Self.pause * 3, story, world)
+        world.sessions.endings.append { world in
+            guard let step = story.steps[3], step.isDone == true, let row = step.row, row.todo.text?.value == "anna",
+                let delete = story.steps[1], delete.isDone == true, story.steps[2]?.isDone == true,
+                let last = world.present[0].replica.visible(row.key.text), last.text?.value == "bert",
+                last.completed?.value == true
+            else { return }
+            let excuse: Excuse? = world.hasHadOldNodes ? .oldForm : excuse(for: delete, in: story, world)
+            world.violate(.resurrection, "an update of \(row.key) shows in its successor", of: row, unless: excuse)
         }
     }
 

@@ -13,7 +13,7 @@ extension World {
             time: now, wallMilliseconds: node.clock.milliseconds(at: now), summary: node.replica.summary,
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
             rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount,
-            hasRecords: node.replica.hasRecords && !options.without.contains(.recordVersion),
+            recordVersion: options.without.contains(.recordVersion) ? 0 : node.replica.recordVersion,
             nextExpiry: node.replica.nextExpiry)
     }
 

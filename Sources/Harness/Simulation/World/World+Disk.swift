@@ -25,20 +25,34 @@ extension World {
         let isConditional = options.store == .sqlite && diskChance(0.2)
         let arrival = reading(nodes[index]).milliseconds
         ledger.noteTime(arrival)
-        let write = ClientWrite(
+        var write = ClientWrite(
             key: ByteString(key), kind: kind, isConditional: isConditional, askedAt: now,
             arrival: options.without.contains(.arrivalStamps) ? nil : arrival, horizon: horizon(on: nodes[index]),
             declaration: nodes[index].declaration, clearsUnknownFields: options.without.contains(.unknownFields),
             timeToLive: timeToLive, batch: keys.count > 1 ? keys.map { ByteString($0) } : [], request: request)
+        if Things.key(write.key).kind == .record, write.namesText,
+            admits(ReplicationMessage.livesVersion, on: nodes[index])
+        {
+            write.increment = sendIncrement(to: keys, on: nodes[index])
+        }
         return commit(.write(write), on: index)
     }
 
     /// As in the REST API: the node declares the fields, and every replica can carry records.
     private func takesRecord(_ kind: WriteKind, on node: SimulatedNode) -> Bool {
         if case .update(_, completed: _?) = kind, !node.declaration.hasCompleted { return false }
-        return node.declaration != .none && node.versions.carriesRecords
-            && (node.replica.hasRecords || options.without.contains(.recordGate)
-                || node.process?.core.replication.replicasWithoutRecords == [])
+        let versions: [UInt8] = [ReplicationMessage.livesVersion, ReplicationMessage.recordsVersion]
+        node.replica.knowledge.commonVersion = versions.first { admits($0, on: node) } ?? 0
+        return node.declaration != .none && node.replica.knowledge.commonVersion > 0
+    }
+
+    /// Whether the node may write a record of this `wireVersion`.
+    private func admits(_ version: UInt8, on node: SimulatedNode) -> Bool {
+        guard version <= node.versions.upperBound,
+            version < ReplicationMessage.livesVersion || !options.without.contains(.lives)
+        else { return false }
+        return node.replica.recordVersion >= version || options.without.contains(.recordGate)
+            || node.process?.core.replication.replicas(before: version) == []
     }
 
     /// `false` when the database refuses the work at once.
@@ -86,6 +100,8 @@ extension World {
         }
         node.disk.isCommitting = false
         stats.commits += 1
+        node.replica.knowledge.isProved =
+            options.without.contains(.shareWriter) || node.process?.withCore { $0.replication.needsProof } == false
         let results = node.replica.commitTransaction(at: reading(node))
         noteOutsideWrites(on: node)
         for result in results where options.hasCheckers {
@@ -182,17 +198,20 @@ extension World {
     func note(_ result: DatabaseResult, isAcknowledged: Bool, on node: SimulatedNode) {
         if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
-        func note(_ row: Row, _ isTimely: Bool, _ isAcknowledged: Bool) {
+        noteTraces(of: write, result, isAcknowledged: isAcknowledged)
+        func note(
+            _ row: Row, _ isTimely: Bool, _ isAcknowledged: Bool, _ record: UserRecord? = nil, over before: Row? = nil
+        ) {
             let span = ClientLedger.Span(
                 askedAt: write.askedAt, answeredAt: now, isTimely: isTimely, horizon: write.horizon)
-            ledger.committed(row, span, isAcknowledged: isAcknowledged)
+            ledger.committed(row, span, isAcknowledged: isAcknowledged, record: record, over: before)
         }
         for attempt in result.attempts { note(attempt, false, false) }
         if case .written(let encoded, let before) = result.outcome {
             // The stamp of a batch may follow another of its rows.
             note(
                 encoded.todo, isTimely(encoded.todo, after: write.batch.isEmpty ? before : encoded.todo, on: node),
-                isAcknowledged)
+                isAcknowledged, encoded.record, over: before)
         }
     }
 
@@ -237,9 +256,10 @@ extension World {
         case .corrupt, .notADatabase, .foreign, .newerVersion, .invalidRow, .failed, .cannotOpen, .rowChanged:
             if !node.disk.isDamaged, !node.isCopy { violate(.store, words) }
             replaceSoon(index)
-        case .inUse, .busy, .stampsUsedUp, .tooLarge, .closed, .cancelled, .nameTaken,
-            .recordsNotAdmitted:
+        case .inUse, .busy, .stampsUsedUp, .tooLarge, .closed, .cancelled, .nameTaken, .beyondHistory:
             violate(.store, words)
+        // An old node has appeared while the write waited.
+        case .recordsNotAdmitted: if !hasHadOldNodes { violate(.store, words) }
         case .diskFull: if !node.disk.isFull { violate(.store, words) }
         case .ioError:
             // An error without a process comes from the end of that process.

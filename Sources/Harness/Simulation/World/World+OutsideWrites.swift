@@ -18,7 +18,7 @@ extension World {
         let node = nodes[pick(nodes.count)]
         // No checksum covers a row between an outside write and its stamp, so damage is kept apart from these writes.
         guard let database = node.files, !node.disk.isDamaged, !node.isCopy else { return }
-        let rows = database.sortedRows
+        let rows = database.sortedRows.filter { !Conflict.isKey($0.key) }
         guard !rows.isEmpty else { return }
         let row = rows[pick(rows.count)].todo
         guard !database.hasOutsideWrite(to: row.key) else { return }
@@ -63,6 +63,7 @@ extension World {
         let rest = logs.filter { options.without.contains($0.0) }.map { "; DELETE FROM \($0.1)" }.joined()
         guard database.runOutside(sql + rest, at: node.clock.milliseconds(at: now), making: writes) else { return }
         say("\(node.name): \(sql)")
+        if record.kind == .record { noteUntraced(row.key) }
         for write in writes { ledger.allow(write, by: node.nodeID) }
     }
 
@@ -89,7 +90,8 @@ extension World {
             ledger.noteTime(row.latestStamp.time.milliseconds)
             guard row.latestStamp.origin == node.nodeID, write.kind.isShown(by: row) else { continue }
             let span = ClientLedger.Span(askedAt: write.at, answeredAt: now, isTimely: false)
-            ledger.committed(row, span, isAcknowledged: true)
+            ledger.committed(
+                row, span, isAcknowledged: true, record: database.rows[write.key]?.record, over: write.before)
             noteStored(row, on: node)
         }
     }

@@ -76,6 +76,7 @@ package final class World {
     package internal(set) var ledger = ClientLedger()
     /// What was collected, for the checkers of data.
     var graveyard = Graveyard()
+    var traces: TraceLedger = TraceLedger()
     /// What the checkers let pass, and why.
     var excuses: ExcuseLedger = ExcuseLedger()
     /// The requests of clients with tokens, and what the checkers know of them.

@@ -1,0 +1,62 @@
+package import ACSNodeConfiguration
+package import ACSReplication
+package import ACSStore
+
+/// The conflicts of some collections, page by page: by collection, and the latest first.
+package struct ConflictPages: Sendable {
+    /// A conflict, and the declared field that it concerns.
+    package typealias Found = (conflict: Conflict, column: CollectionLayout.Column)
+
+    /// The id of the last conflict that was looked at. It holds on every node.
+    package private(set) var cursor: String
+    /// Those that are not read to their end, in the order of their conflicts' ids.
+    private var layouts: ArraySlice<CollectionLayout>
+    private let recordID: ByteString?
+
+    /// `id`: only the conflicts of the records with this id.
+    package init(of declarations: [CollectionDeclaration], id: String? = nil, after cursor: String? = nil) {
+        layouts = ArraySlice(
+            declarations.map(\.layout).sorted { Conflict.idPrefix(of: $0.name) < Conflict.idPrefix(of: $1.name) })
+        (self.cursor, recordID) = (cursor ?? "", id.map { ByteString($0) })
+    }
+
+    /// Whether no conflict follows.
+    package var isAtEnd: Bool { layouts.isEmpty }
+
+    /// `limit` conflicts, unless they end or fill a page before. Those of undeclared fields are left out.
+    package mutating func next(upTo limit: Int, from node: Node) async throws(NodeError) -> [Found] {
+        var (page, bytes): ([Found], Int) = ([], 0)
+        while let layout = layouts.first {
+            let prefix: String = Conflict.idPrefix(of: layout.name)
+            let items: [Item] = try await node.records(
+                of: Conflict.collection, after: max(cursor, prefix), maxBytes: 64 << 10
+            )
+            .filter { $0.key.id.hasPrefix(prefix) }
+            if items.isEmpty { layouts.removeFirst() }
+            for item in items {
+                if let conflict = item.record.flatMap(Conflict.init),
+                    recordID.map({ $0 == ByteString(conflict.key.id) }) != false,
+                    let column = layout.fields.first(where: { $0.storedName == conflict.field })
+                {
+                    guard page.count < limit, bytes < RecordSelection.maximumPageBytes else { return page }
+                    page.append((conflict, column))
+                    bytes += item.byteCount
+                }
+                cursor = item.key.id
+            }
+        }
+        return page
+    }
+}
+
+extension Node {
+    /// Takes the conflicts of one record off the list of every node; with `field`, only those of that field.
+    package func dismissConflicts(of id: String, field: String?, in rules: RecordRules) async throws(NodeError) {
+        var pages: ConflictPages = ConflictPages(of: [rules.declaration], id: id)
+        while !pages.isAtEnd {
+            let found: [ConflictPages.Found] = try await pages.next(upTo: RecordRules.maximumBatchCount, from: self)
+            let chosen: [ConflictPages.Found] = found.filter { field == nil || $0.column.name == field }
+            _ = try await write(each: chosen.map { RecordWrite(.delete, $0.conflict.ownKey) }, by: rules)
+        }
+    }
+}

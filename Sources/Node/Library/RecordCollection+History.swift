@@ -1,0 +1,98 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSStore
+public import Foundation
+internal import NIOCore
+
+/// For a collection that declares `history`. For any other these calls throw ``NodeError/Code/invalid``.
+extension RecordCollection {
+    /// A record as this node has shown it from some moment on.
+    public struct Version: Sendable {
+        /// When the version appeared on this node.
+        public let at: Date
+        /// The name of the node that has written it.
+        public let origin: String
+        /// `nil` for a delete.
+        public let record: Record?
+    }
+
+    /// A value that has lost to a write or a delete which had not seen it.
+    public struct Conflict: Sendable {
+        /// The id of the record.
+        public let id: String
+        /// The declared name of the field.
+        public let field: String
+        /// The name of the node that has written the lost value.
+        public let origin: String
+        /// When it has written the value.
+        public let at: Date
+        fileprivate let values: (lost: FieldValue.Content, kept: FieldValue.Content)
+
+        /// The value that has lost. Take an optional type if it may be `nil`.
+        public func lost<Value: Decodable>(as type: Value.Type = Value.self) throws -> Value {
+            try RecordCoding.decode(type, from: values.lost)
+        }
+
+        /// The value that has won; `nil` if a delete has.
+        public func kept<Value: Decodable>(as type: Value.Type = Value.self) throws -> Value? {
+            try RecordCoding.decode(Value?.self, from: values.kept)
+        }
+    }
+
+    /// The latest versions of a record, the present one first. Throws ``NodeError/Code/notFound`` if there are none.
+    public func history(of id: String, limit: Int = 100) async throws(NodeError) -> [Version] {
+        var (all, cursor): ([Version], Int64?) = ([], nil)
+        while all.count < limit {
+            let page: (versions: [RecordVersion], next: Int64?) = try await node.versions(
+                of: shape.rules.key(id), in: shape.rules.declaration, before: cursor, limit: limit - all.count)
+            for version in page.versions {
+                all.append(
+                    Version(
+                        at: Date(milliseconds: version.milliseconds), origin: node.name(of: version.origin),
+                        record: try version.record.map(decode)))
+            }
+            guard let next = page.next else { break }
+            cursor = next
+        }
+        return all
+    }
+
+    /// Makes the record what this node showed at that time, by an ordinary write. Returns `nil` if there was none then.
+    ///
+    /// Throws ``NodeError/Code/beyondHistory`` if the history does not reach so far.
+    @discardableResult
+    public func undo(_ id: String, to time: Date, concern: Node.WriteConcern? = nil) async throws(NodeError) -> Record?
+    {
+        let milliseconds: Double = (time.timeIntervalSince1970 * 1_000 + 0.001).rounded(.down)
+        let past: PastRecord = try await node.past(
+            of: shape.rules.key(id), in: shape.rules.declaration,
+            at: Int64(exactly: milliseconds) ?? (milliseconds > 0 ? .max : 0))
+        guard past.then != nil else {
+            try await delete(id, concern: concern)
+            return nil
+        }
+        let undo: RecordWrite = shape.rules.undoing(past, at: try node.servingStore.wallMilliseconds)
+        return try await write(PlannedWrite(write: undo, broken: nil, rules: shape.rules), concern)
+    }
+
+    /// The latest conflicts of the collection, or of one record. They are the same on every node.
+    public func conflicts(of id: String? = nil, limit: Int = 100) async throws(NodeError) -> [Conflict] {
+        _ = try shape.rules.declaration.historyLimits
+        var (pages, all): (ConflictPages, [Conflict]) = (ConflictPages(of: [shape.rules.declaration], id: id), [])
+        while all.count < limit, !pages.isAtEnd {
+            all += try await pages.next(upTo: limit - all.count, from: node).map { conflict, column in
+                Conflict(
+                    id: conflict.key.id, field: column.name, origin: node.name(of: conflict.stamp.origin),
+                    at: Date(milliseconds: conflict.stamp.time.milliseconds),
+                    values: (column.content(of: conflict.lost), conflict.kept.content(as: column.type)))
+            }
+        }
+        return all
+    }
+
+    /// Takes the conflicts of a record off the list of every node; with `field`, only those of that field.
+    public func dismissConflicts(of id: String, field: String? = nil) async throws(NodeError) {
+        try await node.dismissConflicts(of: id, field: field, in: shape.rules)
+    }
+}

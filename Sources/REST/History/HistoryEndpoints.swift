@@ -1,0 +1,166 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import Hummingbird
+internal import NIOCore
+
+/// History, undo, conflicts and compaction. Each needs the rights to read and to write.
+struct HistoryEndpoints: Sendable {
+    let node: Node
+    let resources: [RecordResource]
+    let lists: Lists
+    let basePath: String
+
+    func all(_ consistency: Consistency) -> [Endpoint] {
+        let kept: [RecordResource] = resources.filter { $0.declaration.layout.history != nil }
+        let writers: Access = resources.reduce(Access(followsServer: resources.isEmpty)) {
+            $0.union($1.declaration.writers)
+        }
+        let common: [Endpoint] = [
+            consistency.around(Endpoint(.listConflicts.open(to: writers)) { try await conflicts($0, among: kept) }),
+            consistency.around(Endpoint(.dismissConflicts.open(to: writers)) { try await dismiss($0) }),
+            Endpoint(.undo()) { try await undoCollection($0) }, Endpoint(.compact()) { try await compact($0) },
+        ]
+        return common
+            + kept.flatMap { resource -> [Endpoint] in
+                let operations: (list: Operation, undo: Operation) = resource.historyOperations
+                let concerns: [WriteConcern] = resource.declaration.writeConcern.map { [$0] } ?? []
+                return [
+                    consistency.around(Endpoint(operations.list) { try await versions(resource, $0) }),
+                    consistency.around(Endpoint(operations.undo) { try await undo(resource, $0) }) { _ in concerns },
+                ]
+            }
+    }
+
+    private func refusal(of caller: Caller, by resource: RecordResource) -> Problem? {
+        caller.refusal(by: resource.declaration.writers) ?? caller.refusal(by: resource.declaration.readers)
+    }
+
+    private func resource(named name: String?, for caller: Caller) throws(Problem) -> RecordResource {
+        guard let resource = resources.first(where: { $0.declaration.name == name }) else { throw .noSuchCollection }
+        if let problem = refusal(of: caller, by: resource) { throw problem }
+        return resource
+    }
+
+    private func time(in body: JSONObject) throws(Problem) -> Int64 {
+        guard let now = node.figures?.wallMilliseconds, let time = body.string("to").flatMap(PastTime.init) else {
+            throw .unavailable
+        }
+        return time.milliseconds(at: now)
+    }
+
+    private func versions(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
+        if let problem = refusal(of: arguments.caller, by: resource) { throw problem }
+        let (key, limit): (RowKey, Int64?) = (
+            try resource.rules.key(arguments.text("id") ?? ""), arguments.integer("limit")
+        )
+        var cursor: Int64? = arguments.integer("cursor")
+        let body: ResponseBody = try await lists.body(for: arguments.client) {
+            let page: (versions: [RecordVersion], next: Int64?) = try await node.versions(
+                of: key, in: resource.declaration, before: cursor, limit: limit.map(Int.init) ?? 100)
+            cursor = page.next
+            let bytes: Int = page.versions.reduce(0) { $0 + ($1.record.map { Item.record($0).byteCount } ?? 64) }
+            return Lists.Part(count: page.versions.count, bytes: bytes, isLast: limit != nil || page.next == nil) {
+                let version: RecordVersion = page.versions[$0]
+                $1.writeJSON([
+                    "at": .string(Timestamp.format(version.milliseconds)),
+                    "origin": .string(node.name(of: version.origin)),
+                    "record": version.record.map(resource.json) ?? .null,
+                ])
+            }
+        }
+        var headers: HTTPFields = .privateJSON
+        if let limit, let cursor {
+            headers.setNextPage("\(resource.location(of: key))/history?limit=\(limit)&cursor=\(cursor)")
+        }
+        return Response(status: .ok, headers: headers, body: body)
+    }
+
+    private func undo(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
+        if let problem = refusal(of: arguments.caller, by: resource) { throw problem }
+        let key: RowKey = try resource.rules.key(arguments.text("id") ?? "")
+        let past: PastRecord = try await node.past(of: key, in: resource.declaration, at: time(in: arguments.body))
+        if past.then == nil, past.now == nil {
+            _ = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
+        }
+        let writes: [RecordWrite] = [resource.rules.undoing(past, at: node.figures?.wallMilliseconds ?? 0)]
+        let outcomes: [RecordOutcome] = try await node.write(writes, .atomic)
+        await node.cover(writes, outcomes)
+        guard past.then != nil, let outcome = outcomes.first else { return .json(.ok, JSONValue.null) }
+        return .json(.ok, resource.body(of: try resource.answer(to: outcome, for: arguments.caller)))
+    }
+
+    private func conflicts(_ arguments: Arguments, among kept: [RecordResource]) async throws -> Response {
+        var chosen: [RecordResource] = kept.filter { refusal(of: arguments.caller, by: $0) == nil }
+        if let name = arguments.text("collection") {
+            chosen = [try resource(named: name, for: arguments.caller)]
+            _ = try chosen[0].declaration.historyLimits
+        }
+        var pages: ConflictPages = ConflictPages(
+            of: chosen.map(\.declaration), id: arguments.text("id"), after: arguments.text("cursor"))
+        let limit: Int? = arguments.integer("limit").map(Int.init)
+        let body: ResponseBody = try await lists.body(for: arguments.client) {
+            let page: [ConflictPages.Found] = try await pages.next(upTo: limit ?? 100, from: node)
+            let bytes: Int = page.reduce(0) { $0 + 512 + $1.conflict.lost.bytes.count + $1.conflict.kept.bytes.count }
+            return Lists.Part(count: page.count, bytes: bytes, isLast: limit != nil || pages.isAtEnd) {
+                let (conflict, column): ConflictPages.Found = page[$0]
+                $1.writeJSON([
+                    "collection": .string(conflict.key.collection), "id": .string(conflict.key.id),
+                    "field": .string(column.name), "lost": column.content(of: conflict.lost).json,
+                    "kept": conflict.kept.content(as: column.type).json,
+                    "origin": .string(node.name(of: conflict.stamp.origin)),
+                    "at": .string(Timestamp.format(conflict.stamp.time.milliseconds)),
+                ])
+            }
+        }
+        var headers: HTTPFields = .privateJSON
+        if limit != nil, !pages.isAtEnd {
+            let query: [String] = (arguments.query.filter { $0.name != "cursor" } + [("cursor", pages.cursor)]).map {
+                "\($0.name)=\(PercentEncoding.encode($0.value, keeping: "-._~:"))"
+            }
+            headers.setNextPage("\(basePath)\(Operation.listConflicts.path)?\(query.joined(separator: "&"))")
+        }
+        return Response(status: .ok, headers: headers, body: body)
+    }
+
+    private func dismiss(_ arguments: Arguments) async throws -> Response {
+        let rules: RecordRules = try resource(named: arguments.body.string("collection"), for: arguments.caller).rules
+        try await node.dismissConflicts(
+            of: arguments.body.string("id") ?? "", field: arguments.body.string("field"), in: rules)
+        return Response(status: .noContent)
+    }
+
+    private func undoCollection(_ arguments: Arguments) async throws -> Response {
+        let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
+        let time: Int64 = try time(in: arguments.body)
+        let (changes, next) = try await node.undo(
+            rules, to: time, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
+        return .json(
+            .ok,
+            .object(ifAny: [
+                "to": .string(Timestamp.format(time)),
+                "records": .array(changes.map { ["id": .string($0.id), "change": .string($0.change.rawValue)] }),
+                "after": next.map(JSONValue.string),
+            ]))
+    }
+
+    private func compact(_ arguments: Arguments) async throws -> Response {
+        let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
+        if let id = arguments.body.string("id") {
+            guard try await node.compact(id, by: rules) else { throw Problem.noSuchRecord }
+            return .json(.ok, ["ids": [.string(id)]])
+        }
+        let (ids, next) = try await node.compact(after: arguments.body.string("after"), by: rules)
+        return .json(
+            .ok, .object(ifAny: ["ids": .array(ids.map(JSONValue.string)), "after": next.map(JSONValue.string)]))
+    }
+}
+
+extension HTTPFields {
+    /// For an answer without a tag, which no cache may keep.
+    fileprivate static var privateJSON: HTTPFields { [.contentType: "application/json", .cacheControl: "no-store"] }
+}

@@ -1,0 +1,140 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import ACSReplication
+internal import ACSStore
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+
+extension Schema {
+    fileprivate static let pastTime: Schema = string().example("10m")
+        .noted("A time in RFC 3339, or a duration such as `10m` for ten minutes ago.")
+        .checked {
+            guard case .string(let text) = $0, PastTime(text) == nil else { return nil }
+            return "expected \(PastTime.expectation)"
+        }
+}
+
+extension Problem {
+    fileprivate static let beyondHistory: Problem = Problem(
+        status: .gone, detail: "the history of this node does not reach so far")
+}
+
+extension RecordResource {
+    /// For a collection with history.
+    var historyOperations: (list: Operation, undo: Operation) {
+        let name: String = declaration.name
+        let id: Operation.Parameter = .init("id", in: .path, .recordID, "The record's id, percent-encoded.")
+        let version: Schema = .object(
+            named: "\(name).version",
+            [
+                .required("at", .string(format: "date-time")), .required("origin", .string()),
+                .required("record", .either(.null, shown)),
+            ])
+        let list: Operation = Operation(
+            id: "list-\(name)-versions", method: .get, path: "/api/\(name)/{id}/history", tag: "/api/\(name)",
+            summary: "List the versions of a record",
+            note: "As this node has shown them. It needs the rights to read and to write.",
+            parameters: [
+                id, .pageLimit(upTo: Int64(RecordSelection.maximumLimit), items: "versions"),
+                .init(
+                    "cursor", in: .query, .integer(0...Int64.max),
+                    "Take it from the `Link` header of the previous page."),
+            ],
+            answer: Operation.Answer(
+                status: .ok, note: "The latest first. `record` is null for a delete.", schema: .array(of: version),
+                headers: [.nextPage]), errors: [.noSuchRecord])
+        let undo: Operation = Operation(
+            id: "undo-\(name)-record", method: .post, path: "/api/\(name)/{id}/undo", tag: "/api/\(name)",
+            summary: "Make a record what this node showed at an earlier time",
+            note: "An ordinary write or delete, to which no rule applies. It needs the rights to read and to write.",
+            parameters: [id], body: .closedObject(named: "Undo", [.required("to", .pastTime)]),
+            answer: Operation.Answer(
+                status: .ok, note: "The record as it is now; null if there was none then.",
+                schema: .either(.null, shown)),
+            errors: [.noSuchRecord, .beyondHistory])
+        return (list.onRecords().open(to: declaration.writers), undo.onRecords().open(to: declaration.writers))
+    }
+}
+
+extension Operation {
+    static let listConflicts: Operation = Operation(
+        id: "list-conflicts", method: .get, path: "/api/_conflicts", tag: collectionsTag,
+        summary: "List the values that have lost to concurrent writes",
+        note: "For collections with `history`, to which the caller has the rights to read and to write.",
+        parameters: [
+            .init("collection", in: .query, .string().example("products"), "Only the conflicts of this collection."),
+            .init("id", in: .query, .recordID, "Only those of the record with this id."),
+            .pageLimit(upTo: Int64(RecordSelection.maximumLimit), items: "conflicts"),
+            .init("cursor", in: .query, .string(), "Take it from the `Link` header of the previous page, of any node."),
+        ],
+        answer: Answer(
+            status: .ok, note: "By collection, the latest first. `origin` and `at` are those of the lost write.",
+            schema: .array(
+                of: .object(
+                    named: "Conflict",
+                    [
+                        .required("collection", .string()), .required("id", .string()), .required("field", .string()),
+                        .required("lost", .any), .required("kept", .any), .required("origin", .string()),
+                        .required("at", .string(format: "date-time")),
+                    ])), headers: [.nextPage]), errors: [.noSuchCollection]
+    ).onRecords()
+
+    static let dismissConflicts: Operation = Operation(
+        id: "dismiss-conflicts", method: .post, path: "/api/_conflicts/dismiss", tag: collectionsTag,
+        summary: "Take the conflicts of a record off the list",
+        body: .closedObject(
+            named: "Dismissal",
+            [
+                .required("collection", .string().example("products")), .required("id", .recordID),
+                .optional("field", .string().example("price").noted("Only the conflicts of this field.")),
+            ]),
+        answer: Answer(status: .noContent, note: "No node lists them any more."), errors: [.noSuchCollection]
+    ).onRecords()
+
+    /// `collection` is a name, or `{collection}` for the description.
+    package static func undo(of collection: String = "{collection}") -> Self {
+        let change: Schema = .object(
+            named: "UndoneRecord",
+            [
+                .required("id", .string()),
+                .required("change", .string(values: Node.UndoChange.allCases.map(\.rawValue))),
+            ])
+        return Operation(
+            id: "admin-undo", method: .post, path: "/admin/collections/\(collection)/undo",
+            tag: AdminEndpoints.tag.name,
+            summary: "Undo the changes of a collection since some time",
+            note: "Each request does up to 1,000 records. Repeat it with the `to` and `after` of its answer.",
+            parameters: [.collection],
+            body: .closedObject(
+                named: "CollectionUndo",
+                [.required("to", .pastTime), .optional("dry_run", .boolean), .optional("after", .string())]),
+            answer: Answer(
+                status: .ok, note: "What was written, or would be. `after` is missing at the end.",
+                schema: .object(
+                    named: "CollectionUndone",
+                    [
+                        .required("to", .string()), .required("records", .array(of: change)),
+                        .optional("after", .string()),
+                    ])),
+            errors: [.noSuchCollection, .beyondHistory], isAdmin: true
+        ).onRecords()
+    }
+
+    /// `collection` is a name, or `{collection}` for the description.
+    package static func compact(of collection: String = "{collection}") -> Self {
+        Operation(
+            id: "admin-compact", method: .post, path: "/admin/collections/\(collection)/compact",
+            tag: AdminEndpoints.tag.name, summary: "Drop the old entries of counters and sets",
+            note: "Without `id`, each request looks at some records. Repeat it with the `after` of its answer. "
+                + "Writes to these records that this node has not received yet are lost.",
+            parameters: [.collection],
+            body: .closedObject(named: "Compaction", [.optional("id", .recordID), .optional("after", .string())]),
+            answer: Answer(
+                status: .ok, note: "The compacted records. `after` is missing at the end.",
+                schema: .object(
+                    named: "Compacted", [.required("ids", .array(of: .string())), .optional("after", .string())])),
+            errors: [.noSuchCollection], isAdmin: true
+        ).onRecords()
+    }
+}

@@ -1,0 +1,102 @@
+internal import Transport
+
+/// A value that has lost to a write or a delete which had not seen it.
+///
+/// The node that finds one in a merge writes it as an ordinary record with a time to live. So every node lists it.
+package struct Conflict: Hashable, Sendable {
+    /// The collection of these records. No declaration can have this name.
+    package static let collection: String = "acs_conflicts"
+    /// How long a node keeps the conflicts of a collection that it does not declare.
+    package static let defaultLifeMilliseconds: Int64 = 7 * 86_400_000
+
+    private static let prefix: [UInt8] = Array("\(collection)/".utf8)
+    private static let names: [ArraySlice<UInt8>] = ["record", "field", "lost", "kept", "time", "origin"].map {
+        ArraySlice($0.utf8)
+    }
+
+    /// The record.
+    package let key: RowKey
+    /// The stored name of the field.
+    package let field: ArraySlice<UInt8>
+    /// What the field showed on the side of the lost write.
+    package let lost: FieldValue
+    /// What it showed after the merge; null after a delete.
+    package let kept: FieldValue
+    /// That of the lost write.
+    package let stamp: Stamp
+
+    /// See the properties.
+    package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp) {
+        (self.key, self.field, self.lost, self.kept, self.stamp) = (key, field, lost, kept, stamp)
+    }
+
+    /// Whether this is the key of a conflict's own record.
+    package static func isKey(_ key: RowKey) -> Bool { key.kind == .record && key.text.utf8.starts(with: prefix) }
+
+    /// The beginning of the ids of one collection's conflicts.
+    package static func idPrefix(of collection: String) -> String { collection + ":" }
+
+    /// The same on each node that finds the conflict. The conflicts of a collection are neighbours, the latest first.
+    package var ownKey: RowKey {
+        var bytes: [UInt8] = Array(field) + [0] + key.text.utf8
+        stamp.append(to: &bytes)
+        let (age, hash): (UInt64, UInt128) = (~stamp.time.rawValue | 1 << 63, SipHash(key0: 0, key1: 0).hash(bytes))
+        let id: String = Self.idPrefix(of: key.collection) + String(UInt128(age) << 64 | hash >> 64, radix: 16)
+        return RowKey(.record, ByteString("\(Self.collection)/\(id)"))
+    }
+
+    /// The create of the conflict's own record. A set that has outgrown a value is left out.
+    package func create(forMilliseconds life: Int64) -> RecordWrite {
+        let values: [FieldValue] = [
+            FieldValue(.string(key.text.string)), FieldValue(tag: FieldType.string.rawValue, bytes: field), lost, kept,
+            FieldValue(.integer(Int64(bitPattern: stamp.time.rawValue))),
+            FieldValue(.integer(Int64(bitPattern: stamp.origin.rawValue))),
+        ]
+        var write: RecordWrite = RecordWrite(
+            .create, ownKey, zip(Self.names, values).filter { $1.bytes.count <= FieldValue.maxBytes }.map { ($0, $1) })
+        write.timeToLive = .milliseconds(life)
+        return write
+    }
+}
+
+extension Conflict {
+    /// Reads a conflict's own record; `nil` for any other.
+    package init?(_ record: UserRecord) {
+        let values: [FieldValue] = Self.names.map { record[$0] }
+        guard Self.isKey(record.key), case .string(let text)? = values[0].content else { return nil }
+        let time: HybridTime = HybridTime(rawValue: UInt64(bitPattern: values[4].count))
+        self.init(
+            key: RowKey(.record, ByteString(text)), field: values[1].bytes, lost: values[2], kept: values[3],
+            stamp: Stamp(time: time, origin: NodeID(UInt64(bitPattern: values[5].count))))
+    }
+}
+
+extension UserRecord {
+    /// The values of both versions that are lost in their merge. `floor`: that of the merging node.
+    package func conflicts(with other: UserRecord, in merged: UserRecord, _ floor: Floor) -> [Conflict] {
+        losses(to: other, in: merged, floor) + other.losses(to: self, in: merged, floor)
+    }
+
+    /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.
+    private func losses(to winner: UserRecord, in merged: UserRecord, _ floor: Floor) -> [Conflict] {
+        guard !winner.marks.isEmpty, !isDeleted else { return [] }
+        var latest: [ArraySlice<UInt8>: Stamp] = [:]
+        for (own, all) in [(fields, merged.fields), (entries, merged.entries)] {
+            for field in own.shown where field.stamp != .least {
+                let stamp: Stamp = field.stamp
+                guard !winner.marks.contains(where: { $0.origin == stamp.origin && $0 >= stamp }),
+                    all.shown(field.name).map({ $0.stamp.origin != stamp.origin || $0.stamp < stamp }) ?? true,
+                    field.name != Self.expiryName, field.entryKind != .offset
+                else { continue }
+                // The marks of a collected tombstone are gone, and every replica had seen this write before.
+                let isCollected: Bool =
+                    field.life < winner.since && max(winner.since, stamp).time <= floor.time && floor.covers(field.life)
+                if !isCollected { latest[field.fieldName] = max(stamp, latest[field.fieldName] ?? stamp) }
+            }
+        }
+        return latest.sorted { $0.key.lexicographicallyPrecedes($1.key) }.compactMap { name, stamp in
+            let (lost, kept): (FieldValue, FieldValue) = (self[name], merged.isDeleted ? .null : merged[name])
+            return lost == kept ? nil : Conflict(key: key, field: name, lost: lost, kept: kept, stamp: stamp)
+        }
+    }
+}

@@ -1,0 +1,83 @@
+/// The value of a field that is a set. As a `FieldValue` it is a JSON array, whose strings ascend by their bytes.
+package struct StringSet: Equatable, Sendable {
+    /// Longest element, in bytes of UTF-8.
+    package static let maxElementBytes: Int = 1_024
+
+    private static let (quote, backslash): (UInt8, UInt8) = (0x22, 0x5c)
+    /// The bytes that JSON writes as a backslash and one letter.
+    private static let escapes: [(byte: UInt8, letter: UInt8)] = Array(
+        zip("\"\\\n\r\t\u{8}\u{c}/".utf8, "\"\\nrtbf/".utf8))
+
+    private(set) var elements: Set<ArraySlice<UInt8>> = []
+
+    /// A set of these strings.
+    package init(_ strings: [String] = []) { elements = Set(strings.map { ArraySlice($0.utf8) }) }
+
+    /// Reads a JSON array of strings in any order and spelling; `nil` for any other value.
+    package init?(_ value: FieldValue) {
+        var rest: ArraySlice<UInt8> = value.bytes
+        func take(_ symbol: Unicode.Scalar) -> Bool {
+            rest = rest.drop { $0 <= 0x20 }
+            guard rest.first == UInt8(ascii: symbol) else { return false }
+            rest.removeFirst()
+            return true
+        }
+        guard value.type == .json, take("[") else { return nil }
+        while !take("]") {
+            guard elements.isEmpty || take(","), take("\""), let element = Self.string(&rest) else { return nil }
+            elements.insert(element)
+        }
+    }
+
+    /// Whether the set has this element.
+    package subscript(element: ArraySlice<UInt8>) -> Bool {
+        get { elements.contains(element) }
+        set { if newValue { elements.insert(element) } else { elements.remove(element) } }
+    }
+
+    /// Equal sets have equal values.
+    package var value: FieldValue {
+        var text: [UInt8] = [UInt8(ascii: "[")]
+        for element in elements.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            if text.count > 1 { text.append(UInt8(ascii: ",")) }
+            text.append(Self.quote)
+            for byte in element {
+                if byte >= 0x20, byte != Self.quote, byte != Self.backslash {
+                    text.append(byte)
+                } else if let escape = Self.escapes.first(where: { $0.byte == byte }) {
+                    text += [Self.backslash, escape.letter]
+                } else {
+                    text += "\\u00\(byte < 16 ? "0" : "")\(String(byte, radix: 16))".utf8
+                }
+            }
+            text.append(Self.quote)
+        }
+        text.append(UInt8(ascii: "]"))
+        return FieldValue(tag: FieldType.json.rawValue, bytes: text[...])
+    }
+
+    /// Reads up to the closing quote.
+    private static func string(_ rest: inout ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+        var (bytes, units): ([UInt8], [UInt16]) = ([], [])
+        while var byte = rest.popFirst() {
+            if byte == backslash, rest.first == UInt8(ascii: "u") {
+                guard let unit = UInt16(String(decoding: rest.dropFirst().prefix(4), as: UTF8.self), radix: 16) else {
+                    return nil
+                }
+                units.append(unit)
+                rest = rest.dropFirst(5)
+                continue
+            }
+            if !units.isEmpty { (bytes, units) = (bytes + String(decoding: units, as: UTF16.self).utf8, []) }
+            guard byte != quote else { return bytes[...] }
+            if byte == backslash {
+                guard let letter = rest.popFirst(), let escape = escapes.first(where: { $0.letter == letter }) else {
+                    return nil
+                }
+                byte = escape.byte
+            }
+            bytes.append(byte)
+        }
+        return nil
+    }
+}

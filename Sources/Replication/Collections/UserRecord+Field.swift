@@ -1,0 +1,125 @@
+extension UserRecord {
+    /// One named register.
+    package struct Field: Hashable, Sendable {
+        /// For a plain value see `RowKey.isFieldName` and `expiryName`, and for an entry `EntryKind`.
+        package let name: ArraySlice<UInt8>
+        /// What was written.
+        package let value: FieldValue
+        /// When and by which node it was written. A default has the least stamp, so any written value beats it.
+        package let stamp: Stamp
+        /// The latest create that the writer knew. A delete after that create drops the register, whatever its stamp.
+        package let life: Stamp
+
+        /// Without a `life`, the register has the form of version 3: only a delete after its stamp drops it.
+        package init(name: ArraySlice<UInt8>, value: FieldValue, stamp: Stamp, life: Stamp? = nil) {
+            (self.name, self.value, self.stamp, self.life) = (name, value, stamp, life ?? stamp)
+        }
+
+        var latestStamp: Stamp { max(stamp, life) }
+
+        fileprivate func precedes(_ other: Self) -> Bool {
+            let order: Int = name.order(to: other.name)
+            guard order == 0 else { return order < 0 }
+            return (life, stamp) == (other.life, other.stamp)
+                ? value.precedes(other.value) : (life, stamp) < (other.life, other.stamp)
+        }
+
+        /// The order in which registers go from a full record. Ended lives come first in it, so it does not matter
+        /// whether a delete arrives before or after the record has overflowed.
+        private func yields(to other: Self) -> Bool {
+            (life, stamp) == (other.life, other.stamp)
+                ? name.order(to: other.name) < 0 : (life, stamp) < (other.life, other.stamp)
+        }
+
+        /// The registers that a record keeps, ascending by name and life.
+        ///
+        /// A register goes if its life has ended, or if another one of its name is as late in both life and stamp. So a
+        /// name has several only after concurrent creates. The first of them has the latest stamp, and is shown. The
+        /// others stay, since a delete may yet end the first one's life.
+        static func reduced(_ all: [Self], since: Stamp, maxNameCount: Int) -> [Self] {
+            guard !isReduced(all, since: since, maxNameCount: maxNameCount) else { return all }
+            let isSorted: Bool = all.indices.dropFirst().allSatisfy { !all[$0].precedes(all[$0 - 1]) }
+            var (kept, nameCount): ([Self], Int) = ([], 0)
+            kept.reserveCapacity(all.count)
+            for field in isSorted ? all : all.sorted(by: { $0.precedes($1) }) where field.life >= since {
+                if kept.last?.name.order(to: field.name) != 0 {
+                    nameCount += 1
+                } else {
+                    while let last = kept.last, last.stamp <= field.stamp, last.name.order(to: field.name) == 0 {
+                        kept.removeLast()
+                    }
+                }
+                kept.append(field)
+            }
+            guard nameCount >= maxNameCount else { return kept }
+            let least: Self = kept.reversed().shown.sorted { $1.yields(to: $0) }[maxNameCount - 1]
+            return kept.filter { !$0.yields(to: least) }
+        }
+
+        /// Whether `reduced` has nothing to do, for the usual case of one register a name.
+        private static func isReduced(_ all: [Self], since: Stamp, maxNameCount: Int) -> Bool {
+            all.count <= maxNameCount
+                && all.indices.allSatisfy {
+                    all[$0].life >= since && ($0 == 0 || all[$0 - 1].name.order(to: all[$0].name) < 0)
+                }
+        }
+    }
+}
+
+/// The registers of a record, in the order of `Field.reduced`.
+extension [UserRecord.Field] {
+    /// The first register of each name.
+    package var shown: [Element] {
+        indices.filter { $0 == 0 || self[$0 - 1].name.order(to: self[$0].name) != 0 }.map { self[$0] }
+    }
+
+    /// The first register of this name.
+    package func shown(_ name: ArraySlice<UInt8>) -> Element? {
+        let index: Int = firstIndex(from: name)
+        return index < count && self[index].name.order(to: name) == 0 ? self[index] : nil
+    }
+
+    /// The first register of each name that begins so.
+    func shown(withPrefix prefix: ArraySlice<UInt8>) -> [Element] {
+        Array(self[firstIndex(from: prefix)...].prefix { $0.name.starts(with: prefix) }).shown
+    }
+
+    /// The registers of both, in order.
+    func interleaved(with other: Self) -> Self {
+        guard !isEmpty, !other.isEmpty else { return isEmpty ? other : self }
+        var (all, next): (Self, Int) = ([], 0)
+        all.reserveCapacity(count + other.count)
+        for their in other {
+            while next < count, self[next].precedes(their) {
+                all.append(self[next])
+                next += 1
+            }
+            all.append(their)
+        }
+        all += self[next...]
+        return all
+    }
+
+    private func firstIndex(from name: ArraySlice<UInt8>) -> Int {
+        var (low, high): (Int, Int) = (0, count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if self[middle].name.order(to: name) < 0 { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+}
+
+extension ArraySlice<UInt8> {
+    /// Negative if these bytes come first, and 0 if both are equal.
+    fileprivate func order(to other: Self) -> Int {
+        withUnsafeBufferPointer { own in
+            other.withUnsafeBufferPointer { other in
+                for index in 0..<Swift.min(own.count, other.count) where own[index] != other[index] {
+                    return Int(own[index]) - Int(other[index])
+                }
+                return own.count - other.count
+            }
+        }
+    }
+}

@@ -1,0 +1,186 @@
+internal import Transport
+
+/// What a node's writes of records depend on, besides the record.
+package struct WriteTerms: Sendable {
+    /// Whether every replica can carry lives, entries and marks. Otherwise a write keeps the form of version 3.
+    package var hasLives: Bool
+    /// The share that this node's increments go to. The node must have the latest version of each such share.
+    package var writer: UInt64
+    /// The latest time in a collected tombstone.
+    package var collectedUpTo: HybridTime
+    /// Whether the collection keeps history. A record that has marks keeps getting them in any case.
+    package var keepsHistory: Bool
+
+    /// See the properties.
+    package init(hasLives: Bool = true, writer: UInt64, collectedUpTo: HybridTime = .zero, keepsHistory: Bool = false) {
+        (self.hasLives, self.writer) = (hasLives, writer)
+        (self.collectedUpTo, self.keepsHistory) = (collectedUpTo, keepsHistory)
+    }
+}
+
+/// What one write does to the fields of a record. Fields that it does not name stay as they are.
+package struct FieldChanges: Sendable {
+    /// A change of a field that merges with concurrent ones.
+    package enum Operation: Sendable {
+        /// The result on this node must lie within the range, or closer to it than before.
+        case add(Int64, within: ClosedRange<Int64>)
+        case edit(adding: StringSet, removing: StringSet)
+    }
+
+    /// Their names differ.
+    package var values: [RecordWrite.Value]
+    /// For fields that are not among `values`.
+    package var operations: [(name: ArraySlice<UInt8>, operation: Operation)] = []
+    /// The fields that are sets. A value for one of them writes its difference from what the record shows.
+    package var sets: [ArraySlice<UInt8>] = []
+
+    /// Plain values.
+    package init(_ values: [RecordWrite.Value] = []) { self.values = values }
+}
+
+/// Why a record cannot take a write.
+package struct FieldRejection: Error, Hashable, Sendable {
+    /// What is wrong.
+    package enum Cause: Hashable, Sendable {
+        case below(Int64)
+        case above(Int64)
+        /// The record has `UserRecord.maxWrittenEntryCount` entries.
+        case tooManyEntries
+        /// The set would be larger than `FieldValue.maxBytes`.
+        case tooLarge
+        /// A new record needs a value.
+        case missing
+    }
+
+    /// The stored name of the field.
+    package let name: ArraySlice<UInt8>
+    /// What is wrong with it.
+    package let cause: Cause
+
+    /// See the properties.
+    package init(_ name: ArraySlice<UInt8>, _ cause: Cause) { (self.name, self.cause) = (name, cause) }
+}
+
+/// The versions that a node's own writes make. Each `stamp` must be later than all in the record.
+extension UserRecord {
+    /// A new life with only its defaults. It ends the lives of `old`, and those of collected records. It does not end
+    /// that of a concurrent create.
+    package init(
+        creating key: RowKey, atMilliseconds: Int64, defaults: [RecordWrite.Value] = [], over old: UserRecord?,
+        at stamp: Stamp, _ terms: WriteTerms
+    ) {
+        let ended: Stamp = Stamp(time: max(old?.life.time ?? .zero, terms.collectedUpTo), origin: NodeID(.max))
+        self.init(
+            key: key, presence: Register(.created(atMilliseconds: atMilliseconds), stamp),
+            since: terms.hasLives ? ended : stamp,
+            fields: defaults.map {
+                Field(name: $0.name, value: $0.value, stamp: terms.hasLives ? .least : stamp, life: stamp)
+            },
+            marks: Self.marks(after: old, replacing: { old.map { $0.fields + $0.entries } ?? [] }, by: stamp, terms))
+    }
+
+    /// The tombstone that ends this record.
+    package func deleted(at stamp: Stamp, _ terms: WriteTerms) -> UserRecord {
+        UserRecord(
+            key: key, presence: Register(.deleted, stamp),
+            marks: Self.marks(after: self, replacing: { fields + entries }, by: stamp, terms))
+    }
+
+    /// `nil`: there is no register to write. Operations need `terms.hasLives`.
+    package func applying(_ changes: FieldChanges, at stamp: Stamp, _ terms: WriteTerms) throws(FieldRejection)
+        -> UserRecord?
+    {
+        // A damaged record has lost its stamps, and any sound copy ends its life.
+        let life: Stamp = terms.hasLives && self.life != .least ? self.life : stamp
+        var (plain, new): ([Field], [Field]) = ([], [])
+        plain.reserveCapacity(changes.values.count)
+        func edit(_ name: ArraySlice<UInt8>, _ adding: Set<ArraySlice<UInt8>>, _ removing: Set<ArraySlice<UInt8>>) {
+            for element in adding.union(removing) {
+                let value: FieldValue = removing.contains(element) ? .null : FieldValue(.boolean(true))
+                new.append(Field(name: EntryKind.element.name(name, element), value: value, stamp: stamp, life: life))
+            }
+        }
+        for (name, value) in changes.values {
+            if terms.hasLives, changes.sets.contains(name), let (adding, removing) = difference(of: name, to: value) {
+                edit(name, adding, removing)
+                continue
+            }
+            plain.append(Field(name: name, value: value, stamp: stamp, life: life))
+            for share in entries(.share, of: name) {
+                let offset: ArraySlice<UInt8> = EntryKind.offset.name(name, share.suffix)
+                new.append(Field(name: offset, value: share.value, stamp: stamp, life: share.life))
+            }
+        }
+        for (name, operation) in changes.operations {
+            switch operation {
+            case .add(let amount, let range):
+                new.append(try share(of: name, adding: amount, within: range, stamp, life, terms.writer))
+            case .edit(let adding, let removing): edit(name, adding.elements, removing.elements)
+            }
+        }
+        guard !plain.isEmpty || !new.isEmpty else { return nil }
+        let marks: [Stamp] = Self.marks(
+            after: self,
+            replacing: { plain.compactMap { fields.shown($0.name) } + new.compactMap { entries.shown($0.name) } },
+            by: stamp, terms)
+        let result: UserRecord = merged(
+            with: UserRecord(key: key, presence: presence, since: since, fields: plain, entries: new, marks: marks))
+        try checkRoom(for: new, in: result)
+        return result
+    }
+
+    /// `nil` if one of the two values cannot be written element by element.
+    private func difference(of name: ArraySlice<UInt8>, to value: FieldValue)
+        -> (adding: Set<ArraySlice<UInt8>>, removing: Set<ArraySlice<UInt8>>)?
+    {
+        func set(_ value: FieldValue) -> Set<ArraySlice<UInt8>>? { value == .null ? [] : StringSet(value)?.elements }
+        guard let old = set(self[name]), let new = set(value),
+            old.symmetricDifference(new).allSatisfy({ $0.count <= StringSet.maxElementBytes })
+        else { return nil }
+        return (new.subtracting(old), old.subtracting(new))
+    }
+
+    /// A share stays in the life in which it began. Otherwise it would carry increments over a delete of that life.
+    private func share(
+        of name: ArraySlice<UInt8>, adding amount: Int64, within range: ClosedRange<Int64>, _ stamp: Stamp,
+        _ life: Stamp, _ writer: UInt64
+    ) throws(FieldRejection) -> Field {
+        let own: ArraySlice<UInt8> = EntryKind.share.name(name, withUnsafeBytes(of: writer.bigEndian, ArraySlice.init))
+        let old: Field? = entries.shown(own)
+        let result: Int128 = Int128(self[name].count) + Int128(amount)
+        if amount < 0, result < range.lowerBound { throw FieldRejection(name, .below(range.lowerBound)) }
+        if amount > 0, result > range.upperBound { throw FieldRejection(name, .above(range.upperBound)) }
+        if let old, contribution(of: old, base: fields.shown(name)).addingReportingOverflow(amount).overflow {
+            throw FieldRejection(name, amount < 0 ? .below(.min) : .above(.max))
+        }
+        let total: FieldValue = FieldValue(.integer((old?.value.count ?? 0) &+ amount))
+        return Field(name: own, value: total, stamp: stamp, life: old?.life ?? life)
+    }
+
+    /// Offsets, and removals of elements that the set has, always find room.
+    private func checkRoom(for new: [Field], in result: UserRecord) throws(FieldRejection) {
+        var grown: Set<ArraySlice<UInt8>> = []
+        for entry in new where entry.entryKind != .offset {
+            let name: ArraySlice<UInt8> = entry.fieldName
+            if result.entries.count > Self.maxWrittenEntryCount, entries.shown(entry.name) == nil,
+                entry.value != .null || fields.shown(name).flatMap({ StringSet($0.value) })?[entry.suffix] != true
+            {
+                throw FieldRejection(name, .tooManyEntries)
+            }
+            if entry.entryKind == .element, grown.insert(name).inserted,
+                case let size = result[name].bytes.count, size > FieldValue.maxBytes, size > self[name].bytes.count
+            {
+                throw FieldRejection(name, .tooLarge)
+            }
+        }
+    }
+
+    /// The marks after a write. The writer has one in any case, which tells peers that the marks are kept.
+    static func marks(after old: UserRecord?, replacing replaced: () -> [Field], by stamp: Stamp, _ terms: WriteTerms)
+        -> [Stamp]
+    {
+        guard terms.hasLives, terms.keepsHistory || old?.marks.isEmpty == false else { return [] }
+        let all: [Stamp] = (old?.marks ?? []) + replaced().map(\.stamp).filter { $0 != .least }
+        return all.isEmpty ? [Stamp(time: .zero, origin: stamp.origin)] : all
+    }
+}

@@ -1,0 +1,152 @@
+internal import ACSReplication
+internal import Transport
+
+/// How much of a collection's past a node keeps.
+package struct HistoryLimits: Hashable, Sendable {
+    /// For a declaration that names no size.
+    package static let defaultBytes: Int64 = 256 << 20
+
+    /// The age at which a replaced version goes.
+    package let milliseconds: Int64
+    /// Beyond this size the oldest versions go earlier.
+    package let bytes: Int64
+
+    /// See the properties.
+    package init(milliseconds: Int64, bytes: Int64 = defaultBytes) {
+        (self.milliseconds, self.bytes) = (milliseconds, bytes)
+    }
+}
+
+/// Keeps the replaced versions of records, in a table for each collection with history. For the writer's thread, within
+/// its transaction. See DESIGN.md, "History".
+final class HistoryTables {
+    /// The statements of one collection.
+    private final class Table {
+        let limits: HistoryLimits
+        let append: Statement
+        let ends: Statement
+
+        init(_ collection: String, _ limits: HistoryLimits, on connection: borrowing Connection) throws(StoreError) {
+            let table: String = HistoryTables.table(of: collection)
+            self.limits = limits
+            append = try Statement(
+                "INSERT INTO \(table) VALUES (?1 + coalesce((SELECT max(place) FROM \(table)), 0), ?2, ?3, ?4, ?5, ?6)",
+                on: connection)
+            ends = try Statement(
+                "SELECT place, at, (SELECT max(place) FROM \(table)) FROM \(table) ORDER BY place LIMIT 1",
+                on: connection)
+        }
+    }
+
+    /// `complete_since` is NULL from a gap in the history until the next `reconcile`.
+    static let install: String =
+        "CREATE TABLE IF NOT EXISTS acs_histories (name TEXT PRIMARY KEY, complete_since INTEGER) WITHOUT ROWID;"
+    /// What a row takes in the table and its index, besides its id and its version.
+    private static let rowOverheadBytes: Int = 64
+    /// The most that one `trim` removes for its age.
+    private static let maxAgedBytes: Int64 = 8 << 20
+
+    private var tables: [String: Table] = [:]
+    private let gap: Statement
+
+    init(on connection: borrowing Connection) throws(StoreError) {
+        gap = try Statement("UPDATE acs_histories SET complete_since = NULL", on: connection)
+    }
+
+    /// The quoted name of the table. `collection` is a valid name.
+    static func table(of collection: String) -> String { "\"acs_history:\(collection)\"" }
+
+    /// `nil`: the record's collection keeps no history.
+    func limits(of key: RowKey) -> HistoryLimits? { tables.isEmpty ? nil : tables[key.collection]?.limits }
+
+    /// Makes the tables of the declared histories, and drops the others.
+    func reconcile(with declared: [CollectionLayout], at now: Int64, _ connection: borrowing Connection)
+        throws(StoreError)
+    {
+        let found: [String] = try connection.texts(
+            "SELECT substr(name, 13) FROM sqlite_schema WHERE type = 'table' AND name GLOB 'acs_history:*'")
+        for name in found where RowKey.isCollectionName(name.utf8) {
+            guard !declared.contains(where: { $0.name == name && $0.history != nil }) else { continue }
+            try connection.execute(
+                "DROP TABLE \(Self.table(of: name)); DELETE FROM acs_histories WHERE name = '\(name)'")
+        }
+        var kept: [String: Table] = [:]
+        for layout in declared {
+            guard let limits = layout.history else { continue }
+            let (name, table): (String, String) = (layout.name, Self.table(of: layout.name))
+            try connection.execute(
+                """
+                CREATE TABLE IF NOT EXISTS \(table) (place INTEGER PRIMARY KEY, id TEXT NOT NULL, at INTEGER NOT NULL,
+                  origin INTEGER NOT NULL, replaced BLOB, checksum INTEGER);
+                CREATE INDEX IF NOT EXISTS "acs_history:\(name):id" ON \(table) (id);
+                INSERT OR \(found.contains(name) ? "IGNORE" : "REPLACE") INTO acs_histories VALUES ('\(name)', \(now))
+                """)
+            kept[name] = try Table(name, limits, on: connection)
+        }
+        try connection.execute("UPDATE acs_histories SET complete_since = \(now) WHERE complete_since ISNULL")
+        tables = kept
+    }
+
+    /// Records have changed without a trace here.
+    func noteGap() throws(StoreError) { try gap.run() }
+
+    /// A write of `origin` has replaced a living record; `nil`: it has created one.
+    func note(replaced: EncodedRow?, of key: RowKey, by origin: NodeID, at now: Int64) throws(StoreError) {
+        guard let table = tables[key.collection] else { return }
+        let id: String = key.id
+        try table.append.bind(Int64(Self.rowOverheadBytes + 2 * id.utf8.count + (replaced?.bytes.count ?? 0)), at: 1)
+        try table.append.bind(id, at: 2)
+        try table.append.bind(now, at: 3)
+        try table.append.bind(origin.rawValue, at: 4)
+        try table.append.bind(replaced.map { Blob(bytes: $0.bytes) }, at: 5)
+        try table.append.bind(replaced.map(RowChecksum.of), at: 6)
+        try table.append.run()
+    }
+
+    /// For each collection with versions beyond its limits, the last place to remove. `isHeld`: an undo is under way,
+    /// which needs the old versions and adds new ones. Only twice the size is a limit then.
+    func excess(at now: Int64, isHeld: Bool, _ connection: borrowing Connection) throws(StoreError) -> [String: Int64] {
+        var excess: [String: Int64] = [:]
+        for (name, table) in tables {
+            defer { table.ends.reset() }
+            guard try table.ends.step() else { continue }
+            let (first, oldest): (Int64, Int64) = (table.ends.integer(0), now - table.limits.milliseconds)
+            var last: Int64 = table.ends.integer(2) - table.limits.bytes * (isHeld ? 2 : 1)
+            if !isHeld, table.ends.integer(1) < oldest {
+                last = max(last, min(try connection.lastPlace(in: name, upTo: oldest - 1), first + Self.maxAgedBytes))
+            }
+            if last >= first { excess[name] = last }
+        }
+        return excess
+    }
+
+    /// Takes the result of `excess`.
+    func trim(_ excess: [String: Int64], _ connection: borrowing Connection) throws(StoreError) {
+        for (name, last) in excess.sorted(by: <) {
+            let rows: String = "FROM \(Self.table(of: name)) WHERE place <= \(last)"
+            try connection.execute(
+                """
+                UPDATE acs_histories SET complete_since = max(complete_since, coalesce((SELECT max(at) \(rows)), 0))
+                  WHERE name = '\(name)';
+                DELETE \(rows)
+                """)
+        }
+    }
+}
+
+extension Connection {
+    /// A place that divides the changes up to this time from the later ones, found by bisection.
+    func lastPlace(in collection: String, upTo time: Int64) throws(StoreError) -> Int64 {
+        let table: String = HistoryTables.table(of: collection)
+        let next: Statement = try Statement(
+            "SELECT at FROM \(table) WHERE place >= ?1 ORDER BY place LIMIT 1", on: self)
+        var (low, high): (Int64, Int64) = (0, try integer("SELECT max(place) FROM \(table)"))
+        while low < high {
+            let middle: Int64 = high - (high - low) / 2
+            defer { next.reset() }
+            try next.bind(middle, at: 1)
+            if try next.step(), next.integer(0) <= time { low = middle } else { high = middle - 1 }
+        }
+        return low
+    }
+}

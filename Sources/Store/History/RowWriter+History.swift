@@ -1,0 +1,43 @@
+internal import ACSReplication
+internal import Transport
+
+/// The traces of overwritten values: history and conflicts.
+extension RowWriter {
+    /// The most conflicts of one collection that a node lists. Beyond that it only counts them.
+    static let maxConflictCount: Int = 100_000
+
+    /// Notes a change of a record, unless readers see none. `origin`: `nil` for this node.
+    func keepHistory(from old: EncodedRow?, to new: EncodedRow?, origin: NodeID?) throws(StoreError) {
+        let history: HistoryTables = table.records.history
+        guard let key = (new ?? old)?.key, key.kind == .record, history.limits(of: key) != nil else { return }
+        let (before, after): (EncodedRow?, UserRecord?) = (
+            old?.record?.isDeleted == false ? old : nil, new?.record?.isDeleted == false ? new?.record : nil
+        )
+        guard before != nil || after != nil else { return }
+        if origin != nil, let after, before?.record?.showsSame(as: after) == true { return }
+        try history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds)
+    }
+
+    /// Writes the conflicts of a merge that have no record yet.
+    func keepConflicts(of stored: EncodedRow, with theirs: EncodedRow, in merged: EncodedRow) throws(StoreError) {
+        guard let ours = stored.record, let theirs = theirs.record, let merged = merged.record, !merged.marks.isEmpty
+        else { return }
+        let conflicts: [Conflict] = ours.conflicts(with: theirs, in: merged, fence.state.floor)
+        guard !conflicts.isEmpty, case let name = ours.key.collection else { return }
+        // A node that does not declare the collection may be the only one that meets the conflict.
+        let layout: CollectionLayout? = collections.first { $0.name == name }
+        guard let life = layout == nil ? Conflict.defaultLifeMilliseconds : layout?.history?.milliseconds else {
+            return
+        }
+        for conflict in conflicts where try row(conflict.ownKey) == nil {
+            guard try table.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
+                changes.conflictCount += 1
+                continue
+            }
+            arrival = nil
+            if let row = try create(conflict.create(forMilliseconds: life), over: nil).1 {
+                try writeLocal(row, over: nil)
+            }
+        }
+    }
+}
