@@ -73,6 +73,13 @@ export function alternatives(flat) {
     return [...listOf(flat.oneOf), ...listOf(flat.anyOf)];
 }
 
+/** The other alternative of a schema that is that one or null. Any other schema stays as it is. */
+export function besidesNull(schema) {
+    const all = alternatives(schema ?? {});
+    const others = all.filter((one) => one?.type !== "null");
+    return all.length === 2 && others.length === 1 && !schema.properties ? others[0] : schema;
+}
+
 /** A schema's type in words: `string or null`, `array of Todo`. */
 export function typeText(root, schema, depth = 0) {
     const flat = flatten(root, schema);
@@ -83,7 +90,10 @@ export function typeText(root, schema, depth = 0) {
     }
     if (!words.length && depth > 0 && nameOf(schema) !== undefined) words.push(nameOf(schema));
     if (!words.length) {
-        words.push(...alternatives(flat).map((one) => typeText(root, one, depth + 1)));
+        // A format would seem to belong to all alternatives before it. Their own rows show it.
+        const texts = alternatives(flat).map((one) => typeText(root, one, depth + 1).replace(/ · .*/, ""));
+        const all = texts.flatMap((text) => text.split(" or "));
+        words.push(...all.filter((word) => word !== "null"), ...all.filter((word) => word === "null"));
     }
     if (!words.length) words.push(...listOf(flat.enum).map((value) => (value === null ? "null" : typeof value)));
     if (!words.length) words.push(nameOf(schema) ?? (flat.properties ? "object" : "any"));
@@ -164,11 +174,13 @@ export function exampleOf(root, schema, outer = new Set(), budget = { left: 1000
         case "number": return flat.minimum ?? Math.min(0, flat.maximum ?? 0);
         case "boolean": return true;
     }
+    let isNullable = alternatives(flat).length === 0;
     for (const one of alternatives(flat)) {
         const value = exampleOf(root, one, within, budget);
-        if (value !== undefined) return value;
+        if (value === null) isNullable = true;
+        else if (value !== undefined) return value;
     }
-    return alternatives(flat).length ? undefined : null;
+    return isNullable ? null : undefined;
 }
 
 function stringExample(flat) {

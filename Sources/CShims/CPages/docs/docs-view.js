@@ -1,7 +1,7 @@
 // Makes the parts of the page that only show something. Text becomes text nodes, never markup.
 
 import { make } from "../frame/page.js";
-import { alternatives, exampleOf, flatten, limitsOf, listOf, nameOf } from "./docs-model.js";
+import { alternatives, besidesNull, exampleOf, flatten, limitsOf, listOf, nameOf } from "./docs-model.js";
 import { propertiesOf, typeText } from "./docs-model.js";
 import { layOut } from "./docs-request.js";
 
@@ -58,7 +58,7 @@ export class DocumentView {
 
     /** The type in words. It is a link if the document has a schema of that name. */
     type(schema) {
-        const named = nameOf(schema) ?? nameOf(flatten(this.root, schema).items);
+        const named = nameOf(besidesNull(schema)) ?? nameOf(flatten(this.root, schema).items);
         const text = typeText(this.root, schema);
         const isLinked = named !== undefined && Object.hasOwn(this.root.components?.schemas ?? {}, named);
         return make("span", { class: "type" }, isLinked ? make("a", { href: `#schema-${named}` }, text) : text);
@@ -89,7 +89,7 @@ export class DocumentView {
     inner(flat) {
         const types = [flat.type].flat();
         const items = types.includes("array") || flat.items ? flatten(this.root, flat.items ?? {}) : undefined;
-        const inside = items ?? flat;
+        const inside = flatten(this.root, besidesNull(items ?? flat));
         const hasProperties = propertiesOf(inside).length > 0;
         if (!hasProperties && alternatives(inside).length === 0) return undefined;
         const title = hasProperties ? "Properties" : "Alternatives";
@@ -98,7 +98,7 @@ export class DocumentView {
 
     /** The content of a schema: its properties, its alternatives, or one line for a simple type. */
     shape(schema) {
-        const flat = flatten(this.root, schema);
+        const flat = flatten(this.root, besidesNull(schema));
         const parts = [];
         const properties = propertiesOf(flat);
         if (properties.length) parts.push(this.rows(properties));

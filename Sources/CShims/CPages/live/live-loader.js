@@ -1,5 +1,7 @@
 // Keeps the part of a list that the reader needs equal to the node, from pages and events. Nothing here draws.
 
+import { nextCursor } from "./live-node.js";
+
 const firstPageSize = 100;
 const pageSize = 1000;
 /** Steady writes make a list read its pages again at most this often. */
@@ -104,10 +106,9 @@ export class ListLoader {
     async #readPage(cursor) {
         const query = cursor ? { limit: pageSize, cursor } : { limit: firstPageSize };
         const { value, headers } = await this.source.read(query);
-        const link = /\?([^>]*)>; *rel="next"/.exec(headers.get("Link") ?? "")?.[1];
         return {
             items: value.filter((item) => this.source.matches?.(item) ?? true), last: value.at(-1),
-            next: new URLSearchParams(link).get("cursor"), total: Number(headers.get("X-Total-Count")),
+            next: nextCursor(headers), total: Number(headers.get("X-Total-Count")),
         };
     }
 

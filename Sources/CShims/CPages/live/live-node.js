@@ -25,6 +25,11 @@ export function bearer(token) {
     return token ? { Authorization: `Bearer ${token}` } : {};
 }
 
+/** The cursor of the next page of a list; `null` at its end. */
+export function nextCursor(headers) {
+    return new URLSearchParams(/\?([^>]*)>; *rel="next"/.exec(headers.get("Link") ?? "")?.[1]).get("cursor");
+}
+
 /** Keeps the digits of each number, since a double cannot hold all integers. `JSON.stringify` writes them again. */
 export function parseExactly(text) {
     return JSON.parse(text, (_, value, context) =>

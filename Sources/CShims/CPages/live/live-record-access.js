@@ -1,6 +1,6 @@
 // The collections that the reader may see, and the token of the reader's role.
 
-import { byID } from "../frame/page.js";
+import { button, byID } from "../frame/page.js";
 import { bearer } from "./live-node.js";
 import { onSubmit, patch } from "./live-view.js";
 
@@ -62,7 +62,8 @@ export class RecordAccess {
         this.#ofRole = new Set(role?.collections.map(({ name }) => name));
         const others = general.collections.filter(({ name }) => !this.#ofRole.has(name));
         this.collections = [...others, ...role?.collections ?? []]
-            .map(({ name, fields, ttl }) => ({ name, fields, ttl })).sort((a, b) => (a.name < b.name ? -1 : 1));
+            .map(({ name, fields, ttl, history }) => ({ name, fields, ttl, history }))
+            .sort((a, b) => (a.name < b.name ? -1 : 1));
         this.hasMore = general.hasMore && (role?.hasMore ?? true);
         this.onChange();
     }
@@ -75,11 +76,17 @@ export class RecordAccess {
         return this.node.request(method, path, body, this.headers(collection));
     }
 
-    /** Words for a 401 or a 403. `action` is "read" or "write". */
+    /** Words for a 401 or a 403. `action` is "read", "write" or "read and write". */
     denial({ name }, action, { status }) {
         if (!this.#ofRole.has(name)) return `To ${action} ${name}, you need the token of a role that may do so.`;
         if (status === 403) return `Your token's role may not ${action} ${name}.`;
         return "The node no longer accepts your token.";
+    }
+
+    /** Words for any fault, and after a denial a button that asks for a token. */
+    explain(collection, action, fault) {
+        if (!fault.isDenial) return fault.message;
+        return [this.denial(collection, action, fault), " ", button("Enter a token", () => this.ask())];
     }
 
     async #list(token) {

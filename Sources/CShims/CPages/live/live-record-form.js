@@ -1,31 +1,8 @@
 // The dialog that creates, changes and deletes a record. Its fields come from the declaration.
 
-import { button, byID, make } from "../frame/page.js";
-import { parseExactly } from "./live-node.js";
-import { durationText, onSubmit, patch, valueText } from "./live-view.js";
-
-function control(name, rule, text) {
-    const attributes = { id: `page-field-${name}`, "aria-describedby": `page-fault-${name}` };
-    const choices = rule.type === "boolean" ? ["true", "false"] : rule.enum;
-    const options = choices && [...new Set(["", ...choices, text])].map((value) => make("option", { value }, value));
-    const isLong = rule.type === "json" || text.includes("\n");
-    const element = options ? make("select", attributes, options) : make(isLong ? "textarea" : "input", attributes);
-    element.value = text;
-    // A browser changes line ends, which must not count as an edit.
-    element.dataset.shown = element.value;
-    return element;
-}
-
-/** A text that is no JSON stays a string, so that the node names the fault. */
-function typedValue(text, type) {
-    if (text === "") return null;
-    if (type === "string" || type === "timestamp") return text;
-    try {
-        return parseExactly(text);
-    } catch {
-        return type === "json" ? undefined : text;
-    }
-}
+import { byID, make } from "../frame/page.js";
+import { FieldInput } from "./live-record-fields.js";
+import { durationText, onSubmit, patch } from "./live-view.js";
 
 function expiryText({ ttl }, record) {
     return [
@@ -35,87 +12,108 @@ function expiryText({ ttl }, record) {
     ].filter(Boolean).join(" ");
 }
 
+function incrementText(increment) {
+    return increment < 0 ? `subtracts ${-increment}` : `adds ${increment}`;
+}
+
 export class RecordForm {
-    #collection;
+    #requests;
     #record;
     #fields = [];
+    /** The `#fields` of the request that is under way. A second press must not add to a counter again. */
+    #sending;
 
-    /** `access` is the `RecordAccess`. `onWritten` gets the answer. */
-    constructor(access, onWritten) {
-        Object.assign(this, { access, onWritten });
+    /** `history` is the `RecordHistory`. `onWritten` gets the answer, and the id after a delete. */
+    constructor(history, onWritten) {
+        this.onWritten = onWritten;
         onSubmit("record-form", () => this.#save());
+        byID("record-fields").addEventListener("input", () => this.#showHints());
         byID("record-delete").addEventListener("click", () => this.#delete());
         byID("record-cancel").addEventListener("click", () => byID("record").close());
+        byID("record-history").addEventListener("click", () => {
+            byID("record").close();
+            history.open(this.#requests, this.#record.id);
+        });
     }
 
     /** Without `record`, for a new one. */
-    open(collection, record) {
-        this.#collection = collection;
+    open(requests, record) {
+        const { collection } = this.#requests = requests;
         this.#record = record;
         const rules = [...(record ? [] : [["id", { type: "string" }]]), ...Object.entries(collection.fields)];
-        this.#fields = rules.map(([name, rule]) => {
-            const value = record ? record[name] : rule.default ?? null;
-            return { name, rule, element: control(name, rule, valueText(value, rule.type)) };
-        });
-        byID("record-fields").replaceChildren(...this.#fields.flatMap(({ name, rule, element }) => [
-            make("label", { for: element.id }, name, " ",
-                make("span", { class: "note" }, rule.required ? `${rule.type}, required` : rule.type)),
-            element, make("p", { id: `page-fault-${name}`, class: "fault" }),
+        this.#fields = rules.map(([name, rule]) =>
+            new FieldInput(name, rule, record ? record[name] : rule.default ?? null, Boolean(record)));
+        byID("record-fields").replaceChildren(...this.#fields.flatMap(({ name, kindText, element }) => [
+            make("label", { for: element.id }, name, " ", make("span", { class: "note" }, kindText)), element,
+            make("p", { id: `page-hint-${name}`, class: "note" }),
+            make("p", { id: `page-fault-${name}`, class: "fault" }),
         ]));
         patch(byID("record-title"), record ? record.id : `New record in ${collection.name}`);
         patch(byID("record-expiry"), expiryText(collection, record));
         patch(byID("record-fault"));
         patch(byID("record-delete"), "Delete");
         byID("record-delete").hidden = !record;
+        byID("record-history").hidden = !record || !collection.history;
         byID("record").showModal();
     }
 
-    get #path() {
-        return `/api/${this.#collection.name}${this.#record ? `/${encodeURIComponent(this.#record.id)}` : ""}`;
+    #showHints() {
+        for (const { name, increment } of this.#fields) {
+            patch(byID(`hint-${name}`), Boolean(increment)
+                && `A save ${incrementText(increment)}. Changes of others count too.`);
+        }
     }
 
     /** Sends only the fields that the reader has changed, so that other writes to the record stay. */
     async #save() {
-        const changed = this.#fields.filter(({ element }) =>
-            element.value !== (this.#record ? element.dataset.shown : ""));
-        const values = changed.map(({ name, rule, element }) => [name, typedValue(element.value, rule.type)]);
-        const faults = values.filter(([, value]) => value === undefined)
-            .map(([name]) => ({ location: `body.${name}`, message: "expected JSON" }));
+        const changes = this.#fields.filter((field) => field.isChanged)
+            .map((field) => ({ name: field.name, ...field.read() }));
+        const faults = changes.filter(({ fault }) => fault)
+            .map(({ name, fault }) => ({ location: `body.${name}`, message: fault }));
         if (faults.length > 0) return this.#showFaults(faults);
-        if (!this.#record) return this.#send("POST", this.#path, Object.fromEntries(values));
-        // A patch would merge an object into the old one, so the batch clears such a field first.
-        const cleared = changed.filter(({ rule }) => rule.type === "json")
-            .map(({ name, rule }) => [name, rule.required ? 0 : null]);
-        const requests = [cleared, values]
-            .map((body) => ({ method: "PATCH", url: this.#path, body: Object.fromEntries(body) }));
-        await this.#send("POST", "/api/_batch", { requests });
+        const values = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
+        const counters = this.#fields.filter(({ increment }) => increment);
+        const fault = await this.#send(() =>
+            (this.#record ? this.#requests.change(this.#record.id, values) : this.#requests.create(values)));
+        if (!fault || fault.status < 500) return;
+        // The increments may have counted, so another press of Save must not send them again.
+        for (const counter of counters) {
+            counter.revert();
+            patch(byID(`hint-${counter.name}`), "Your change is not confirmed, but may have counted. "
+                + "Look at the record before you repeat it.");
+        }
     }
 
     async #delete() {
         if (byID("record-delete").textContent === "Delete") {
-            patch(byID("record-delete"), "Delete for good?");
+            patch(byID("record-delete"), this.#requests.collection.history ? "Really delete?" : "Delete for good?");
             return byID("record-delete").scrollIntoView({ block: "nearest" });
         }
-        await this.#send("DELETE", this.#path);
+        await this.#send(() => this.#requests.delete(this.#record.id), this.#record.id);
     }
 
-    async #send(method, path, body) {
+    /** Returns the fault, if the form shows one. */
+    async #send(request, deletedID) {
+        if (this.#sending === this.#fields) return;
+        const fields = this.#sending = this.#fields;
         try {
-            const answer = await this.access.request(this.#collection, method, path, body);
-            byID("record").close();
-            this.onWritten(answer);
+            const answer = await request();
+            if (fields === this.#fields) byID("record").close();
+            this.onWritten(answer, deletedID);
         } catch (fault) {
-            if (fault.isDenial) {
-                return this.#showFaults([], [this.access.denial(this.#collection, "write", fault), " ",
-                    button("Enter a token", () => this.access.ask())]);
-            }
+            if (fields !== this.#fields) return;
+            const { access, collection } = this.#requests;
             const isTaken = !this.#record && fault.status === 409;
-            this.#showFaults(isTaken ? [{ location: "body.id", message: fault.message }] : fault.errors, fault.message);
+            this.#showFaults(isTaken ? [{ location: "body.id", message: fault.message }] : fault.errors,
+                access.explain(collection, "write", fault));
+            return fault;
+        } finally {
+            if (fields === this.#sending) this.#sending = undefined;
         }
     }
 
     #showFaults(errors = [], message = "") {
-        const nameOf = (error) => error.location.split(".").at(-1);
+        const nameOf = ({ location }) => /^(?:body\.requests\[\d+\]\.)?\w+\.(\w+)/.exec(location)?.[1];
         for (const { name, element } of this.#fields) {
             const messages = errors.filter((error) => nameOf(error) === name).map((error) => error.message);
             element.ariaInvalid = messages.length > 0 ? "true" : null;

@@ -2,14 +2,22 @@
 
 import { button, byID, make } from "../frame/page.js";
 import { ScrollingList } from "./live-list.js";
+import { RecordConflicts } from "./live-record-conflicts.js";
+import { valueNodes } from "./live-record-fields.js";
 import { RecordForm } from "./live-record-form.js";
-import { counted, notice, patch, shortened, valueText } from "./live-view.js";
+import { RecordHistory } from "./live-record-history.js";
+import { RecordRequests } from "./live-record-requests.js";
+import { counted, notice, patch, quoted } from "./live-view.js";
 
 const signs = { "<=": "lte", ">=": "gte", "!=": "ne", "<": "lt", ">": "gt", "=": "eq" };
 const textTypes = ["string", "json"];
 
-/** The parameter for what the reader has typed above a column: a value, a comparison such as `>= 5`, or `null`. */
+/**
+ * The parameter for what the reader has typed above a column: a value, a comparison such as `>= 5`, or `null`. Above a
+ * set, it is an element.
+ */
 function condition({ name, value, dataset: { type } }) {
+    if (type === "set") return value.trim() ? [`${name}:has`, value.trim()] : undefined;
     // A text may begin with `<`, so a comparison of texts needs a blank after its sign.
     const pattern = textTypes.includes(type) ? /^(?:(<=|>=|!=|<|>|=)\s+)?(.*)$/s : /^(<=|>=|!=|<|>|=)?\s*(.*)$/s;
     const [, sign, rest] = pattern.exec(value.trim());
@@ -25,25 +33,29 @@ export class RecordTable {
     collection;
     /** The name and the type of each. */
     #columns;
+    #requests;
     #filters;
     #sort;
 
     constructor(node, access) {
         Object.assign(this, { node, access, list: new ScrollingList(this, byID("grid"), byID("grid-rows")) });
-        this.form = new RecordForm(access, ({ status }) => {
-            const reason = "Fewer nodes have confirmed the write than the collection asks for.";
-            patch(byID("records-remark"), status === 202 && notice("warn", "Saved on this node.", reason));
-            this.list.loader.refresh();
-        });
+        const onWritten = (answer, deletedID) => this.#showWritten(answer, deletedID);
+        this.history = new RecordHistory(onWritten);
+        this.conflicts = new RecordConflicts(node, onWritten);
+        this.form = new RecordForm(this.history, onWritten);
         // Only the node can tell the place of a record in any order, so its events are not applied one by one.
         node.on("records", () => this.list.loader.refresh());
-        byID("record-new").addEventListener("click", () => this.form.open(this.collection));
+        byID("record-new").addEventListener("click", () => this.form.open(this.#requests));
+        byID("history-open").addEventListener("click", () => this.history.open(this.#requests));
     }
 
     /** An unchanged declaration keeps its filters, its order and its place, also with another token. */
     show(collection) {
         const isSame = JSON.stringify(collection) === JSON.stringify(this.collection);
         this.collection = collection;
+        this.#requests = collection && new RecordRequests(this.access, collection);
+        this.conflicts.show(this.#requests);
+        byID("history-open").hidden = !collection?.history;
         if (!collection) return this.node.follow();
         if (isSame) return this.#follow();
         const fields = Object.entries(collection.fields).map(([name, { type }]) => [name, type]);
@@ -52,7 +64,8 @@ export class RecordTable {
             button(name, () => this.#toggleSort(name), { class: "quiet", title: `${name}: ${type}` }),
             make("input", {
                 type: "search", name, "data-type": type, "aria-label": `Filter by ${name}`, autocomplete: "off",
-                placeholder: textTypes.includes(type) ? "contains" : "=, <, >", oninput: () => this.#restart(),
+                placeholder: type === "set" ? "has" : textTypes.includes(type) ? "contains" : "=, <, >",
+                oninput: () => this.#restart(),
             }),
         ]);
         if (collection.ttl) {
@@ -84,9 +97,9 @@ export class RecordTable {
         const element = make("div", { role: "row" });
         const show = (record, index) => {
             element.ariaRowIndex = index + 2;
-            element.onclick = () => this.form.open(this.collection, record);
+            element.onclick = () => this.form.open(this.#requests, record);
             patch(element, this.#columns.map(([name, type]) => make("div", { role: "cell", class: type }, name === "id"
-                ? button(record.id, undefined, { class: "quiet" }) : shortened(valueText(record[name], type), 100))));
+                ? button(record.id, undefined, { class: "quiet" }) : valueNodes(record[name], type, 100))));
         };
         return { element, show };
     }
@@ -99,6 +112,17 @@ export class RecordTable {
         const column = /^query\.(\w+):/.exec(fault?.errors?.[0]?.location)?.[1];
         const message = fault?.isDenial ? this.access.denial(this.collection, "read", fault) : fault?.message;
         patch(byID("records-fault"), message && notice("bad", (column ? `Filter by ${column}: ` : "") + message));
+    }
+
+    #showWritten({ status }, deletedID) {
+        const reason = "Fewer nodes have confirmed the write than the collection asks for.";
+        const offer = deletedID !== undefined && this.collection?.history !== undefined;
+        const open = () => this.history.open(this.#requests, deletedID);
+        byID("records-remark").replaceChildren(...[
+            status === 202 && notice("warn", "Saved on this node.", reason),
+            offer && notice("plain", `${quoted(deletedID)} is deleted.`, button("Undo in its history", open)),
+        ].filter(Boolean));
+        this.list.loader.refresh();
     }
 
     #toggleSort(name) {

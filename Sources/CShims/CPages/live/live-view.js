@@ -94,6 +94,12 @@ export function momentText(moment) {
     return (Math.abs(Date.now() - date) < 20 * 3600_000 ? timeFormat : dayFormat).format(date);
 }
 
+export function timeElement(moment) {
+    const date = new Date(moment);
+    const day = date.toDateString() === new Date().toDateString() ? "" : `${dayFormat.format(date)} `;
+    return make("time", { datetime: moment, title: moment }, `${day}at ${timeFormat.format(date)}`);
+}
+
 export function originText({ local, origin }) {
     return local ? "this node" : origin ?? "another node";
 }

@@ -1,0 +1,123 @@
+// The dialog with the versions of a record, and the undo to one of them.
+
+import { button, byID, make } from "../frame/page.js";
+import { statedValue } from "./live-record-fields.js";
+import { durationText, onSubmit, patch, speak, timeElement } from "./live-view.js";
+
+const versionsPerPage = 20;
+const undoMarginMilliseconds = 5000;
+
+/**
+ * A time at which the node showed `version`; `undefined` if `later` replaced it within the same millisecond.
+ *
+ * The time is near the version's end, since the history may not reach to its beginning. It keeps a margin, since
+ * behind a balancer another node may get the undo, and that node has its own times.
+ */
+function undoTime(version, later) {
+    const begin = Date.parse(version.at);
+    const end = Math.min(Date.parse(later.at), Date.parse(version.expiresAt) || Infinity);
+    return end > begin ? Math.max(Math.floor((begin + end) / 2), end - undoMarginMilliseconds) : undefined;
+}
+
+export class RecordHistory {
+    #requests;
+    /** The `id`, the `versions` that are read, and the cursor `next`. */
+    #shown;
+    #isUndoing = false;
+
+    /** `onWritten` gets the answer to an undo. */
+    constructor(onWritten) {
+        this.onWritten = onWritten;
+        onSubmit("history-form", () => this.#show(byID("history-id").value));
+        byID("history-older").addEventListener("click", () => this.#read());
+        byID("history-close").addEventListener("click", () => byID("history").close());
+    }
+
+    /** Without `id`, the reader types one, which may be that of a deleted record. */
+    open(requests, id = "") {
+        this.#requests = requests;
+        const { name, history, fields } = requests.collection;
+        const hasCounter = Object.values(fields).some(({ type }) => type === "counter");
+        patch(byID("history-title"), `History in ${name}`);
+        patch(byID("history-note"), `This node keeps old versions for up to ${durationText(history)}. `,
+            `An undo is a new write of the whole record${hasCounter ? ", and sets its counters back too" : ""}.`);
+        byID("history-id").value = id;
+        byID("history").showModal();
+        this.#show(id);
+    }
+
+    #show(id) {
+        this.#shown = { id, versions: [] };
+        patch(byID("history-fault"));
+        this.#draw();
+        if (id) return this.#read();
+    }
+
+    async #read() {
+        const shown = this.#shown;
+        try {
+            const { versions, next } = await this.#requests.history(shown.id, versionsPerPage, shown.next);
+            if (shown !== this.#shown) return;
+            this.#shown = { id: shown.id, versions: [...shown.versions, ...versions], next };
+            patch(byID("history-fault"));
+            this.#draw();
+        } catch (fault) {
+            if (shown !== this.#shown) return;
+            if (fault.status === 404) patch(byID("history-fault"), "This node knows no version of this record.");
+            else this.#showFault(fault);
+        }
+    }
+
+    async #undo(to) {
+        if (this.#isUndoing) return;
+        this.#isUndoing = true;
+        const { id } = this.#shown;
+        try {
+            this.onWritten(await this.#requests.undo(id, to));
+            if (id !== this.#shown.id) return;
+            byID("history-id").focus();
+            await this.#show(id);
+            speak("Undone.");
+        } catch (fault) {
+            this.#showFault(fault);
+        } finally {
+            this.#isUndoing = false;
+        }
+    }
+
+    #showFault(fault) {
+        const { access, collection } = this.#requests;
+        patch(byID("history-fault"), access.explain(collection, "read and write", fault));
+        byID("history-fault").scrollIntoView({ block: "nearest" });
+    }
+
+    #draw() {
+        const { versions, next } = this.#shown;
+        const { ttl } = this.#requests.collection;
+        patch(byID("history-versions"), versions.map(({ at, origin, record }, index) => {
+            const [later, earlier] = [versions[index - 1], versions[index + 1]];
+            const to = later && undoTime({ at, expiresAt: ttl && record?.expires_at }, later);
+            const deed = !record ? "Deleted" : earlier?.record ? "Changed" : earlier ? "Created" : "Written";
+            return make("li", { "data-key": `${at} ${to}` },
+                make("header", {},
+                    make("span", {}, make("b", {}, deed), ` on ${origin} `, timeElement(at)),
+                    index === 0 ? make("span", { class: "note" }, "latest")
+                        : to !== undefined && button("Undo to here", () => this.#undo(to))),
+                record ? this.#changes(record, earlier?.record) : undefined);
+        }));
+        byID("history-older").hidden = !next;
+    }
+
+    /** All fields if there is no version `before`. */
+    #changes(record, before) {
+        const { fields, ttl } = this.#requests.collection;
+        const rules = Object.entries({ ...fields, ...(ttl && { expires_at: { type: "timestamp" } }) });
+        const changed = rules.filter(([name]) =>
+            !before || JSON.stringify(before[name]) !== JSON.stringify(record[name]));
+        return make("dl", {}, changed.map(([name, { type }]) => [
+            make("dt", {}, name),
+            make("dd", {}, before ? [make("del", {}, statedValue(before[name], type)), " → "] : undefined,
+                statedValue(record[name], type)),
+        ]));
+    }
+}

@@ -1,0 +1,138 @@
+"""Counters, sets, history and conflicts on the live page."""
+import json
+from typing import Any
+
+from .checks import MARKUP, check, check_looks, check_names, expect
+from .live_page import DESK, TELEPHONE, LivePage
+from .live_records import IDS
+from .nodes import Node
+
+FIELDS = {"name": {"type": "string", "required": True}, "price": "integer", "tags": "set",
+          "stock": {"type": "counter", "minimum": 0}}
+TEA, CAKE = "/api/products/tea", "/api/products/cake"
+SAVE = "#page-record-form .primary"
+VERSIONS, DISPUTES = "#page-history-versions li", "#page-conflicts-list li"
+
+
+def member(walk: Any, name: str, seeds: list[Any]) -> Any:
+    node = Node(walk.stage.directory, name, seeds=seeds)
+    settings = json.loads(node.configuration.read_text())
+    settings["collections"] = {"products": {"fields": FIELDS, "history": "7d"}}
+    node.configuration.write_text(json.dumps(settings))
+    return node
+
+
+def history(walk: Any) -> None:
+    with member(walk, "north", []) as north, member(walk, "south", [north]) as south:
+        expect("the nodes take records", lambda: stocks(north), True)
+        page = LivePage(walk.stage, north)
+        page.click('#page-tabs [href="#/products"]')
+        counters_and_sets(page, north)
+        undo(page, north)
+        conflicts(page, north, south)
+        page.check_quiet("status of 422", "status of 503", "net::ERR_")
+        reference(page, north)
+        page.close()
+
+
+def stocks(node: Any) -> bool:
+    """A new cluster takes increments only when its members know each other."""
+    try:
+        node.ask("PUT", CAKE, {"name": "Cake", "price": 400})
+        node.ask("PATCH", f"{TEA}?create=true", {"name": "Tea", "price": 250, "stock": {"$add": 100}, "tags": ["new"]})
+        return True
+    except OSError:
+        return False
+
+
+def values(node: Any, path: str, *names: str) -> list[Any]:
+    records = [record for record in node.ask("GET", "/api/products") if path.endswith(f"/{record['id']}")]
+    return [record[name] for record in records for name in names]
+
+
+def counters_and_sets(page: Any, node: Any) -> None:
+    expect("the table has the records", lambda: page.shown(IDS), ["cake", "tea"])
+    page.fill('[aria-label="Filter by tags"]', "new")
+    expect("a set is filtered by an element", lambda: page.shown(IDS), ["tea"])
+    page.click(IDS)
+    node.ask("PATCH", TEA, {"stock": {"$add": -30}, "tags": {"$add": [MARKUP]}})
+    page.fill("#page-field-stock", "20")
+    page.press("Enter")
+    page.expect("a counter's minimum is named", "#page-fault-stock", "expected a result >= 0")
+    page.fill("#page-field-stock", "80")
+    page.fill("#page-field-tags", "new\ngreen")
+    page.expect("the form tells the increment", "#page-hint-stock", "subtracts 20")
+    glance(page, "counter")
+    page.run(f"[1, 2].forEach(() => document.querySelector('{SAVE}').click())")
+    page.expect("the table shows the elements", "#page-grid-rows .element", "green")
+    seen = values(node, TEA, "stock", "tags")
+    check("two presses save once, and the changes of others stay", seen == [50, [MARKUP, "green", "new"]], seen)
+
+    page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) =>
+        url.endsWith("_batch") ? (window.fetch = realFetch, Promise.reject(new TypeError())) : answer)""")
+    page.click(IDS)
+    page.fill("#page-field-stock", "55")
+    page.press("Enter")
+    page.expect("a lost answer is named", "#page-hint-stock", "may have counted")
+    page.fill("#page-field-price", "260")
+    page.press("Enter")
+    expect("and its increment is not sent again", lambda: values(node, TEA, "stock", "price"), [55, 260])
+    page.wait("!document.querySelector('dialog[open]')")
+
+
+def undo(page: Any, node: Any) -> None:
+    page.click(IDS)
+    page.click("#page-record-delete")
+    page.click("#page-record-delete")
+    page.click("#page-records-remark button")
+    page.expect("the history has the delete", f"{VERSIONS}:first-child", "Deleted on north")
+    page.expect("and each change", f"{VERSIONS}:nth-child(2)", "price 250 → 260")
+    glance(page, "history")
+    page.click(f"{VERSIONS}:nth-child(3) button")
+    expect("an undo brings a version back", lambda: values(node, TEA, "price", "stock"), [250, 55])
+    page.expect("and is a version itself", f"{VERSIONS}:first-child", "Created on north")
+    page.click("#page-history-close")
+    page.fill('[aria-label="Filter by tags"]', "")
+
+
+def conflicts(page: Any, north: Any, south: Any) -> None:
+    """The nodes run in turns, so neither sees the writes of the other."""
+    expect("the other node has the undo", lambda: values(south, TEA, "price", "stock"), [250, 55])
+    north.kill()
+    south.ask("PATCH", TEA, {"price": 270, "name": MARKUP})
+    south.ask("PATCH", CAKE, {"price": 450})
+    south.kill()
+    north.start()
+    north.ask("PATCH", TEA, {"price": 290, "name": "Sencha"})
+    north.ask("DELETE", CAKE)
+    south.start()
+    page.expect("the conflicts are counted", "#page-conflicts-open", "3 conflicts")
+    glance(page, "conflict-count")
+    page.click("#page-conflicts-open")
+    page.expect("a value has lost to a delete", DISPUTES, "price of cake deleted")
+    glance(page, "conflicts")
+    for left, (record, field, choice) in zip([2, 1, 0], [("tea", "name", 2), ("tea", "price", 3), ("cake", "price", 3)],
+                                             strict=True):
+        page.click(f"""{DISPUTES}[data-key='["{record}","{field}"]'] > :nth-child({choice}) button""")
+        expect(f"the conflict of the {field} of {record} goes", lambda: len(page.shown(DISPUTES)), left)
+    expect("the other node has the kept and the taken values",
+           lambda: values(south, TEA, "name", "price") + values(south, CAKE, "name", "price"),
+           ["Sencha", 270, "Cake", 450])
+    expect("and lists no conflict", lambda: south.ask("GET", "/api/_conflicts"), [])
+
+
+def reference(page: Any, node: Any) -> None:
+    page.open(f"{node.url}/docs")
+    page.click("#page-schemas + details summary")
+    page.expect("/docs names a record or null", '[id="schema-products.version"] .type', "products or null")
+    page.expect("and its example is a record", '[id="schema-products.version"] pre', '"stock"')
+    page.expect("and what a counter takes", '[id="schema-products.patch"] .type', "integer or object or null")
+    page.check_quiet()
+
+
+def glance(page: Any, name: str) -> None:
+    check_names(page, name)
+    for device, size, scheme in [("telephone", TELEPHONE, "dark"), ("desk", DESK, "light")]:
+        page.size(*size, scheme)
+        check_looks(page, f"{name}, {device}")
+        page.stage.picture(page, f"{name}-{device}")
