@@ -1,14 +1,12 @@
-# No field holds the stock: of two nodes that lower a counter at once, one would lose. The stock is what was delivered
-# less what was sold, and each delivery and each order is a record of its own.
 collections:
   products:
     fields:
       name:  {type: string, required: true, max_length: 40}
       price: {type: integer, required: true, minimum: 0}      # in cents
-  deliveries:
-    fields:
-      product:  {type: string, required: true}
-      quantity: {type: integer, required: true, minimum: 1}
+      # The sales of all nodes add up. Each node judges the minimum by the sales that it knows.
+      stock: {type: counter, minimum: 0}
+    # Keeps old versions, and lists a price that has lost to another as a conflict.
+    history: 7d
   orders:
     fields:
       till:   {type: string, required: true}

@@ -66,7 +66,13 @@ def trade(walk: Any, script: subprocess.Popen[str], port: int) -> None:
         page.click(f"#{till} .sell")
 
     expect("three screens show the stock", cakes, ["3 left"] * 3)
+    page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) =>
+        url.endsWith("_batch") ? (window.fetch = realFetch, Promise.reject(new TypeError())) : answer)""")
     sell("till-2", "tea", "tea")
+    expect("a lost answer is named", lambda: page.text("#till-2 .fault"), "Not confirmed. Try again.")
+    page.click("#till-2 .sell")
+    expect("a second attempt sells nothing twice", lambda: texts("#till-2 :is(.fault, .stock li:has([value=tea]) b)"),
+           ["", "18 left"])
     expect("an order reaches the kitchen", lambda: texts(".queue span"), ["till-2: 2 Tea"])
     page.click("#kitchen .queue button")
     expect("a served order leaves its queue", lambda: texts("#kitchen .queue li"), [])
@@ -74,24 +80,35 @@ def trade(walk: Any, script: subprocess.Popen[str], port: int) -> None:
 
     next_step(script)
     sell("till-1", "cake", "coffee")
-    sell("till-2", "cake", "cake", "cake")
-    expect("in the cut, both tills sell, and each side counts its own sales", cakes, ["2 left", "0 left", "2 left"])
+    sell("till-2", "cake")
+    page.click("#till-2 [value=cake]")
+    page.click("#till-2 [value=cake]")
+    expect("in the cut, both tills sell, and each side counts its own sales", cakes, ["2 left"] * 3)
     next_step(script)
-    expect("the script sells too", cakes, ["0 left", "2 oversold", "0 left"])
+    expect("the script sells too", cakes, ["0 left"] * 3)
+    page.click("#till-2 .sell")
+    expect("a sale beyond the stock is refused", lambda: page.text("#till-2 .fault"), "Refused: not enough in stock.")
+    page.forget_log()
+    page.click("#till-2 .clear")
     page.click("#kitchen .stock [value=cake]")
-    expect("a delivery reaches one side", cakes, ["10 left", "2 oversold", "10 left"])
+    expect("a delivery reaches one side", cakes, ["10 left", "0 left", "10 left"])
     walk.stage.picture(page, "shop-cut")
 
     report = next_step(script)
-    check("the script reports equal nodes", report.count("orders: 5   stock: cake 5, coffee 18, tea 16") == 3, report)
+    check("the script reports equal nodes", report.count("orders: 5   stock: cake 7, coffee 18, tea 16") == 3, report)
     expect("after the cut, all screens have the same stock", lambda: texts(".stock b"),
-           ["5 left", "18 left", "16 left"] * 3)
+           ["7 left", "18 left", "16 left"] * 3)
     expect("and the same orders", lambda: [texts(f"#{name} .orders li") for name in SCREENS],
            lambda lists: len(lists[0]) == 5 and lists == [lists[0]] * 3)
-    expect("and the same takings", lambda: texts(".takings"), ["Orders: 5, takings: 48.00"] * 3)
+    expect("and the same takings", lambda: texts(".takings"), ["Orders: 5, takings: 40.00"] * 3)
     expect("the kitchen has the orders of both sides", lambda: len(texts("#kitchen .queue li")), 4)
+    check("the script reports the conflict", "the price of tea is 290, but till-1 had set 270" in report, report)
+    expect("all screens show it", lambda: texts(".conflicts span"), ["Tea costs 2.90, but till-1 had set 2.70."] * 3)
     walk.stage.picture(page, "shop-healed")
     check_looks(page, "shop")
+    page.click("#kitchen .take")
+    expect("one screen takes the lost price for all",
+           lambda: texts(".conflicts li, .stock li:has([value=tea]) span"), ["Tea 2.70"] * 3)
 
     Client(f"http://127.0.0.1:{port + 1}", "till-1").ask("PATCH", "/api/products/tea", {"name": MARKUP[:30]})
     expect("markup stays text", lambda: sum(MARKUP[:30] in text for text in texts(".stock span")), 3)
