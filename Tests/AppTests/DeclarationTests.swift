@@ -17,25 +17,35 @@ struct DeclarationTests {
             order: {type: string, required: true, min_length: 1, max_length: 3, enum: [007, no], default: 007}
                   size: {type: integer, minimum: -1, maximum: 9223372036854775807, stored_as: old}
                   more: {type: json, default: {a: [1, "1", null]}}
+                  stock: {type: counter, minimum: 0}
+                  tags: {type: set, default: [a]}
                 indexes: [[order, created_at], size]
+                history: 2h
+                history_size: 1MiB
             """
         let declaration = try #require(readSettings(text(fields)).settings.collections.first)
         let expected = """
             {"fields": {"order": {"type": "string", "required": true, "default": "007", "min_length": 1, "max_length": 3,
               "enum": ["007", "no"]},
              "size": {"type": "integer", "required": false, "minimum": -1, "maximum": 9223372036854775807, "stored_as": "old"},
-             "more": {"type": "json", "required": false, "default": {"a": [1, "1", null]}}},
-             "indexes": [["order", "created_at"], ["size"]]}
+             "more": {"type": "json", "required": false, "default": {"a": [1, "1", null]}},
+             "stock": {"type": "counter", "required": false, "minimum": 0},
+             "tags": {"type": "set", "required": false, "default": ["a"]}},
+             "indexes": [["order", "created_at"], ["size"]], "history": 7200, "history_size": 1048576}
             """
         #expect(try JSONValue.object(JSONObject(declaration.json)) == JSONValue(parsing: expected.utf8))
-        #expect(
-            CollectionDeclaration(JSONObject([("name", "things")] + declaration.json))?.fields == declaration.fields)
+        let copy = CollectionDeclaration(JSONObject([("name", "things")] + declaration.json))
+        #expect(copy?.fields == declaration.fields && copy?.layout.history == declaration.layout.history)
     }
 
     @Test(
-        "a fault of ttl, write concern, access or a role names its cause",
+        "a fault of ttl, history, write concern, access or a role names its cause",
         arguments: [
             ("collections: {a: {ttl: 0}}", "expected a duration"),
+            ("collections: {a: {history: never}}", "from 1s to 36500d"),
+            ("collections: {a: {history: }}", "from 1s to 36500d"),
+            ("collections: {a: {history_size: 1GiB}}", "needs history"),
+            ("collections: {a: {history: 7d, history_size: 1023KiB}}", "from 1MiB to 1024GiB"),
             ("collections: {a: {write_concern: most}}", "majority, all"),
             ("collections: {a: {ttl: 1m, fields: {Expires_At: string}}}", "leave that field out"),
             ("collections: {a: {fields: {b: {type: timestamp, stored_as: _expires}}}}", "with a letter first"),
@@ -54,7 +64,9 @@ struct DeclarationTests {
         arguments: [
             ("a: text", "fields.a (line 4): expected a type, one of"),
             ("a:", "fields.a (line 4): expected a type"),
-            ("a: counter", "use SUM"),
+            ("a: {type: counter, max_length: 3}", "fields.a.max_length (line 4): does not apply to the type counter"),
+            ("a: {type: set, minimum: 1}", "fields.a.minimum (line 4): does not apply to the type set"),
+            ("a: {type: set, default: [1]}", "expected string"),
             ("a: {type: string, unique: true}", "fields.a.unique (line 4): not possible without a leader"),
             ("a: {type: string, maximum: 3}", "fields.a.maximum (line 4): does not apply to the type string"),
             ("a: {type: integer, minimum: 2, maximum: 1}", "expected minimum <= maximum"),

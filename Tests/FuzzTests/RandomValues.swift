@@ -1,5 +1,6 @@
 import ACSMembership
 import ACSReplication
+import ACSTestSupport
 import Transport
 
 /// Random values for the encoders, both small and at their limits. The same seed gives the same values.
@@ -67,8 +68,12 @@ struct RandomValues {
 
     mutating func rows(upTo count: Int) -> [Row] { (0..<int(count + 1)).map { _ in row() } }
 
-    /// A valid record of a collection.
+    /// A valid record of a collection, in the form of version 3 or 4.
     mutating func record() -> UserRecord {
+        if bool() {
+            var records = RandomRecords(seed: generator.next())
+            return records.recordOfAnyForm("x" + text(upTo: 6))
+        }
         let values: [FieldValue.Content] = [
             .null, .boolean(bool()), .integer(number()), .number(Double(int(99)) / 8), .string(text(upTo: 8)),
             .string(text(upTo: 300)), .timestamp(milliseconds: 0), .json("[1]"),

@@ -16,7 +16,7 @@ struct OpenAPITests {
               on_sale: boolean
               added: timestamp
               details: json
-          sessions: {fields: {user: string}, ttl: 1h}
+          sessions: {fields: {user: string, visits: counter, pages: set}, ttl: 1h, history: 1h}
         """
 
     /// The first node has the declaration.

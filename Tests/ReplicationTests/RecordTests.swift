@@ -44,19 +44,19 @@ struct RecordTests {
         #expect(first.merged(with: record(.deleted, 2).merged(with: again)) == again)
     }
 
-    @Test("the decoder takes only the one encoding of a record")
-    func oneEncoding() {
+    @Test("the decoder takes only the one encoding of a record", arguments: [false, true])
+    func oneEncoding(hasLives: Bool) {
         var random = RandomRecords(seed: 2)
         var acceptedCount = 0
-        for _ in 0..<10_000 {
-            var bytes = RowCodec.encode(random.record())
+        for _ in 0..<(hasLives ? 2_000 : 10_000) {
+            var bytes = RowCodec.encode(hasLives ? random.recordOfAnyForm() : random.record())
             #expect(decode(Array(bytes.dropLast(random.pick(bytes.count) + 1))) == nil)
             bytes[random.pick(bytes.count)] ^= 1 << random.pick(8)
             guard let row = decode(bytes), let record = row.record else { continue }
             acceptedCount += 1
-            #expect(EncodedRow(UserRecord(key: record.key, presence: record.presence, fields: record.fields)) == row)
+            #expect(EncodedRow(record.rebuilt) == row)
         }
-        #expect(acceptedCount > 1_000)
+        #expect(acceptedCount > (hasLives ? 200 : 1_000))
     }
 
     @Test("each value is read as it was written")
@@ -114,22 +114,39 @@ struct RecordTests {
         }
     }
 
-    @Test("an old peer holds up the first record; after it, that peer is left out and is no obstacle")
-    func oldPeer() {
+    @Test("records of the two forms share no message, and a node of version 3 reads only the old form")
+    func messagesWithLives() throws {
+        let old = record(.created(atMilliseconds: 1), 1)
+        let new = UserRecord(key: old.key, presence: old.presence, since: .least)
+        var own = OwnStream(StreamID(origin: NodeID(1), start: 1), ReplicationConfiguration())
+        let messages = own.number([old, new, new, old].map { EncodedRow($0) })
+        #expect(messages.map(\.first) == [3, 4, 3])
+        let areRead = messages.map { (try? ReplicationMessage.decode($0[...], speaking: 1...3)) != nil }
+        #expect(areRead == [true, false, true])
+        #expect(throws: ReplicationMessage.Failure.unknownRecord) {
+            try ReplicationMessage.decode([3] + messages[1].dropFirst())
+        }
+    }
+
+    @Test(
+        "an old peer holds up the first record; after it, that peer is left out and is no obstacle",
+        arguments: [3, 4] as [UInt8])
+    func oldPeer(version: UInt8) {
         var versions = PeerVersions()
-        let peers = [peer(2), ReplicationPeer(nodeID: NodeID(3), address: address(3), versions: 1...2)]
-        #expect(versions.choose(among: peers).peers == peers && versions.spoken == 2)
-        let isNews = versions.noteRecords()
+        let peers = [peer(2), ReplicationPeer(nodeID: NodeID(3), address: address(3), versions: 1...(version - 1))]
+        #expect(versions.choose(among: peers).peers == peers && versions.spoken == version - 1)
+        let isNews = versions.noteRecords(of: version)
         let choice = versions.choose(among: peers)
-        #expect(isNews && versions.own == 3...3 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
+        #expect(
+            isNews && versions.own == version...4 && choice.peers == [peers[0]] && choice.newlyLeftOut == [peers[1]])
         #expect(versions.leftOutCount == 0 && versions.choose(among: peers).newlyLeftOut == [])
 
         var engine = ReplicationEngine(configuration: .init(), nodeID: NodeID(1), start: 1, seed: 1)
         let replicas = (1...3).map { Roster.Replica(nodeID: NodeID($0), name: "node-\($0)") }
         engine.setMembers(Array(replicas[1...]), local: replicas[0])
         engine.setVersions(of: [ReplicationPeer(nodeID: NodeID(2), address: address(2))])
-        #expect(engine.replicasWithoutRecords == ["node-3"])
-        _ = engine.noteRecords()
-        #expect(engine.replicasWithoutRecords == [])
+        #expect(engine.replicas(before: version) == ["node-3"])
+        _ = engine.noteRecords(of: version)
+        #expect(engine.replicas(before: version) == [])
     }
 }

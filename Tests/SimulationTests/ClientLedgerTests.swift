@@ -152,6 +152,10 @@ struct ClientLedgerTests {
 }
 
 extension ClientLedger {
+    fileprivate func isLacking(_ row: Row, in held: Row?) -> Bool {
+        isLacking(EncodedRow(row), in: held.map { EncodedRow($0) })
+    }
+
     fileprivate mutating func committed(_ row: Row, isAcknowledged: Bool) {
         committed(row, Span(askedAt: .zero, answeredAt: .zero, isTimely: true), isAcknowledged: isAcknowledged)
     }

@@ -67,7 +67,9 @@ extension Script {
             world.start(3)
             return world.reach(within: .seconds(30), every: .milliseconds(100)) { world in
                 [0, 1, 3].allSatisfy {
-                    world.isServing($0) && world.nodes[$0].process?.core.replication.replicasWithoutRecords == []
+                    world.isServing($0)
+                        && world.nodes[$0].process?.core.replication.replicas(before: ReplicationMessage.livesVersion)
+                            == []
                 }
             }
         },

@@ -63,6 +63,24 @@ struct Script: Sendable, CustomStringConvertible {
             world.checkData()
             return world.violations.isEmpty && world.nodes[0].replica.visible("things/one")?.completed?.value == false
         },
+        Script(.shareWriter, nodes: 3, "a node on an old file overwrites none of its increments behind a cut") {
+            world in
+            world.found(0..<3)
+            world.write(.create(text: "first"), key: "things/one", on: 2)
+            world.run(seconds: 1)
+            let snapshot = world.nodes[2].replica.copy(seed: 1)
+            world.write(.update(text: "forgotten", completed: nil), key: "things/one", on: 2)
+            world.run(seconds: 1)
+            world.cut([2])
+            world.discardDatabase(of: 2, for: snapshot)
+            world.start(2)
+            world.require("an open node") { $0.isServing(2) }
+            world.write(.update(text: "last", completed: nil), key: "things/one", on: 2)
+            world.run(seconds: 1)
+            world.mend([2])
+            world.require("equal replicas") { $0.isWhole && $0.areEqual }
+            return world.counts(increments: 3, of: "things/one")
+        },
         Script(.parts, nodes: 2, "a record of 2 MiB reaches the other node") { world in
             let (key, text) = (RowKey(.record, "things/large"), String(repeating: "x", count: FieldValue.maxBytes))
             var file = MemoryReplica(nodeID: world.nodes[0].nodeID, cluster: world.nodes[0].replica.cluster)
@@ -213,6 +231,13 @@ extension World {
 
     func holds(seconds: Int, _ condition: (World) -> Bool) -> Bool {
         !reach(within: .seconds(seconds)) { !condition($0) }
+    }
+
+    /// Whether clients have sent this many increments to the record, and each node shows their sum.
+    func counts(increments count: Int, of key: ByteString) -> Bool {
+        let amounts = Array((traces.increments[key] ?? [:]).keys)
+        return amounts.count == count
+            && nodes.allSatisfy { $0.replica.rows[key]?.record?[Things.count].count == amounts.reduce(0, +) }
     }
 
     /// Waits for a step that the script builds on.

@@ -114,6 +114,42 @@ struct UpgradeTests {
         #expect(world.violations == [] && keys(0, in: world).count == 3)
     }
 
+    @Test(
+        "records keep the form of version 3 until the last upgrade, and increments add up after it",
+        arguments: TransportKind.allCases)
+    func fromVersionThree(transport: TransportKind) throws {
+        var options = WorldOptions()
+        (options.transport, options.faults.duplication) = (transport, 0.01)
+        let world = World(options, seed: 1)
+        for node in world.nodes { node.versions = 1...3 }
+        world.found(0..<3)
+        try write(.create(text: "x"), "things/one", on: 0, in: world)
+        for upgraded in 0..<3 {
+            try settle(world)
+            for index in 0..<3 {
+                try write(.create(text: "x"), "things/\(upgraded)-\(index)", on: index, in: world)
+                try write(.update(text: "\(upgraded)-\(index)", completed: nil), "things/one", on: index, in: world)
+            }
+            world.kill(upgraded)
+            try write(.update(text: nil, completed: upgraded != 1), "things/one", on: (upgraded + 1) % 3, in: world)
+            #expect(world.nodes.map(\.replica.recordVersion) == [3, 3, 3])
+            world.restart(upgraded, speaking: present)
+        }
+        try settle(world)
+        world.run(seconds: 3)
+        for index in 0..<3 {
+            try #require(world.write(.update(text: "new \(index)", completed: nil), key: "things/one", on: index))
+        }
+        world.run(seconds: 3)
+        try settle(world)
+        #expect(world.nodes.map(\.replica.recordVersion) == [4, 4, 4])
+        #expect(world.counts(increments: 3, of: "things/one"))
+        #expect(world.nodes[0].replica.visible("things/one")?.completed?.value == true)
+        let records = keys(0, in: world).filter { $0.hasPrefix("things/") }
+        world.checkData()
+        #expect(records.count == 10 && world.violations == [])
+    }
+
     @Test("a new node that has taken a record alone is not synced beside an old cluster")
     func loneRecord() throws {
         var options = WorldOptions()

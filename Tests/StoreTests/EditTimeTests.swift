@@ -34,7 +34,6 @@ struct EditTimeTests {
         static func open(_ path: String) throws -> Store {
             var configuration = StoreConfiguration.test(path)
             configuration.collections = [try Shop.layout()]
-            configuration.admitsRecords = { true }
             return try Store.open(configuration)
         }
 
@@ -126,7 +125,7 @@ struct EditTimeTests {
                 INSERT INTO products (id, name, created_at) VALUES ('\(id)', 'later', '2020-01-01');
                 """)
         }
-        #expect(try await scene.end() == ["a|later|0", "b|later|0", "a|later|NULL", "b|later|NULL"])
+        #expect(try await scene.end() == ["a|later|0", "b|later|0", "a|later|NULL", "b|later|7"])
     }
 
     @Test("a column of a record that is changed back wins over a write in between", arguments: Life.allCases)

@@ -39,20 +39,25 @@ struct RecordStoreTests {
         #expect(try await shop.values("a") == ["name": .string("A"), "order": .integer(1)])
     }
 
-    @Test("the first record waits for the cluster, and only then the file gets version 7")
-    func firstRecord() async throws {
+    @Test(
+        "the first record waits for the cluster, and only then the file gets a later version",
+        arguments: [3, 4] as [UInt8])
+    func firstRecord(version: UInt8) async throws {
         let shop = try Shop()
-        shop.admits.value = false
+        shop.commonVersion.value = 2
         #expect(await failure { try await shop.write(.create, "a") } == .recordsNotAdmitted)
         try await shop.edit("INSERT INTO products (id, name) VALUES ('early', 'E')")
         try await shop.restart()
-        #expect(try shop.rows("PRAGMA user_version") == ["6"] && !shop.store.hasRecords && shop.store.recordCount == 0)
-        shop.admits.value = true
+        #expect(
+            try shop.rows("PRAGMA user_version") == ["6"] && shop.store.recordVersion == 0
+                && shop.store.recordCount == 0)
+        shop.commonVersion.value = version
         try await shop.store.repair(after: nil)
         #expect(try await shop.values("early") == ["name": .string("E")])
-        shop.admits.value = false
+        shop.commonVersion.value = 2
         try await shop.restart()
-        #expect(try shop.rows("PRAGMA user_version") == ["7"] && shop.store.hasRecords)
+        #expect(
+            try shop.rows("PRAGMA user_version") == [version == 3 ? "7" : "8"] && shop.store.recordVersion == version)
         #expect(try await !shop.write(.create, "a").isFailure)
     }
 

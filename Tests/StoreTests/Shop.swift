@@ -6,7 +6,8 @@ import Testing
 /// A store with the collection `products`.
 final class Shop {
     let directory: TemporaryDirectory
-    let admits = LockedBox(true)
+    let commonVersion: LockedBox<UInt8>
+    private var configuration: StoreConfiguration
     private(set) var store: Store
     private(set) var layout: CollectionLayout
 
@@ -17,26 +18,37 @@ final class Shop {
             CollectionLayout("products", fields: fields.compactMap { .init($0.key, $0.value) }, indexes: indexes))
     }
 
-    init(_ layout: CollectionLayout? = nil) throws {
-        directory = try TemporaryDirectory()
-        self.layout = try layout ?? Self.layout()
-        store = try Self.open(directory, [self.layout], admits)
+    /// The string `name`, the counter `stock` and the set `tags`.
+    static func mergingLayout(history: HistoryLimits? = nil) throws -> CollectionLayout {
+        let fields: [CollectionLayout.Column?] = [
+            .init("name", .string), .init("stock", .integer, kind: .counter), .init("tags", .json, kind: .set),
+        ]
+        var layout = try #require(CollectionLayout("products", fields: fields.compactMap { $0 }))
+        layout.history = history
+        return layout
     }
 
-    private static func open(_ directory: TemporaryDirectory, _ layouts: [CollectionLayout], _ admits: LockedBox<Bool>)
-        throws -> Store
-    {
-        var configuration = StoreConfiguration.test(directory.file())
-        (configuration.collections, configuration.admitsRecords) = (layouts, { admits.value })
-        configuration.minUnsavedRows = 1
-        return try Store.open(configuration)
+    init(
+        _ layout: CollectionLayout? = nil, clock: TestClock? = nil,
+        adjust: (inout StoreConfiguration) -> Void = { _ in }
+    ) throws {
+        let (directory, layout) = (try TemporaryDirectory(), try layout ?? Self.layout())
+        var configuration = StoreConfiguration.test(directory.file(), clock: clock)
+        (configuration.collections, configuration.minUnsavedRows) = ([layout], 1)
+        let commonVersion = LockedBox(ReplicationMessage.livesVersion)
+        self.commonVersion = commonVersion
+        configuration.commonVersion = { commonVersion.value }
+        adjust(&configuration)
+        (self.directory, self.layout, self.configuration) = (directory, layout, configuration)
+        store = try Store.open(configuration)
     }
 
     /// Restarts with these declarations. `sql` runs while the store is closed.
     func restart(_ layouts: [CollectionLayout]? = nil, sql: String = "") async throws {
         await store.close()
         try OtherProgram(directory.file()).run(sql)
-        store = try Self.open(directory, layouts ?? [layout], admits)
+        configuration.collections = layouts ?? [layout]
+        store = try Store.open(configuration)
         layout = layouts?.first ?? layout
     }
 
@@ -55,6 +67,27 @@ final class Shop {
         try await store.write([product(action, id, values)])[0]
     }
 
+    /// Adds to the counter and to the set.
+    @discardableResult
+    func add(_ amount: Int64, _ tags: [String] = [], to id: String) async throws -> RecordOutcome {
+        try await store.write([addition(amount, tags, to: id)])[0]
+    }
+
+    /// The stored row, which may be a tombstone.
+    func row(_ id: String) async throws -> EncodedRow {
+        let row = try await store.write { (core) throws(StoreError) in try core.rows.row(productKey(id))?.encoded }
+        return try #require(row)
+    }
+
+    func send(_ id: String, to other: Shop) async throws { _ = try await other.store.merge([row(id)]) }
+
+    /// Each store merges the version that the other one has had before.
+    func exchange(_ id: String, with other: Shop) async throws {
+        let theirs = try await other.row(id)
+        try await send(id, to: other)
+        _ = try await store.merge([theirs])
+    }
+
     func values(_ id: String) async throws -> [String: FieldValue.Content?]? {
         try await store.record(productKey(id))?.record.map { record in
             .init(
@@ -68,4 +101,13 @@ func productKey(_ id: String) -> RowKey { RowKey(.record, "products/\(id)") }
 
 func product(_ action: RecordWrite.Action, _ id: String, _ values: [String: FieldValue.Content] = [:]) -> RecordWrite {
     RecordWrite(action, productKey(id), values.map { (ArraySlice($0.utf8), FieldValue($1)) })
+}
+
+func addition(_ amount: Int64, _ tags: [String] = [], to id: String) -> RecordWrite {
+    var write = product(.patch, id)
+    write.changes.operations = [
+        (ArraySlice("stock".utf8), .add(amount, within: 0 ... .max)),
+        (ArraySlice("tags".utf8), .edit(adding: StringSet(tags), removing: StringSet())),
+    ]
+    return write
 }

@@ -5,6 +5,10 @@ package import Transport
 package struct RandomRecords {
     package var generator: SeededGenerator
     package var names = ["a", "b", "c", "Long_name_of_a_field_1"]
+    /// The shares and offsets of the counter `a`, and the elements of the set `b`.
+    package var entryNames = ["a+writer-1", "a+writer-2", "a-writer-1", "a-writer-2", "b.", "b.x", "b.é+y"]
+    /// The nodes that may have marks.
+    package var markCount = 3
 
     package init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
@@ -29,5 +33,42 @@ package struct RandomRecords {
             fields.append(.init(name: ArraySlice(name.utf8), value: value(), stamp: stamp()))
         }
         return UserRecord(key: RowKey(.record, "\(collection)/\(id)"), presence: presence, fields: fields)
+    }
+
+    /// Up to two registers of each name. One in five is a default.
+    package mutating func registers(_ names: [String]) -> [UserRecord.Field] {
+        var all: [UserRecord.Field] = []
+        for name in names {
+            for _ in 0..<pick(3) {
+                let value = value()
+                all.append(
+                    .init(
+                        name: ArraySlice(name.utf8), value: value.bytes.count > 8 ? .null : value,
+                        stamp: pick(5) == 0 ? .least : stamp(), life: stamp()))
+            }
+        }
+        return all
+    }
+
+    /// Mostly a record with lives, entries and marks, and else one in the form of version 3.
+    package mutating func recordOfAnyForm(_ id: String = "one", in collection: String = "things") -> UserRecord {
+        let plain = record(id, in: collection)
+        guard pick(4) > 0 else { return plain }
+        var marks: [Stamp] = []
+        for node in 1...markCount where pick(2) == 0 {
+            marks.append(Stamp(time: stamp().time, origin: NodeID(UInt64(node))))
+        }
+        // A create after a tombstone, which may have been collected, has the greatest node in its `since`.
+        let since = [Stamp.least, stamp(), Stamp(time: stamp().time, origin: NodeID(.max))][pick(3)]
+        return UserRecord(
+            key: plain.key, presence: plain.presence, since: since, fields: plain.fields + registers(names),
+            entries: registers(entryNames), marks: marks)
+    }
+}
+
+extension UserRecord {
+    /// The record made anew from its registers, by the rules of a merge.
+    package var rebuilt: UserRecord {
+        UserRecord(key: key, presence: presence, since: since, fields: fields, entries: entries, marks: marks)
     }
 }

@@ -1,3 +1,4 @@
+import ACSTestSupport
 import Transport
 
 @testable import ACSReplication
@@ -21,13 +22,15 @@ extension FuzzTarget {
             check: { input in
                 var reader = ByteReader(input)
                 guard let record = (try? RowCodec.decode(from: &reader))?.record else { return }
-                let rebuilt = UserRecord(key: record.key, presence: record.presence, fields: record.fields)
                 try require(record.isValid, "a record is read that is not valid")
-                try require(RowCodec.encode(rebuilt)[...] == input[..<reader.position], "a record has two forms")
+                try require(RowCodec.encode(record.rebuilt)[...] == input[..<reader.position], "a record has two forms")
                 try require(1 + record.maxBodyBytes >= reader.position, "a record takes more than its bound")
                 let parts = record.parts(maxBytes: 40)
                 try require(parts.reduce(parts[0]) { $0.merged(with: $1) } == record, "the parts make another record")
-                for value in record.fields.map(\.value) {
+                for value in record.fields.map(\.value) + record.values.map(\.value) {
+                    if let set = StringSet(value) {
+                        try require(StringSet(set.value) == set, "a set is read as another")
+                    }
                     guard let content = value.content else { continue }
                     try require(FieldValue(content).content == content, "a value is read as another")
                 }
@@ -131,8 +134,10 @@ extension RandomValues {
             )
         }
         if int(3) == 0 {
-            return ReplicationMessage.changesHeader(stream: stream, sequence: max(1, number()), kind: .record)
-                + records(upTo: 4).flatMap(\.bytes)
+            let rows = records(upTo: 4)
+            let version = rows.map(\.wireVersion).max() ?? ReplicationMessage.recordsVersion
+            return ReplicationMessage.changesHeader(stream: stream, sequence: max(1, number()), version: version)
+                + rows.flatMap(\.bytes)
         }
         var bytes = ReplicationMessage.changesHeader(stream: stream, sequence: max(1, number()))
         for row in rows(upTo: 5) { bytes += RowCodec.encode(row) }

@@ -1,0 +1,225 @@
+import ACSReplication
+@testable import ACSStore
+import Testing
+import Transport
+
+@Suite("History and conflicts in the store")
+struct StoreHistoryTests {
+    private static let day = HistoryLimits(milliseconds: 86_400_000)
+    private let start: Int64 = 1_800_000_000_000
+    private let clock = TestClock(1_800_000_000_000)
+
+    private func shop(_ history: HistoryLimits? = day) throws -> Shop {
+        try Shop(Shop.mergingLayout(history: history), clock: clock)
+    }
+
+    /// Each write has a millisecond of its own. `nil` deletes.
+    private func put(_ names: [String?], id: String = "tea", in shop: Shop) async throws {
+        for name in names {
+            clock.milliseconds += 1
+            try await shop.write(name == nil ? .delete : .put, id, name.map { ["name": .string($0)] } ?? [:])
+        }
+    }
+
+    private func name(_ record: UserRecord?) -> String? {
+        record.map { String(decoding: $0[ArraySlice("name".utf8)].bytes, as: UTF8.self) }
+    }
+
+    private func versions(in shop: Shop, limit: Int = 100, maxBytes: Int = .max) async throws -> [RecordVersion] {
+        var (all, cursor): ([RecordVersion], Int64?) = ([], nil)
+        repeat {
+            let page = try await shop.store.versions(
+                of: productKey("tea"), shop.layout.history ?? Self.day, before: cursor, limit: limit, maxBytes: maxBytes
+            )
+            try #require((1...limit).contains(page.versions.count) && all.count < 100)
+            (all, cursor) = (all + page.versions, page.next)
+        } while cursor != nil
+        return all
+    }
+
+    private func names(in shop: Shop, limit: Int = 100) async throws -> [String?] {
+        try await versions(in: shop, limit: limit).map { name($0.record) }
+    }
+
+    private func past(_ selection: Store.PastSelection = .one(productKey("tea")), at time: Int64, in shop: Shop)
+        async throws -> [PastRecord]
+    {
+        try await shop.store.past(selection, of: "products", shop.layout.history ?? Self.day, at: time)
+    }
+
+    /// Expects that the history reaches back exactly so far.
+    private func expectReach(_ time: Int64, in shop: Shop) async {
+        let (before, then) = (
+            await failure { _ = try await past(at: time - 1, in: shop) },
+            await failure { _ = try await past(at: time, in: shop) }
+        )
+        #expect(before == .beyondHistory(reachesTo: time) && then == nil)
+    }
+
+    private func integer(_ expression: String, in shop: Shop) throws -> Int64 {
+        let rows = try shop.rows("SELECT \(expression) FROM \"acs_history:products\"")
+        return try #require(Int64(rows[0]))
+    }
+
+    private func conflicts(in shop: Shop) async throws -> [UserRecord] {
+        try await shop.store.items(of: .collection(Conflict.collection), after: nil, maxBytes: 1 << 20)
+            .compactMap(\.record)
+    }
+
+    @Test("versions come newest first, in pages of any size", arguments: [(1, Int.max), (3, .max), (9, .max), (9, 1)])
+    func paging(limit: Int, maxBytes: Int) async throws {
+        let shop = try shop()
+        try await put(["1", "2", nil, "3", nil], in: shop)
+        try await put(["other"], id: "water", in: shop)
+        try await shop.restart()
+        let all = try await versions(in: shop, limit: limit, maxBytes: maxBytes)
+        let (names, times) = (all.map { name($0.record) }, all.map { $0.milliseconds - start })
+        #expect(names == [nil, "3", nil, "2", "1"] && times == [5, 4, 3, 2, 1])
+    }
+
+    @Test("the history begins with its declaration, and goes with it")
+    func declaration() async throws {
+        let shop = try shop(nil)
+        for _ in 0..<2 {
+            try await put(["unkept", "before"], in: shop)
+            try await shop.restart([Shop.mergingLayout(history: Self.day)])
+            await expectReach(clock.milliseconds, in: shop)
+            try await put(["after"], in: shop)
+            for limit in [1, 2] { #expect(try await names(in: shop, limit: limit) == ["after", "before"]) }
+            try await shop.restart([Shop.mergingLayout()])
+            #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'acs_history:*'") == [])
+            #expect(try shop.rows("SELECT * FROM acs_histories") == [])
+        }
+    }
+
+    @Test("writes of peers and of other programs are versions, unless no reader sees a change")
+    func origins() async throws {
+        let (shop, peer) = (try shop(), try shop())
+        for name in ["peer", "peer"] {
+            try await put([name], in: peer)
+            try await peer.send("tea", to: shop)
+        }
+        try await shop.edit("UPDATE products SET name = 'sql'")
+        let origins = [try await shop.row("tea"), try await peer.row("tea")].map(\.header.latestStamp.origin)
+        #expect(try await names(in: shop) == ["sql", "peer"])
+        #expect(try await versions(in: shop).map(\.origin) == origins)
+    }
+
+    @Test("the past is what the node has shown then")
+    func moments() async throws {
+        let shop = try shop()
+        try await put(["same"], id: "water", in: shop)
+        try await put(["1", "2", nil, "3"], in: shop)
+        try await put(["new"], id: "coffee", in: shop)
+        for (time, expected) in zip(start..., [nil, nil, "1", "2", nil, "3", "3"]) {
+            let record = try #require(try await past(at: time, in: shop).first)
+            #expect(name(record.then) == expected && name(record.now) == "3", "\(time - start)")
+        }
+        for (last, ids) in [(nil, ["coffee", "tea"]), ("coffee", ["tea"]), ("tea", [])] as [(String?, [String])] {
+            #expect(try await past(.changed(after: last), at: start + 2, in: shop).map(\.key.id) == ids)
+        }
+    }
+
+    @Test("versions go at their age, and the one that was shown then stays")
+    func age() async throws {
+        let shop = try shop(HistoryLimits(milliseconds: 1_000))
+        try await put(["1", "2"], in: shop)
+        clock.milliseconds += 5_000
+        try await put(["3"], in: shop)
+        for count in [3, 1] as [Int64] {
+            #expect(try integer("count(*)", in: shop) == count)
+            #expect(try await names(in: shop) == ["3", "2"])
+            await expectReach(clock.milliseconds - 1_000, in: shop)
+            try await shop.store.repair(after: nil)
+        }
+        #expect(name(try await past(at: clock.milliseconds - 1_000, in: shop).first?.then) == "2")
+    }
+
+    @Test("the oldest versions go beyond the size, or beyond twice the size while an undo reads them")
+    func size() async throws {
+        let shop = try shop(HistoryLimits(milliseconds: Self.day.milliseconds, bytes: 10_000))
+        try await put((0..<60).map { "\($0)" + String(repeating: "x", count: 500) }, in: shop)
+        _ = try await past(.changed(after: nil), at: start, in: shop)
+        for bytes in [20_000, 10_000] as [Int64] {
+            try await shop.store.repair(after: nil)
+            #expect((bytes - 1_000..<bytes).contains(try integer("max(place) - min(place)", in: shop)))
+            await expectReach(try integer("min(at)", in: shop) - 1, in: shop)
+            clock.milliseconds += 60_000
+        }
+    }
+
+    @Test("the history is complete only from the end of a bulk load")
+    func bulkLoad() async throws {
+        let donor = try shop()
+        let shop = try Shop(donor.layout, clock: clock) { $0.place = ClusterPlace(name: "one", leads: "") }
+        try await put(["loaded"], in: donor)
+        _ = try await shop.store.merge([donor.row("tea")], isBulk: true)
+        clock.milliseconds += 10
+        await expectReach(start + 11, in: shop)
+        clock.milliseconds += 10
+        try await shop.store.endBulkLoad()
+        clock.milliseconds += 10
+        await expectReach(start + 21, in: shop)
+        #expect(try await names(in: shop) == ["loaded"])
+    }
+
+    /// The versions of two nodes that have written the name at once. `nil` deletes.
+    private func race(kept: String? = "kept") async throws -> (winner: Shop, loser: Shop) {
+        let (winner, loser) = (try shop(), try shop())
+        try await put(["start"], in: winner)
+        try await winner.send("tea", to: loser)
+        try await put(["lost"], in: loser)
+        try await put([kept], in: winner)
+        return (winner, loser)
+    }
+
+    @Test("both nodes list a conflict once, under one key, as long as the history", arguments: ["kept", nil])
+    func conflict(kept: String?) async throws {
+        let (winner, loser) = try await race(kept: kept)
+        let lost = try await loser.row("tea")
+        let expected = Conflict(
+            key: productKey("tea"), field: ArraySlice("name".utf8), lost: FieldValue(.string("lost")),
+            kept: kept.map { FieldValue(.string($0)) } ?? .null, stamp: lost.header.latestStamp)
+        try await winner.exchange("tea", with: loser)
+        let end = clock.milliseconds + Self.day.milliseconds
+        try await put(["overwritten"], in: loser)
+        try await winner.exchange("tea", with: loser)
+        for shop in [winner, loser] {
+            _ = try await shop.store.merge([lost])
+            let records = try await conflicts(in: shop)
+            #expect(records.map(Conflict.init) == [expected] && records.map(\.key) == [expected.ownKey])
+            #expect((end...end + 1_000).contains(records.first?.expiresAtMilliseconds ?? 0))
+            #expect(shop.store.conflictCount == 1)
+        }
+    }
+
+    @Test("a node lists conflicts unless it declares the collection without history", arguments: [false, true])
+    func bystander(declares: Bool) async throws {
+        let (winner, loser) = try await race()
+        let third = try shop(nil)
+        if !declares { try await third.restart([]) }
+        for shop in [winner, loser] { try await shop.send("tea", to: third) }
+        let days = try await conflicts(in: third).map { (($0.expiresAtMilliseconds ?? 0) - start) / 86_400_000 }
+        #expect(days == (declares ? [] : [7]))
+    }
+
+    @Test("a conflict that finds no room is only counted, until the conflicts are counted anew")
+    func room() async throws {
+        let (winner, loser) = try await race()
+        let room = try await winner.store.write { [now = clock.milliseconds] (core) throws(StoreError) in
+            var count = 0
+            while count <= RowWriter.maxConflictCount,
+                try core.rows.table.records.takeRoom(forConflictOf: "products", at: now)
+            {
+                count += 1
+            }
+            return count
+        }
+        #expect(room == RowWriter.maxConflictCount)
+        try await loser.send("tea", to: winner)
+        #expect(try await conflicts(in: winner).isEmpty && winner.store.conflictCount == 1)
+        clock.milliseconds += 10_001
+        try await loser.send("tea", to: winner)
+        #expect(try await conflicts(in: winner).count == 1)
+    }
+}
