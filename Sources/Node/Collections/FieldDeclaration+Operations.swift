@@ -52,7 +52,7 @@ extension RecordRules {
             NodeError(
                 .full,
                 "\(name) is full: a record's counters and sets may have \(UserRecord.maxWrittenEntryCount) entries, "
-                    + "removed elements included; 'auto-cluster-sync compact' makes room")
+                    + "removed elements included; write fewer at once, or make room with 'auto-cluster-sync compact'")
         }
     }
 }

@@ -26,7 +26,14 @@ extension Node {
 
     /// Warns of crowded records, for each collection once in ten minutes.
     func noteCrowding(in outcomes: [RecordOutcome]) {
-        for case .updated(let row) in outcomes {
+        for outcome in outcomes {
+            let row: EncodedRow
+            switch outcome {
+            case .updated(let written): row = written
+            // An import need not decode its small records.
+            case .created(let written) where written.bytes.count >= Self.crowdedEntryCount: row = written
+            default: continue
+            }
             guard let count = row.record?.entries.count, count >= Self.crowdedEntryCount,
                 crowdings.update({ $0.note(row.key.collection, at: SecondTick.now) }) != nil
             else { continue }

@@ -24,7 +24,7 @@ package final class RecordRules: Sendable {
     /// See `FieldChanges.sets`.
     let sets: [ArraySlice<UInt8>]
     /// The fields that have a default, with its value.
-    private let defaults: [(name: String, value: RecordWrite.Value)]
+    private let defaults: [(field: FieldDeclaration, value: RecordWrite.Value)]
     /// A hash of the fields' names and types, which decide what a read shows of a record.
     private let shape: UInt64
 
@@ -34,7 +34,7 @@ package final class RecordRules: Sendable {
         let fields = declaration.fields
         sets = declaration.layout.sets
         defaults = fields.compactMap { field in
-            field.defaultValue.flatMap(field.value).map { (field.name, (field.column.storedName, $0)) }
+            field.defaultValue.flatMap(field.value).map { (field, (field.column.storedName, $0)) }
         }
         let whole = fields.map { field -> Schema.Property in
             guard field.isRequired else { return .optional(field.name, field.schema) }
@@ -103,7 +103,7 @@ package final class RecordRules: Sendable {
         (write.changes.sets, write.defaults) = (sets, defaults(besides: body))
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
-        if action == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true)) }
+        if action == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true), isImport: false) }
         return write
     }
 
@@ -138,16 +138,21 @@ package final class RecordRules: Sendable {
         values.filter { $0.value != .null || $0.name == UserRecord.expiryName }
     }
 
+    /// An operation applies to the default. So does the value of a set, which then beats the default of a concurrent create.
     private func defaults(besides body: JSONObject) -> [RecordWrite.Value] {
-        defaults.filter { body[$0.name] == nil }.map(\.value)
+        defaults.filter { field, _ in
+            guard let given = body[field.name] else { return true }
+            return field.column.kind == .set ? given != .null : field.operation(in: given) != nil
+        }.map(\.value)
     }
 
-    /// A read shows a value of another type as null, 0 or an empty set. That must not clear the value when it comes back.
-    private func keepingHidden(_ values: [RecordWrite.Value]) -> @Sendable (UserRecord) -> [RecordWrite.Value] {
+    /// A read shows no value, and one of another type, as null, 0 or an empty set. That is no change when it comes back.
+    private func keepingHidden(_ values: [RecordWrite.Value], isImport: Bool = true) -> @Sendable (UserRecord) -> [RecordWrite.Value] {
         { [fields = declaration.layout.fields] record in
             values.filter { name, value in
-                guard value.bytes.count <= 2, case let stored = record[name], stored != .null,
-                    let column = fields.first(where: { $0.storedName == name }), column.hides(stored)
+                guard value.bytes.count <= 2, case let stored = record[name],
+                    let column = fields.first(where: { $0.storedName == name }),
+                    stored == .null ? isImport && column.kind != .plain : column.hides(stored)
                 else { return true }
                 return value != .null && value != FieldValue(column.content(of: stored))
             }

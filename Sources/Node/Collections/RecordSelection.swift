@@ -74,8 +74,8 @@ package struct RecordSelection: Sendable {
         let text: String = texts.first ?? ""
         let test: RecordQuery.Test?
         switch parts.count > 1 ? parts[1] : "eq" {
-        case "in": test = .oneOf(texts.compactMap { value($0, column.type, at: name) })
-        case "null": test = value(text, .boolean, at: name).map { .isNull($0 == .boolean(true)) }
+        case "in": test = .oneOf(texts.compactMap { value($0, of: column, at: name) })
+        case "null": test = value(text, of: column, at: name).map { .isNull($0 == .boolean(true)) }
         case "has":
             if column.kind != .set { refuse(name, "applies only to a set") }
             test = .has(text)
@@ -90,7 +90,7 @@ package struct RecordSelection: Sendable {
             guard let comparison = Self.comparisons[other] else {
                 return refuse(name, "unknown operator; expected one of \(Self.operators)")
             }
-            test = value(text, column.type, at: name).map { .compare(comparison, $0) }
+            test = value(text, of: column, at: name).map { .compare(comparison, $0) }
         }
         if let test { query.conditions.append((column, test.byValue)) }
     }
@@ -158,7 +158,8 @@ package struct RecordSelection: Sendable {
         faults.add("expected the cursor of a page with the same order", at: "query.cursor", nil)
     }
 
-    private mutating func value(_ text: String, _ type: FieldType, at name: String) -> FieldValue.Content? {
+    private mutating func value(_ text: String, of column: Column, at name: String) -> FieldValue.Content? {
+        let type: FieldType = name.hasSuffix(":null") ? .boolean : column.type
         var json = type.json(ofText: text)
         // The plus sign of an offset arrives as a blank, unless the client has encoded it.
         if type == .timestamp, type.content(of: json) == nil, let blank = text.lastIndex(of: " ") {
@@ -168,6 +169,10 @@ package struct RecordSelection: Sendable {
             json = .boolean(value)
         }
         let content = type.content(of: json) ?? (type == .integer ? FieldType.number.content(of: json) : nil)
+        if column.kind == .set, type == .json, content.flatMap({ StringSet(FieldValue($0)) }) == nil {
+            faults.add("expected a whole set; ask for an element with :has", at: Self.location(name), .string(text))
+            return nil
+        }
         if let content, content != .null { return content }
         faults.add(
             "expected \(type)\(content == nil ? "" : "; ask with :null=true")", at: Self.location(name), .string(text))

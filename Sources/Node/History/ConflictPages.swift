@@ -1,3 +1,4 @@
+internal import ACSAPIValues
 package import ACSNodeConfiguration
 package import ACSReplication
 package import ACSStore
@@ -52,6 +53,9 @@ package struct ConflictPages: Sendable {
 extension Node {
     /// Takes the conflicts of one record off the list of every node; with `field`, only those of that field.
     package func dismissConflicts(of id: String, field: String?, in rules: RecordRules) async throws(NodeError) {
+        if let field, !rules.declaration.fields.contains(where: { $0.name == field }) {
+            throw NodeError(faults: [RequestFault(message: "expected a declared field", location: "body.field")])
+        }
         var pages: ConflictPages = ConflictPages(of: [rules.declaration], id: id)
         while !pages.isAtEnd {
             let found: [ConflictPages.Found] = try await pages.next(upTo: RecordRules.maximumBatchCount, from: self)

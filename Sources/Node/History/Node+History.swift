@@ -49,7 +49,7 @@ extension Node {
             case (nil, nil): nil
             case (nil, _?): (past, .deleted)
             case (let then?, nil): then.isAlive(at: now) ? (past, .created) : nil
-            case (let then?, let present?): then.showsSame(as: present) ? nil : (past, .updated)
+            case (let then?, let present?): rules.showsSame(then, present) ? nil : (past, .updated)
             }
         }
         if !isDryRun { _ = try await write(each: due.map { rules.undoing($0.past, at: now) }, by: rules) }
@@ -60,6 +60,11 @@ extension Node {
         async throws(NodeError) -> [PastRecord]
     {
         let (store, limits): (Store, HistoryLimits) = (try servingStore, try declaration.historyLimits)
+        // A wrong time zone must not look like an undo that had nothing to do.
+        guard time <= store.wallMilliseconds + 60_000 else {
+            let now: String = Timestamp.format(store.wallMilliseconds)
+            throw NodeError(faults: [RequestFault(message: "expected a time before \(now)", location: "body.to")])
+        }
         do { return try await store.past(selection, of: declaration.name, limits, at: time) } catch {
             throw NodeError(error)
         }
@@ -67,6 +72,17 @@ extension Node {
 }
 
 extension RecordRules {
+    /// A counter without a value shows 0, and such a set is empty.
+    fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord) -> Bool {
+        func values(_ record: UserRecord) -> [RecordWrite.Value] {
+            record.values.filter { name, value in
+                !declaration.layout.fields.contains { $0.storedName == name && FieldValue($0.content(of: .null)) == value }
+            }
+        }
+        return left.createdAtMilliseconds == right.createdAtMilliseconds
+            && values(left).elementsEqual(values(right), by: ==)
+    }
+
     /// Makes the record what it was. No rule applies. If its end has passed by `now`, it gets the declared time to live.
     package func undoing(_ past: PastRecord, at now: Int64) -> RecordWrite {
         guard let then = past.then else { return RecordWrite(.delete, past.key) }

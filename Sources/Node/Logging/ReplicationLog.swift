@@ -35,7 +35,7 @@ struct ReplicationLog {
             if outcome.rescuedCount > 0 {
                 logger.log(
                     .warning,
-                    "Todos that the cluster no longer has were set aside: see 'auto-cluster-sync rescued list'",
+                    "Todos or records that the cluster no longer has were set aside: see 'auto-cluster-sync rescued list'",
                     [.peerAddress: peer.address, .count: outcome.rescuedCount])
             }
             if isReady, outcome.keptCount > 0, let repeats = repeated.note("floor \(peer.nodeID)", at: now) {

@@ -119,8 +119,12 @@ struct HistoryEndpoints: Sendable {
         }
         var headers: HTTPFields = .privateJSON
         if limit != nil, !pages.isAtEnd {
-            let query: [String] = (arguments.query.filter { $0.name != "cursor" } + [("cursor", pages.cursor)]).map {
-                "\($0.name)=\(PercentEncoding.encode($0.value, keeping: "-._~:"))"
+            let items: KeyValuePairs<String, String?> = [
+                "collection": arguments.text("collection"), "id": arguments.text("id"), "limit": limit.map(String.init),
+                "cursor": pages.cursor,
+            ]
+            let query: [String] = items.compactMap { name, value in
+                value.map { "\(name)=\(PercentEncoding.encode($0, keeping: "-._~:"))" }
             }
             headers.setNextPage("\(basePath)\(Operation.listConflicts.path)?\(query.joined(separator: "&"))")
         }

@@ -44,7 +44,7 @@ package struct RecordWrite: Sendable {
     package let action: Action
     /// What the write names.
     package var changes: FieldChanges
-    /// For a new record, the values of other fields. They lose to any value of a concurrent create.
+    /// For a new record, the values that `changes` apply to. They lose to any value of a concurrent create.
     package var defaults: [Value] = []
     /// The stored name of a field without which the write may not create the record.
     package var lacking: ArraySlice<UInt8>?

@@ -82,8 +82,7 @@ extension RecordWriter {
         if write.action == .compact
             || write.action == .restore && write.createdAtMilliseconds != record.createdAtMilliseconds
         {
-            let (outcome, row): (RecordOutcome, EncodedRow?) = try create(write, over: record)
-            return (row.map(RecordOutcome.updated) ?? outcome, row)
+            return try renew(record, by: write)
         }
         var changes: FieldChanges = write.changes
         if let values = write.valuesForRecord?(record) { changes.values = values }
@@ -101,11 +100,17 @@ extension RecordWriter {
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
         let new: UserRecord?
         do { new = try record.applying(changes, at: stamp, terms(for: write.key)) } catch {
-            return (.rejected(error), nil)
+            return write.action == .restore ? try renew(record, by: write) : (.rejected(error), nil)
         }
         guard let new else { return (.unchanged(living), nil) }
         let row: EncodedRow = try encoded(new)
         return (.updated(row), row)
+    }
+
+    /// Gives a living record a new life, which has no old entries.
+    private func renew(_ record: UserRecord, by write: RecordWrite) throws(Failure) -> (RecordOutcome, EncodedRow?) {
+        let (outcome, row): (RecordOutcome, EncodedRow?) = try create(write, over: record)
+        return (row.map(RecordOutcome.updated) ?? outcome, row)
     }
 
     /// A write that finds no living record. `hidden`: a tombstone, or a record that has expired.
@@ -129,14 +134,19 @@ extension RecordWriter {
         if write.action == .compact || write.action == .restore {
             // A set is smaller as one value, if it fits into one.
             changes.sets = changes.values.filter { $0.value.bytes.count > FieldValue.maxBytes }.map(\.name)
+            changes.isRestoring = true
         }
         changes.values = expiring(changes.values, by: write)
         let terms: WriteTerms = terms(for: write.key)
         // A create of version 3 ends all older fields, and a field that a record lacks is null.
-        if !terms.hasLives { changes.values.removeAll { $0.value == .null } }
+        var defaults: [RecordWrite.Value] = write.defaults
+        if !terms.hasLives {
+            defaults.removeAll { name, _ in changes.values.contains { $0.name == name } }
+            changes.values.removeAll { $0.value == .null }
+        }
         let (shown, stamp): (Int64, Stamp) = try creation(after: old?.timeBeforeCreate, atMilliseconds: time)
         let empty: UserRecord = UserRecord(
-            creating: write.key, atMilliseconds: shown, defaults: write.defaults, over: old, at: stamp, terms)
+            creating: write.key, atMilliseconds: shown, defaults: defaults, over: old, at: stamp, terms)
         var new: UserRecord
         do { new = try empty.applying(changes, at: stamp, terms) ?? empty } catch {
             // A set with too many elements for entries may still fit into one value.

@@ -33,6 +33,8 @@ package struct FieldChanges: Sendable {
     package var operations: [(name: ArraySlice<UInt8>, operation: Operation)] = []
     /// The fields that are sets. A value for one of them writes its difference from what the record shows.
     package var sets: [ArraySlice<UInt8>] = []
+    /// The values are those of an earlier version, whose sets a merge may have grown beyond the limits of a write.
+    var isRestoring: Bool = false
 
     /// Plain values.
     package init(_ values: [RecordWrite.Value] = []) { self.values = values }
@@ -125,7 +127,7 @@ extension UserRecord {
             by: stamp, terms)
         let result: UserRecord = merged(
             with: UserRecord(key: key, presence: presence, since: since, fields: plain, entries: new, marks: marks))
-        try checkRoom(for: new, in: result)
+        try checkRoom(for: new, in: result, isRestoring: changes.isRestoring)
         return result
     }
 
@@ -157,17 +159,21 @@ extension UserRecord {
         return Field(name: own, value: total, stamp: stamp, life: old?.life ?? life)
     }
 
-    /// Offsets, and removals of elements that the set has, always find room.
-    private func checkRoom(for new: [Field], in result: UserRecord) throws(FieldRejection) {
+    /// A full record still takes removals of elements that the set has. Those leave room for an offset of each share, so no
+    /// write reaches the cap of a merge, which would drop entries.
+    private func checkRoom(for new: [Field], in result: UserRecord, isRestoring: Bool) throws(FieldRejection) {
         var grown: Set<ArraySlice<UInt8>> = []
+        var bases: [ArraySlice<UInt8>: StringSet] = [:]
         for entry in new where entry.entryKind != .offset {
             let name: ArraySlice<UInt8> = entry.fieldName
-            if result.entries.count > Self.maxWrittenEntryCount, entries.shown(entry.name) == nil,
-                entry.value != .null || fields.shown(name).flatMap({ StringSet($0.value) })?[entry.suffix] != true
-            {
-                throw FieldRejection(name, .tooManyEntries)
+            if result.entries.count > Self.maxWrittenEntryCount, entries.shown(entry.name) == nil {
+                let base: StringSet = bases[name] ?? fields.shown(name).flatMap { StringSet($0.value) } ?? StringSet()
+                bases[name] = base
+                guard isRestoring || entry.value == .null && base[entry.suffix],
+                    result.entries.count <= Self.maxEntryCount - Self.maxWrittenEntryCount
+                else { throw FieldRejection(name, .tooManyEntries) }
             }
-            if entry.entryKind == .element, grown.insert(name).inserted,
+            if !isRestoring, entry.entryKind == .element, grown.insert(name).inserted,
                 case let size = result[name].bytes.count, size > FieldValue.maxBytes, size > self[name].bytes.count
             {
                 throw FieldRejection(name, .tooLarge)

@@ -38,7 +38,9 @@ final class MergeRequest {
         var firstNew: Int = range.lowerBound
         for index in range {
             let header: RowHeader = rows[index].header
-            let isNew: Bool = storedKeys.map { $0.isEmpty || !$0.contains(header.key.text) } ?? false
+            // The merge of an earlier row may have written a conflict.
+            let isNew: Bool =
+                storedKeys.map { ($0.isEmpty || !$0.contains(header.key.text)) && !Conflict.isKey(header.key) } ?? false
             if isNew, writer.admitNew(rows[index], header, trust, at: wall) {
                 part.isNews.append(true)
                 part.noteNews(header.latestStamp, over: nil, at: wall)
