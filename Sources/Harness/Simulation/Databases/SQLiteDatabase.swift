@@ -198,7 +198,8 @@ final class SQLiteDatabase: NodeDatabase {
         guard let store, let layout = declaration.made.layouts.first else { return false }
         var query = RecordQuery(layout)
         (query.columns, query.limit) = ([.id] + layout.fields, .max - 1)
-        let expected = sortedRows.compactMap(\.record).filter { !$0.isDeleted }.map { record in
+        let expected = sortedRows.compactMap(\.record).filter { !$0.isDeleted && $0.key.collection == layout.name }.map
+        { record in
             [.string(record.key.id)] + layout.fields.map(record.content)
         }
         return disk.undisturbed { try? store.page(query).rows } != expected
