@@ -1,5 +1,10 @@
 /// Who may use an operation, or a part of its data.
 package struct Access: Sendable, Equatable {
+    /// The role of each valid JWT.
+    package static let authenticated: String = "authenticated"
+    /// The role of each valid JWT with a subject. It reaches only that subject's data.
+    package static let owner: String = "owner"
+
     /// No token is needed.
     package var isPublic: Bool
     /// Names of `API.roles`.

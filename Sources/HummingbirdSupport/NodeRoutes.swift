@@ -23,7 +23,8 @@ final class NodeRoutes: Sendable {
         let settings: Settings = node.configuration
         let tokens: HTTPTokens
         do {
-            tokens = try HTTPTokens(settings.http, files: CredentialFiles(), logger: node.logger)
+            tokens = try HTTPTokens(
+                settings.http, files: CredentialFiles(), logger: node.logger)
         } catch { throw NodeError(.configuration, "\(error)") }
         let rest: NodeAPI = NodeAPI(
             NodeParts(node, signals: nil), tokens: tokens, limits: settings.http.limits,

@@ -103,17 +103,21 @@ final class MemberService: Sendable {
         }
     }
 
-    /// Checks once a second whether the node has another address, and announces it. A check may wait for the name
+    /// Checks once a second whether the node has another address or other tags, and announces them. A check may wait for the name
     /// service.
     private func keepPlace(_ watch: AnnouncedAddressWatch, of driver: NodeDriver) async {
         var watch = watch
+        var tags: [String: String]?
         while await SecondTick.next() {
             let others = await driver.look { core, _ in
                 AnnouncedAddressFinder.Others(
                     addresses: core.membership.soughtAddresses, seenHosts: core.membership.seenHosts,
                     cannotReach: core.membership.isUnreachable, isInVain: core.membership.isAddressInVain)
             }
-            if await watch.look(others), let place = try? localMember(at: watch) { await driver.move(to: place) }
+            let hasMoved: Bool = await watch.look(others)
+            let present: [String: String] = hooks.tags(watch.address)
+            if hasMoved || present != tags, let place = try? localMember(at: watch) { await driver.move(to: place) }
+            tags = present
             goneAddress.value = watch.isGone ? watch.address : nil
         }
     }

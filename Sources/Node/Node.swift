@@ -29,6 +29,7 @@ public final class Node: Sendable {
     package let configuration: Settings
     /// The one that was handed in.
     package let logger: Logger
+    let declared: LockedBox<Declarations>
     let life: NodeLife = NodeLife()
     let subscriptions: ChangeSubscriptions = ChangeSubscriptions()
     /// The collections that the library was asked for, by name.
@@ -51,6 +52,7 @@ public final class Node: Sendable {
     /// Opens and binds nothing.
     package init(settings: Settings, logger: Logger) {
         (configuration, self.settings, self.logger) = (settings, settings.node, logger)
+        declared = LockedBox(Declarations(settings))
     }
 
     /// Whether the settings have no cluster.
@@ -89,10 +91,8 @@ public final class Node: Sendable {
 
     /// Asks each second until there is a record of the latest form, since another program may write the first one.
     private func awaitFirstRecord(in store: Store) async {
-        while !settings.database.collections.isEmpty, store.recordVersion < ReplicationMessage.livesVersion,
-            (try? await Task.sleep(for: .seconds(1))) != nil
-        {
-            _ = await replicas(before: ReplicationMessage.livesVersion)
+        while store.recordVersion < ReplicationMessage.livesVersion, await SecondTick.next() {
+            if !declarations.collections.isEmpty { _ = await replicas(before: ReplicationMessage.livesVersion) }
         }
     }
 
@@ -158,11 +158,10 @@ public final class Node: Sendable {
     /// Adds the tags of every node, and the readers of changes.
     private func completing(_ own: NodeHooks) -> NodeHooks {
         var hooks: NodeHooks = own
-        let digest: String? = configuration.collections.digest
-        hooks.tags = { address in
+        hooks.tags = { [declared] address in
             var tags: [String: String] = own.tags(address)
             (tags[MemberTags.Key.version], tags[MemberTags.Key.role]) = (BuildInfo.version, "todo")
-            tags[MemberTags.Key.declaration] = digest
+            tags[MemberTags.Key.declaration] = declared.value.digest
             return tags
         }
         hooks.onChanges = { [subscriptions] in

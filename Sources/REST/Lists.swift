@@ -4,7 +4,7 @@ internal import ACSRuntime
 internal import Hummingbird
 internal import NIOCore
 
-/// Makes the JSON arrays of all lists while they are sent. The node holds one part of each, and counts it for its client.
+/// Makes the JSON arrays and tables of all lists while they are sent. The node holds one part of each, and counts it for its client.
 struct Lists: Sendable {
     /// Some items of a list. Only the last part may be empty.
     struct Part {
@@ -12,8 +12,17 @@ struct Lists: Sendable {
         /// The approximate memory of the items.
         var bytes: Int = 0
         var isLast: Bool = false
-        /// Appends the JSON of the item with this index.
+        /// Appends the text of the item with this index.
         var write: (Int, inout ByteBuffer) -> Void = { _, _ in }
+    }
+
+    /// What stands around and between the items.
+    struct Frame {
+        static let array: Frame = Frame(start: "[", separator: ",", end: "]\n")
+
+        let start: String
+        var separator: StaticString = ""
+        var end: StaticString = ""
     }
 
     /// The size of the pieces in which a list is sent. A client that takes one piece within the stall timeout is not cut off.
@@ -28,8 +37,10 @@ struct Lists: Sendable {
 
     /// Reads the first part, so a failure can still be the answer. A client that has used up its share gets no list. A list
     /// that has begun breaks off only when the whole room is full.
-    func body(for client: Client, read: @escaping () async throws -> Part) async throws -> ResponseBody {
-        let list: List = List(self, client, read)
+    func body(for client: Client, in frame: Frame = .array, read: @escaping () async throws -> Part) async throws
+        -> ResponseBody
+    {
+        let list: List = List(self, client, frame, read)
         let first: ByteBuffer = try await list.nextPiece()
         // The server counts a whole answer itself.
         guard !list.isAtEnd else { return ResponseBody(byteBuffer: first) }
@@ -43,6 +54,7 @@ struct Lists: Sendable {
     /// `@unchecked Sendable`: only the task that answers the request uses the list.
     private final class List: @unchecked Sendable {
         private let lists: Lists
+        private let frame: Frame
         private let share: SharedRoom.Share
         private let isWanted: @Sendable () -> Bool
         private let read: () async throws -> Part
@@ -52,8 +64,8 @@ struct Lists: Sendable {
         private var isAtStart: Bool = true
         private(set) var isAtEnd: Bool = false
 
-        init(_ lists: Lists, _ client: Client, _ read: @escaping () async throws -> Part) {
-            (self.lists, isWanted, self.read) = (lists, client.isThere, read)
+        init(_ lists: Lists, _ client: Client, _ frame: Frame, _ read: @escaping () async throws -> Part) {
+            (self.lists, isWanted, self.frame, self.read) = (lists, client.isThere, frame, read)
             share = lists.unsent.share(of: client.address().flatMap { ClientNetwork($0) })
         }
 
@@ -65,15 +77,15 @@ struct Lists: Sendable {
             var (piece, next): (ByteBuffer, Int) = (ByteBuffer(), index)
             let part: Part = part
             piece.reserveCapacity(min(part.bytes, Lists.pieceBytes))
-            if isAtStart { piece.writeStaticString("[") }
+            if isAtStart { piece.writeString(frame.start) }
             // An item of the usual size still fits into the piece.
             while next < part.count, piece.readableBytes < Lists.pieceBytes - 4_096 {
-                if next > 0 || !isAtStart { piece.writeStaticString(",") }
+                if next > 0 || !isAtStart { piece.writeStaticString(frame.separator) }
                 part.write(next, &piece)
                 next += 1
             }
             (index, isAtStart, isAtEnd) = (next, false, next == part.count && part.isLast)
-            if isAtEnd { piece.writeStaticString("]\n") }
+            if isAtEnd { piece.writeStaticString(frame.end) }
             return piece
         }
 

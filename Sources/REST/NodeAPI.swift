@@ -8,8 +8,10 @@ internal import TransportKit
 
 /// The REST API of a node, with the parts that work beside its requests. A server of any kind can answer by it.
 package struct NodeAPI: Sendable {
-    /// All operations. A node in another program has only those of collections, health and metrics.
+    /// All operations at the start. A node in another program has only those of collections, health and metrics.
     package let api: API
+    /// Makes the operations of the node's present declarations and roles. Live queries of changed collections end.
+    package let describe: @Sendable () -> API
     /// Health and metrics, for a second listener.
     package let probes: [Endpoint]
     /// The room for long answers that clients have not taken.
@@ -36,45 +38,53 @@ package struct NodeAPI: Sendable {
             readiness: { parts.readiness }, status: { await status.report() }, transport: kind)
         unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
         let (node, lists): (Node, Lists) = (parts.node, Lists(unsent: unsent))
-        let records: RecordEndpoints = RecordEndpoints(node, lists: lists, basePath: basePath)
-        let feed: EventFeed = EventFeed(
-            nodeName: settings.nodeName, limits: EventLimits(limits), resources: records.resources)
+        let feed: EventFeed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
         let imports: ImportEndpoints = ImportEndpoints(node, feed: feed)
-        var api: API = API.node(
+        var common: API = API.node(
             TodoEndpoints(service: node, isBalanced: parts.isBalanced, lists: lists, basePath: basePath),
             health: health,
             further: [feed.endpoint] + AdminEndpoints(parts: parts).all + [imports.ofTodos]
                 + RosterEndpoints(parts: parts).all,
             isReady: { parts.isServing })
-        api.endpoints = parts.isEmbedded ? health.all : api.endpoints + KeyEndpoints(node: node).all + pages(health)
+        common.endpoints =
+            parts.isEmbedded ? health.all : common.endpoints + KeyEndpoints(node: node).all + pages(health)
         let consistency: Consistency = Consistency(parts: parts, logger: logger)
-        api.endpoints = api.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
-        api.endpoints +=
-            records.all(consistency, imports)
-            + records.resources.map { consistency.around(feed.endpoint(of: $0, node)) }
-        api.endpoints += CollectionEndpoints(node: node, basePath: basePath).all
-        api.endpoints = api.endpoints.map(AdminGuard(settings.collections).around)
-        api.tags = records.tags + api.tags + [AdminEndpoints.tag]
-        (api.adminTokens, api.roles) = (tokens.admin, tokens.roles)
-        if parts.isEmbedded {
-            api.endpoints.removeAll(where: \.operation.isAdmin)
-        } else {
-            api = api.documented(limits: limits, wantsToken: wantsToken)
-        }
-        let figures: NodeFigures = NodeFigures(
-            http: HTTPMetrics(api, further: [.metrics], wantsToken: wantsToken), commits: CommitMetrics(),
-            transportKind: kind)
+        common.endpoints = common.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
+        (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
+        let figures: NodeFigures = NodeFigures(http: HTTPMetrics(), commits: CommitMetrics(), transportKind: kind)
         let collector: MetricsCollector = MetricsCollector {
             await figures.read(parts, feed, certificateEnd: certificateEnd())
         }
-        api.endpoints.append(collector.endpoint)
-        (self.api, probes) = (api, health.all + [collector.endpoint])
+        describe = { [common] in
+            var api: API = common
+            let declarations: Declarations = node.declarations
+            let records: RecordEndpoints = RecordEndpoints(
+                node, resources: feed.follow(declarations.collections, basePath: basePath),
+                views: declarations.views.map { RecordResource($0, basePath: basePath) }, lists: lists,
+                basePath: basePath)
+            api.endpoints +=
+                records.all(consistency, imports)
+                + records.resources.map { consistency.around(feed.endpoint(of: $0, node)) }
+            api.endpoints += CollectionEndpoints(node: node, basePath: basePath).all
+            api.endpoints = api.endpoints.map(AdminGuard(declarations.collections).around)
+            (api.tags, api.roles) = (records.tags + api.tags + [AdminEndpoints.tag], tokens.roles)
+            if parts.isEmbedded {
+                api.endpoints.removeAll(where: \.operation.isAdmin)
+            } else {
+                api = api.documented(limits: limits, wantsToken: wantsToken)
+            }
+            figures.http.describe(api, further: [.metrics], wantsToken: wantsToken)
+            api.endpoints.append(collector.endpoint)
+            return api
+        }
+        (api, probes) = (describe(), health.all + [collector.endpoint])
         observer = NodeObserver(metrics: figures.http, logger: logger)
         hooks = NodeHooks(feed, figures.commits)
-        services = [
+        let own: [(name: String, service: any Service)] = [
             ("rates", RateService(history: health.rates, http: figures.http, feed: feed)), ("events", feed.stream),
             ("live queries", feed.records),
         ]
+        services = own + (tokens.fetcher.map { [("keys of the login service", $0)] } ?? [])
     }
 }
 

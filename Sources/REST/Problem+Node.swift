@@ -70,6 +70,8 @@ extension Problem {
         guard let error = failure as? StoreError else { return nil }
         switch error {
         case .beyondHistory: self = Problem(status: .gone, detail: error.description)
+        case .tableChanges:
+            self = Problem(status: .serviceUnavailable, detail: error.description, headers: [.retryAfter: "1"])
         case .diskFull: self = .storageFull
         case .overloaded, .closed, .cancelled, .busy, .recordsNotAdmitted: self = .unavailable
         case .cannotOpen, .notADatabase, .inUse, .ioError, .diskHangs, .corrupt, .rowChanged: self = .storageFailed

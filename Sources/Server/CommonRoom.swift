@@ -15,12 +15,11 @@ struct CommonRoom: Sendable {
     let largerBodyLimit: BodyLimit
 
     /// - Parameter isTight: whether the process is short of descriptors.
-    init(_ api: API, limits: HTTPLimits, unsent: SharedRoom, isTight: @escaping @Sendable () -> Bool) {
-        let routes = RouteTable(api.endpoints.filter { $0.operation.maximumBodyBytes != nil }, basePath: api.basePath)
-        largerBodyLimit = { request in
-            guard case .endpoint(let endpoint, _) = routes.match(request.method, request.pathBytes) else { return nil }
-            return endpoint.operation.maximumBodyBytes
-        }
+    init(
+        limits: HTTPLimits, unsent: SharedRoom, isTight: @escaping @Sendable () -> Bool,
+        largerBodyLimit: @escaping BodyLimit
+    ) {
+        self.largerBodyLimit = largerBodyLimit
         requests = SharedRoom(maximum: limits.maximumRequestBytes)
         self.unsent = unsent
         places = ConnectionPlaces(maximum: limits.maximumConnections, isTight: isTight)

@@ -18,7 +18,7 @@ package struct HTTPServer: Service {
     private let port: UInt16
     private let limits: HTTPLimits
     private let tls: LockedBox<NIOSSLContext>?
-    private let responder: Responder
+    private let responder: LockedBox<Responder>
     private let common: CommonRoom
     private let observer: (any ServerObserver)?
     private let logger: Logger
@@ -48,14 +48,18 @@ package struct HTTPServer: Service {
         self.tls = tls
         // A token, or a certificate, keeps out a page that points its own name at the server.
         let standard = BrowserRules(hosts: tokens == nil && tls == nil ? [] : nil, settings: api.browserSettings)
-        responder = Responder(
-            api, limits: limits, browsers: browsers ?? standard, tokens: tokens, observer: observer)
+        responder = LockedBox(
+            Responder(api, limits: limits, browsers: browsers ?? standard, tokens: tokens, observer: observer))
         common = CommonRoom(
-            api, limits: limits, unsent: unsent ?? SharedRoom(maximum: limits.maximumUnsentBytes), isTight: isTight)
+            limits: limits, unsent: unsent ?? SharedRoom(maximum: limits.maximumUnsentBytes), isTight: isTight
+        ) { [responder] in responder.value.largerBodyLimit(of: $0) }
         self.observer = observer
         self.logger = logger
         self.onListening = onListening
     }
+
+    /// Answers all later requests by another description, also on open connections.
+    package func serve(_ api: API) { responder.value = responder.value.serving(api) }
 
     /// Throws `HTTPServerError` when the address cannot be bound.
     package func run() async throws {

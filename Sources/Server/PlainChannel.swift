@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSOperations
+internal import ACSRuntime
 internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
@@ -11,7 +12,7 @@ internal import NIOHTTP1
 ///
 /// DESIGN.md explains why this is not Hummingbird's own channel.
 struct PlainChannel: ServerChildChannel {
-    let responder: Responder
+    let responder: LockedBox<Responder>
     let limits: HTTPLimits
     let common: CommonRoom
     let date = HTTPDate()
@@ -48,7 +49,7 @@ struct PlainChannel: ServerChildChannel {
             // and its limit is 16 KiB until the client has confirmed the server's settings.
             var refusal: Problem? = isHTTP2 && !limits.allow(request.headerFields) ? .headersTooLarge : nil
             if request.method != .get, request.method != .head, await placed.isAbandoned { refusal = .abandoned }
-            var response = try await responder.respond(to: request, body: body, from: client, refusal: refusal)
+            var response = try await responder.value.respond(to: request, body: body, from: client, refusal: refusal)
             response.headers.append(date.now)
             // `HTTP1Rules` has put this field into each request after which the connection ends.
             if request.headerFields.value(of: .connection) == "close" { response.headers[.connection] = "close" }

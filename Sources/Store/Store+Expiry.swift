@@ -52,7 +52,7 @@ extension Store {
     func hidingExpired(_ query: RecordQuery) -> RecordQuery {
         var query = query
         let now: Int64 = wallMilliseconds
-        if query.layout.hasExpiry || nextExpiry ?? .max <= now { query.expiredUpTo = now }
+        if query.layout.tables.contains(where: \.hasExpiry) || nextExpiry ?? .max <= now { query.expiredUpTo = now }
         return query
     }
 }

@@ -22,14 +22,14 @@ extension Store {
 
     /// One snapshot of a declared collection. Throws `cancelled` after `timeLimit`.
     package func page(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> RecordQuery.Page {
-        try await readers.read(.list) { [query = hidingExpired(query)] (reader) throws(StoreError) in
+        try await read(query) { (reader, query) throws(StoreError) in
             try reader.page(query, timeLimit: timeLimit)
         }
     }
 
     /// The number of records that meet the query's conditions. Throws `cancelled` after `timeLimit`.
     package func count(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> Int {
-        try await readers.read(.list) { [query = hidingExpired(query)] (reader) throws(StoreError) in
+        try await read(query) { (reader, query) throws(StoreError) in
             try reader.count(query, timeLimit: timeLimit)
         }
     }

@@ -24,11 +24,14 @@ package final class Store: Sendable {
     let writer: Writer
     let readers: ReaderPool
     let spool: ListSpool = ListSpool()
+    /// The fields of each table that queries may read, by name.
+    let listedFields: LockedBox<[String: [CollectionLayout.Column]]>
 
     init(_ opened: OpenedStore, _ configuration: StoreConfiguration, writer: Writer, readers: ReaderPool) {
         (path, nodeID, streamStart) = (opened.path, opened.nodeID, opened.streamStart)
         (committed, rows) = (opened.committed, opened.rows)
         (files, wallClock) = (configuration.files, configuration.wallClock)
+        listedFields = LockedBox(configuration.collections.fieldsByName)
         self.writer = writer
         self.readers = readers
     }

@@ -38,6 +38,8 @@ package enum StoreError: Error, Hashable, Sendable {
     case tooLarge(bytes: Int, limit: Int)
     /// A declared collection has the name of a table that is not this node's. Nothing has changed.
     case nameTaken(path: String, name: String)
+    /// The table of this collection is being made for a new declaration. A retry helps once it is filled.
+    case tableChanges(name: String)
     /// Some replica may not be able to carry records. Nothing has changed. A retry helps once all replicas can.
     case recordsNotAdmitted
     /// The history of a collection is complete only from this later wall time on.
@@ -64,7 +66,7 @@ package enum StoreError: Error, Hashable, Sendable {
     var concernsAllRequests: Bool {
         switch self {
         case .tooLarge, .failed, .stampsUsedUp, .invalidRow, .rowChanged, .corrupt,
-            .recordsNotAdmitted, .beyondHistory:
+            .recordsNotAdmitted, .beyondHistory, .tableChanges:
             false
         case .cannotOpen, .notADatabase, .foreign, .newerVersion, .inUse, .busy, .diskFull, .ioError, .overloaded,
             .closed, .cancelled, .diskHangs, .nameTaken:
@@ -105,6 +107,7 @@ extension StoreError: CustomStringConvertible {
         case .tooLarge(let bytes, let limit): "\(bytes) bytes are more than the limit of \(limit)"
         case .nameTaken(let path, let name):
             "\(path) already has a table, view or index '\(name)' that is no collection; rename it or the collection"
+        case .tableChanges(let name): "the table of \(name) is being made for a new declaration"
         case .recordsNotAdmitted: "records cannot be written until every replica can carry them"
         case .beyondHistory(let time): "the history of this node reaches back only to \(Timestamp.format(time))"
         case .overloaded: "too many requests wait for the database"

@@ -53,7 +53,7 @@ struct DependencyTests {
             "AutoClusterSync", "ACSOperations", "Hummingbird", "ACSREST", "ArgumentParser", "ACSCommands",
             "ACSSimulation", "ACSBenchmarks", "TransportUDP", "TransportZMQ", "ACSZMQWire", "TransportInMemory",
             "NIOSSL",
-            "NIOHTTP1", "NIOPosix",
+            "NIOHTTP1", "NIOPosix", "JWTKit",
         ]
         #expect(needed.intersection(program) == [])
     }

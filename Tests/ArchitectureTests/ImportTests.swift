@@ -27,7 +27,7 @@ struct ImportTests {
         // The API of a node, without a server.
         "REST": [
             "APIValues", "AutoClusterSyncNode", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
-            "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
+            "Hummingbird", "JWTKit", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
             "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
             "TransportKit",
         ],

@@ -30,7 +30,7 @@ struct CheckConfigCommand: AsyncParsableCommand {
         logger.noteWarnings(of: settings)
         logger.noteMissingDirectory(of: settings)
         try await Blocking.run {
-            try HTTPCredentials(settings.http, logger: logger).warnOfExposure()
+            try HTTPCredentials(settings.http, database: settings.database.path, logger: logger).warnOfExposure()
             try settings.node.checkKeys(logger: logger)
         }
         let role = settings.cluster.map { "is a member over \($0.transport.kind)" } ?? "stands alone"

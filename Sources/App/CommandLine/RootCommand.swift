@@ -13,7 +13,8 @@ struct RootCommand: AsyncParsableCommand {
         subcommands: [ServeCommand.self],
         groupedSubcommands: [
             CommandGroup(
-                name: "Everyday", subcommands: [StatusCommand.self, TodosCommand.self, CheckConfigCommand.self]),
+                name: "Everyday",
+                subcommands: [StatusCommand.self, RecordsCommand.self, TodosCommand.self, CheckConfigCommand.self]),
             CommandGroup(name: "Measuring", subcommands: [BenchCommand.self, SimulateCommand.self]),
             CommandGroup(
                 name: "Data",

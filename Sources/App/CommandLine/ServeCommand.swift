@@ -38,7 +38,10 @@ struct ServeCommand: AsyncParsableCommand {
         guard !options.keygen else { return KeyAnnouncement(key: try .random()).write() }
         let signals = StopSignals.ofNode()
         OpenFiles.setLimit()
-        try await serve(try Settings.resolve(options.values, transports: .current), signals)
+        let (flags, transports): ([String: String], TransportRegistry) = (options.values, .current)
+        try await serve(try Settings.resolve(flags, transports: transports), signals) {
+            try Settings.resolve(flags, transports: transports, isReload: true)
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSOperations
+internal import ACSREST
 
 /// Reads the rows of CSV or TSV as records.
 struct TableReader {
@@ -17,6 +18,10 @@ struct TableReader {
     private(set) var firstMultilineRow: Int?
     /// The number of cells in the last row, empty ones included; `nil` below a header.
     private var lastWidth: Int?
+    /// Whether the file is as `CSVForm` has written it, so that `""` is an empty text.
+    private var isExport: Bool = false
+    /// The same, also after a spreadsheet has saved it. Texts that look like formulas have an apostrophe before them.
+    private var hasApostrophes: Bool = false
 
     init(_ input: TextInput, names: FieldNames) throws {
         let header = try TableHeader(in: try input.window(), names: names)
@@ -27,6 +32,8 @@ struct TableReader {
         input.advance(to: header.start)
         try input.checkEncoding(upTo: header.row.end)
         try adopt(header.row.filled, line: input.line)
+        isExport = header.row.quoted == [0] && ["id", "extern_id"].contains(header.row.cells[0])
+        hasApostrophes = isExport || header.row.cells.starts(with: ["id", "created_at"])
         input.advance(to: header.row.end)
     }
 
@@ -62,10 +69,19 @@ struct TableReader {
                 firstShortRow = firstShortRow ?? line
             }
             if input.line > line + (row.hasLineEnd ? 1 : 0) { firstMultilineRow = firstMultilineRow ?? line }
-            let fields = zip(columns, row.cells).map { Record.Field(name: $0, value: $1.isEmpty ? .null : .string($1)) }
+            let fields = zip(columns, row.cells.indices).map { Record.Field(name: $0, value: value(at: $1, in: row)) }
             return Record(fields: fields, line: line)
         }
         return nil
+    }
+
+    private func value(at index: Int, in row: TableRow) -> JSONValue {
+        let cell: String = row.cells[index]
+        guard !cell.isEmpty else { return isExport && row.quoted.contains(index) ? "" : .null }
+        guard hasApostrophes, cell.utf8.first == UInt8(ascii: "'"), CSVForm.looksLikeFormula(cell) else {
+            return .string(cell)
+        }
+        return .string(String(cell.unicodeScalars.dropFirst()))
     }
 
     /// Whether a row has the present headings, or all required names in any spelling.

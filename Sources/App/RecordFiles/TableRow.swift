@@ -11,6 +11,8 @@ struct TableRow {
 
     /// Bytes that are not UTF-8 are replaced: the caller checks the encoding.
     private(set) var cells: [String] = []
+    /// The indexes of the cells that stand in quotes.
+    private(set) var quoted: [Int] = []
     /// The index behind the row and the first byte of its line end.
     private(set) var end: Int
     private(set) var hasLineEnd = false
@@ -23,6 +25,7 @@ struct TableRow {
             rest = rest.drop { $0.isBlank && $0 != separator }
             if rest.first == .quote {
                 let opening = rest.startIndex
+                quoted.append(cells.count)
                 cells.append(try Self.quotedCell(&rest))
                 rest = rest.drop { $0.isBlank && $0 != separator }
                 if let next = rest.first, next != separator, !next.isLineBreak { throw .textAfterQuote(opening) }

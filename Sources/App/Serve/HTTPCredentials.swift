@@ -19,7 +19,7 @@ struct HTTPCredentials: Sendable {
     private let certificate: LockedBox<(validity: CertificateValidity, isTold: Bool)?>
 
     /// Blocks. Throws an error whose description is one sentence for the operator.
-    init(_ settings: Settings.HTTP, logger: Logger) throws {
+    init(_ settings: Settings.HTTP, database: String = "", logger: Logger) throws {
         self.settings = settings
         self.logger = logger
         let files = CredentialFiles(logger: logger)
@@ -27,15 +27,21 @@ struct HTTPCredentials: Sendable {
         let loaded = try settings.tls.map { try Self.load($0, files, logger) }
         tls = loaded.map { LockedBox($0.context) }
         certificate = LockedBox(loaded.map { ($0.validity, false) })
-        tokens = try HTTPTokens(settings, files: files, logger: logger)
+        tokens = try HTTPTokens(
+            settings, database: database, download: HTTPClient.download, files: files, logger: logger)
     }
 
     /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
     func warnOfExposure() {
         let (tokens, adminTokens, roles) = (self.tokens.general, self.tokens.admin, self.tokens.roles)
-        if tokens != nil || adminTokens != nil || !roles.isEmpty, tls == nil, !settings.isLoopback {
+        if tokens != nil || adminTokens != nil || !roles.isEmpty || settings.jwt != nil, tls == nil,
+            !settings.isLoopback
+        {
             logger.warning(
                 "Tokens without node.http.tls: any host that sees the traffic of this node can read and use them")
+        }
+        if case .url(let url)? = settings.jwt?.keys, url.hasPrefix("http:") {
+            logger.warning("node.http.jwt.jwks_url without https: any host that can change its answer can forge tokens")
         }
         if !roles.isEmpty, adminTokens == nil {
             logger.warning("Roles without node.http.admin_token: a backup needs a token that may read every collection")
@@ -69,6 +75,10 @@ struct HTTPCredentials: Sendable {
                 reloaded.append(name)
             } catch {
                 hasFailed = true
+                guard name != "jwt" else {
+                    noteFailure("\(error)")
+                    continue
+                }
                 logger.log(
                     .error, "Could not reload a file of tokens: only its readable tokens stay valid",
                     [.reason: "\(error)"])

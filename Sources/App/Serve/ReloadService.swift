@@ -2,9 +2,10 @@ internal import ACSRuntime
 internal import ServiceLifecycle
 internal import UnixSignals
 
-/// Reads the credentials again at each SIGHUP, and checks once a minute whether the certificate ends soon.
+/// Reads the credentials and the declarations again at each SIGHUP, and checks once a minute whether the certificate ends soon.
 struct ReloadService: Service {
     let credentials: HTTPCredentials
+    let declarations: DeclarationReload
     /// Each SIGHUP. Without this sequence the signal would end the process.
     let signals: UnixSignalsSequence
 
@@ -21,6 +22,7 @@ struct ReloadService: Service {
             for await _ in signals.cancelOnGracefulShutdown() {
                 do {
                     try await Blocking.run { credentials.reload() }
+                    await cancelWhenGracefulShutdown { await declarations.run() }
                 } catch {
                     // The system has no thread left. The next signal tries again.
                     credentials.noteFailure("\(error)")

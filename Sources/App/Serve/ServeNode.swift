@@ -31,8 +31,10 @@ extension StopSignals {
     }
 }
 
-/// Runs a node until SIGTERM or SIGINT. Throws an error whose description is one sentence for the operator.
-func serve(_ settings: Settings, _ signals: StopSignals) async throws {
+/// Runs a node until SIGTERM or SIGINT. Throws an error whose description is one sentence for the operator. `reread`
+/// gives the settings again, for SIGHUP.
+func serve(_ settings: Settings, _ signals: StopSignals, reread: @escaping @Sendable () throws -> Settings) async throws
+{
     // Without this, SIGHUP would end the process. A signal that arrives early waits in the sequence.
     let hangups = await UnixSignalsSequence(trapping: .sighup)
     if settings.hasSecrets { CoreDumps.forbid() }
@@ -47,11 +49,18 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
     logger.noteWarnings(of: settings)
 
     let (http, logging) = (settings.http, logger)
-    let credentials = try await Blocking.run { try HTTPCredentials(http, logger: logging) }
+    let credentials = try await Blocking.run {
+        try HTTPCredentials(http, database: settings.database.path, logger: logging)
+    }
     try await Blocking.run { [path = settings.database.path] in SQLiteProcess.keepTemporaryFiles(beside: path) }
     let parts = NodeParts(Node(settings: settings, logger: logger), signals: signals)
     do {
-        try await run(settings, ReloadService(credentials: credentials, signals: hangups), parts, signals, tap, logger)
+        try await run(settings, credentials, parts, signals, tap, logger) { publish in
+            ReloadService(
+                credentials: credentials,
+                declarations: DeclarationReload(parts.node, tokens: credentials.tokens, read: reread, publish: publish),
+                signals: hangups)
+        }
     } catch {
         await parts.node.close()
         throw error
@@ -61,10 +70,10 @@ func serve(_ settings: Settings, _ signals: StopSignals) async throws {
 }
 
 private func run(
-    _ settings: Settings, _ reload: ReloadService, _ parts: NodeParts, _ signals: StopSignals, _ tap: LogTap?,
-    _ logger: Logger
+    _ settings: Settings, _ credentials: HTTPCredentials, _ parts: NodeParts, _ signals: StopSignals, _ tap: LogTap?,
+    _ logger: Logger, reload: (_ publish: @escaping @Sendable () -> Void) -> ReloadService
 ) async throws {
-    let (limits, credentials) = (try limits(settings.http.limits, logger), reload.credentials)
+    let limits = try limits(settings.http.limits, logger)
     let tokens = credentials.tokens.general
     let rest = NodeAPI(
         parts, tokens: credentials.tokens, limits: limits, certificateEnd: { credentials.certificateEnd },
@@ -84,7 +93,7 @@ private func run(
         })
     // Without a name, the library would describe each service by reflection, which takes a fifth of the start.
     var services: [ServiceGroupConfiguration.ServiceConfiguration] = [
-        .init(service: reload, serviceName: "reload")
+        .init(service: reload { http.serve(rest.describe()) }, serviceName: "reload")
     ]
     var listeners = [listening]
     if let address = settings.http.adminAddress {

@@ -44,3 +44,8 @@ static inline sqlite3_int64 acs_least_wal_bytes(sqlite3 *connection) {
 
 /// Returns the freed pages of a large cache to the system. Swift's Glibc module lacks this function.
 static inline void acs_trim_heap(void) { malloc_trim(0); }
+
+/// Makes a misspelt "name" an error. SQLite would take it for a text. Variadic in C.
+static inline int acs_refuse_double_quoted_strings(sqlite3 *connection) {
+    return sqlite3_db_config(connection, SQLITE_DBCONFIG_DQS_DML, 0, (int *)0);
+}

@@ -37,7 +37,8 @@ extension Node {
     /// All records of the query, of one moment.
     func list(_ query: RecordQuery, isWanted: @escaping @Sendable () -> Bool) async throws(NodeError) -> SpooledList {
         let store: Store = try servingStore
-        do { return try await store.list(query, timeLimit: Self.sortTimeLimit, isWanted: isWanted) } catch {
+        let limit: Duration = query.isComputed ? Self.queryTimeLimit : Self.sortTimeLimit
+        do { return try await store.list(query, timeLimit: limit, isWanted: isWanted) } catch {
             guard case .diskFull = error else { throw NodeError(error, of: query) }
             throw NodeError(
                 .unavailable,
@@ -114,13 +115,20 @@ extension Node {
 
 extension NodeError {
     fileprivate init(_ error: StoreError, of query: RecordQuery) {
+        // SQLITE_ERROR and SQLITE_TOOBIG: a sum beyond 64 bits, or a function of a view that cannot take a value.
+        if query.isComputed, case .failed(_, let code, let reason) = error, [1, 18].contains(code) {
+            self.init(.invalid, "the query has failed: \(reason)")
+            return
+        }
         guard error == .cancelled else {
             self.init(error)
             return
         }
         let names: String = query.helpfulIndex.map(\.name).joined(separator: ", ")
         let advice =
-            names.isEmpty ? "narrow it by a condition that an index can serve" : "declare indexes: [[\(names)]]"
+            query.layout.view != nil
+            ? "narrow it by a condition, or declare indexes for the SQL of the view"
+            : names.isEmpty ? "narrow it by a condition that an index can serve" : "declare indexes: [[\(names)]]"
         self.init(.slowQuery, "the query took too long; \(advice)")
     }
 }

@@ -3,7 +3,8 @@ package import ACSStore
 /// All records of a query, part by part. Each comes once and in its order, whatever is written meanwhile.
 ///
 /// An id never changes, so parts in the order of ids are read when they are needed. In any other order a write could move
-/// a record from one part into another. So such a list is read at one moment, and waits in a temporary file.
+/// a record from one part into another. So such a list is read at one moment, and waits in a temporary file. So do views and
+/// totals, which SQLite would compute again for each part.
 package struct RecordParts: Sendable {
     private enum State {
         case reading(RecordQuery)
@@ -25,13 +26,16 @@ package struct RecordParts: Sendable {
     /// The first part may be empty. `nil` after the last one.
     package mutating func next(from node: Node) async throws(NodeError) -> RecordQuery.Page? {
         switch state {
+        case .reading(let query) where query.isComputed:
+            state = .spooled(try await node.list(query, isWanted: isWanted), next: 0)
+            return try await next(from: node)
         case .reading(var query):
             let page: RecordQuery.Page = try await node.page(query)
             guard page.next == nil || query.sortKeys.count == 1 else {
                 state = .spooled(try await node.list(query, isWanted: isWanted), next: 0)
                 return try await next(from: node)
             }
-            query.cursor = page.next
+            (query.cursor, query.offset) = (page.next, 0)
             state = page.next == nil ? .ended : .reading(query)
             return page
         case .spooled(let list, let index):

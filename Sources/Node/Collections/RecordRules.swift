@@ -1,6 +1,7 @@
 package import ACSAPIValues
 package import ACSNodeConfiguration
 package import ACSReplication
+internal import ACSRuntime
 internal import ACSStore
 internal import Foundation
 internal import Transport
@@ -38,7 +39,9 @@ package final class RecordRules: Sendable {
         }
         let whole = fields.map { field -> Schema.Property in
             guard field.isRequired else { return .optional(field.name, field.schema) }
-            return field.defaultValue == nil ? .required(field.name, field.schema) : .notNull(field.name, field.schema)
+            // The owner may come from the token: see `checkOwner`.
+            let isSupplied: Bool = field.defaultValue != nil || field.column == declaration.owner
+            return isSupplied ? .notNull(field.name, field.schema) : .required(field.name, field.schema)
         }
         let changes = fields.map { field -> Schema.Property in
             field.isRequired ? .notNull(field.name, field.patchSchema) : .optional(field.name, field.patchSchema)
@@ -93,6 +96,7 @@ package final class RecordRules: Sendable {
                 RequestFault(message: "expected the id in the path", location: "body.id", value: body["id"])
             ])
         }
+        if action == .create || action == .put { try checkOwner(in: body) }
         let key = try key(id ?? given ?? Self.newID())
         var write: RecordWrite =
             switch action {
@@ -113,13 +117,32 @@ package final class RecordRules: Sendable {
         // An exported record keeps its expiry. Null stands for none.
         let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
         let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
-        let named: [RecordWrite.Value] = values(in: record, isWhole: false) + expiry
-        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named))
+        try checkOwner(in: record)
+        let named: [RecordWrite.Value] = values(in: record, isWhole: false, setsTimes: false) + expiry
+        // A file's own times stay.
+        let times: [RecordWrite.Value] = values(in: JSONObject(), isWhole: false).filter { time in
+            !named.contains { $0.name == time.name && $0.value != .null }
+        }
+        var write = RecordWrite(updates ? .sync : .create, key, Self.withoutNulls(named) + times)
         (write.changes.sets, write.defaults) = (sets, defaults(besides: record))
         write.createdAtMilliseconds = Self.createdAt(in: record)
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
-        if updates { write.valuesForRecord = keepingHidden(named) }
+        guard updates else { return write }
+        let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
+        write.valuesForRecord = { [own = keepingHidden(others)] record in
+            let values: [RecordWrite.Value] = own(record)
+            return values.contains { record[$0.name] != $0.value } ? values + times : values
+        }
         return write
+    }
+
+    /// Throws for a whole record that lacks its required owner.
+    private func checkOwner(in body: JSONObject) throws(NodeError) {
+        guard let owner = declaration.owner, body[owner.name] == nil,
+            declaration.fields.contains(where: { $0.column == owner && $0.isRequired && $0.defaultValue == nil })
+        else { return }
+        let message: String = "expected required property \(owner.name) to be present"
+        throw NodeError(faults: [RequestFault(message: message, location: "body.\(owner.name)")])
     }
 
     /// Makes the record what it was at its export. It is no new input, so no rule, default or time to live applies.
@@ -147,7 +170,9 @@ package final class RecordRules: Sendable {
     }
 
     /// A read shows no value, and one of another type, as null, 0 or an empty set. That is no change when it comes back.
-    private func keepingHidden(_ values: [RecordWrite.Value], isImport: Bool = true) -> @Sendable (UserRecord) -> [RecordWrite.Value] {
+    private func keepingHidden(_ values: [RecordWrite.Value], isImport: Bool = true)
+        -> @Sendable (UserRecord) -> [RecordWrite.Value]
+    {
         { [fields = declaration.layout.fields] record in
             values.filter { name, value in
                 guard value.bytes.count <= 2, case let stored = record[name],
@@ -163,11 +188,16 @@ package final class RecordRules: Sendable {
         if case .timestamp(let time)? = body["created_at"].flatMap(FieldType.timestamp.content) { time } else { nil }
     }
 
-    /// `isWhole`: a field that the body lacks gets its default, or null. A counter stays as it is.
-    func values(in body: JSONObject, isWhole: Bool) -> [RecordWrite.Value] {
+    /// `isWhole`: a field that the body lacks gets its default, or null. A counter stays as it is. `setsTimes`: each
+    /// automatic field gets the present time.
+    func values(in body: JSONObject, isWhole: Bool, setsTimes: Bool = true) -> [RecordWrite.Value] {
         var (values, place) = ([RecordWrite.Value](), 0)
         values.reserveCapacity(declaration.fields.count)
         for field in declaration.fields {
+            if field.isAutomatic, setsTimes {
+                values.append((field.column.storedName, FieldValue(.timestamp(milliseconds: WallClock.milliseconds()))))
+                continue
+            }
             let isReset: Bool = isWhole && field.column.kind != .counter
             let given = body.value(of: field.name, near: &place) ?? (isReset ? field.defaultValue ?? .null : nil)
             if let value = given.flatMap(field.value) { values.append((field.column.storedName, value)) }

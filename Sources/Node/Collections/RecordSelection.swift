@@ -14,12 +14,17 @@ package struct RecordSelection: Sendable {
     /// A page ends early once its texts have this many bytes.
     package static let maximumPageBytes: Int = 8 << 20
 
+    /// Most rows that a list skips.
+    package static let maximumOffset: Int = 1_000_000_000
+
     private typealias Column = CollectionLayout.Column
 
     private static let maximumConditionCount = 100
-    /// SQLite takes 32,766 parameters.
+    /// SQLite takes 32,766 parameters, and a search needs up to 2,048.
     private static let maximumValueCount: Int = 30_000
     private static let maximumSortKeyCount = 8
+    private static let maximumWordCount: Int = 16
+    private static let maximumTermCount: Int = 32
     private static let maximumCursorBytes = 1_500
     private static let comparisons: [String: RecordQuery.Comparison] = [
         "eq": .equal, "ne": .notEqual, "lt": .less, "lte": .lessOrEqual, "gt": .greater, "gte": .greaterOrEqual,
@@ -53,10 +58,75 @@ package struct RecordSelection: Sendable {
         query.limit = count
     }
 
+    /// Skips the first rows.
+    package mutating func skip(_ count: Int) {
+        guard (0...Self.maximumOffset).contains(count) else {
+            return refuse("offset", "expected 0 to \(Self.maximumOffset)")
+        }
+        query.offset = count
+    }
+
+    /// Keeps the records that have each word of the text in some string field.
+    package mutating func search(for text: String) {
+        query.words += SearchWord.words(in: text)
+        if query.words.count > Self.maximumWordCount { refuse("q", "expected at most \(Self.maximumWordCount) words") }
+    }
+
+    /// Keeps the records whose column has exactly this text.
+    package mutating func require(_ column: CollectionLayout.Column, toBe text: String) {
+        query.conditions.append((column, .compare(.equal, .string(text))))
+    }
+
+    /// Gives a row for each group in place of the records. `groups` has `field` or `field:period`, and `totals` has `count`
+    /// or `function:field`; none stands for `count`. Call this before `sort`.
+    package mutating func total(_ totals: [String], by groups: [String]) {
+        guard groups.count <= Self.maximumSortKeyCount, totals.count <= Self.maximumTermCount else {
+            return refuse(
+                "total", "expected at most \(Self.maximumSortKeyCount) groups and \(Self.maximumTermCount) totals")
+        }
+        let all: Totals = Totals(
+            groups: groups.compactMap { group($0) },
+            aggregates: (totals.isEmpty ? ["count"] : totals).compactMap { aggregate($0) })
+        let names: [String] = all.columns.map(\.name)
+        if let twice = names.first(where: { name in names.count { $0 == name } > 1 }) {
+            refuse("total", "two columns would have the name \(twice)")
+        }
+        query.totals = all
+    }
+
+    private mutating func group(_ text: String) -> Totals.Term? {
+        let parts: [String] = Self.parts(of: text)
+        guard let column = column(parts[0], at: "group") else { return nil }
+        let period: Totals.Period? = parts.dropFirst().first.flatMap(Totals.Period.init)
+        guard parts.count == 1 || period != nil && (column.type == .timestamp || !column.isTyped) else {
+            faults.add("expected a field, or a timestamp with :day, :month or :year", at: "query.group", .string(text))
+            return nil
+        }
+        return Totals.Term(group: column, by: period)
+    }
+
+    private mutating func aggregate(_ text: String) -> Totals.Term? {
+        let parts: [String] = Self.parts(of: text)
+        guard let function = Totals.Function(rawValue: parts[0]), parts.count == 2 || function == .count else {
+            faults.add(
+                "expected count, or sum, avg, min or max with a field: sum:price", at: "query.total", .string(text))
+            return nil
+        }
+        guard parts.count == 2 else { return Totals.Term(function, of: nil) }
+        guard let column = column(parts[1], at: "total") else { return nil }
+        let isNumeric: Bool = [.integer, .number].contains(column.type) || !column.isTyped
+        guard isNumeric || function == .count || [.min, .max].contains(function) && column.type != .json else {
+            faults.add("does not apply to the type \(column.type)", at: "query.total", .string(text))
+            return nil
+        }
+        return Totals.Term(function, of: column)
+    }
+
     /// Reads only the id and these fields.
     package mutating func keep(fields names: [String]) {
+        guard query.totals == nil else { return refuse("fields", "does not apply to totals") }
         let named = names.compactMap { column($0, at: "fields") }
-        query.columns = columns.filter { $0 == .id || named.contains($0) }
+        query.columns = columns.filter { [key = layout.key] in $0 == key || named.contains($0) }
     }
 
     /// Sets the order. The id breaks ties.
@@ -64,16 +134,24 @@ package struct RecordSelection: Sendable {
         guard keys.count <= Self.maximumSortKeyCount else {
             return refuse("sort", "expected at most \(Self.maximumSortKeyCount) fields")
         }
-        query.order = keys.compactMap { key in column(key.field, at: "sort").map { ($0, key.isDescending) } }
+        let sortable: [Column] = query.totals?.columns ?? columns
+        query.order = keys.compactMap { key in
+            column(key.field, at: "sort", among: sortable).map { ($0, key.isDescending) }
+        }
     }
 
-    /// `name` is `field` or `field:operator`. `texts` has the values as a URL has them: any number for `in`, else one.
+    /// The name before a colon, and any text behind it.
+    private static func parts(of text: String) -> [String] {
+        text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+    }
+
+    /// `name` is `field` or `field:operator`. `texts` has the values as a URL has them: any number for `in` and `eq`, else one.
     package mutating func add(condition name: String, _ texts: [String]) {
-        let parts = name.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        let parts: [String] = Self.parts(of: name)
         guard let column = column(parts[0], at: name) else { return }
-        let text: String = texts.first ?? ""
+        let (text, operation): (String, String) = (texts.first ?? "", parts.count > 1 ? parts[1] : "eq")
         let test: RecordQuery.Test?
-        switch parts.count > 1 ? parts[1] : "eq" {
+        switch operation == "eq" && texts.count > 1 ? "in" : operation {
         case "in": test = .oneOf(texts.compactMap { value($0, of: column, at: name) })
         case "null": test = value(text, of: column, at: name).map { .isNull($0 == .boolean(true)) }
         case "has":
@@ -92,7 +170,22 @@ package struct RecordSelection: Sendable {
             }
             test = value(text, of: column, at: name).map { .compare(comparison, $0) }
         }
-        if let test { query.conditions.append((column, test.byValue)) }
+        if let test { query.conditions.append((column, column.isTyped ? test.byValue : Self.untyped(test))) }
+    }
+
+    /// A text of the query may mean a text or a number in a computed column.
+    private static func untyped(_ test: RecordQuery.Test) -> RecordQuery.Test {
+        func number(_ value: FieldValue.Content) -> FieldValue.Content? {
+            guard case .string(let text) = value, case let json = FieldType.number.json(ofText: text), json != .null
+            else { return nil }
+            return [FieldType.integer, .number, .boolean].lazy.compactMap { $0.content(of: json) }.first
+        }
+        return switch test {
+        case .compare(let comparison, let value):
+            .either(text: test, number: .compare(comparison, number(value) ?? value))
+        case .oneOf(let values): .oneOf(values + values.compactMap(number))
+        default: test
+        }
     }
 
     /// Reads the cursor, and throws `invalid` with all faults. `isLive`: the conditions are for a `RecordFilter`.
@@ -111,6 +204,16 @@ package struct RecordSelection: Sendable {
         }
         if let cursor, faults.list.isEmpty { readCursor(cursor) }
         guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
+    }
+
+    /// The parameters `cursor` and `offset` of the page after this one; `nil` at the end. A long cursor names a record,
+    /// and a view or a group has none. So that page is found from the present cursor.
+    package func next(after page: RecordQuery.Page) -> (cursor: String?, offset: Int)? {
+        guard let next = page.next else { return nil }
+        guard query.isComputed, Self.text(of: next).readableBytes > Self.maximumCursorBytes else {
+            return (Self.text(ofCursor: next), 0)
+        }
+        return (query.cursor.map(Self.text(ofCursor:)), query.offset + page.rowCount)
     }
 
     /// A cursor for clients. Long values would not fit into a header, so such a cursor has only the record's id and a
@@ -146,12 +249,17 @@ package struct RecordSelection: Sendable {
 
     private mutating func readCursor(_ text: String) {
         let (keys, value) = (query.sortKeys, Data(base64Encoded: text).flatMap { try? JSONValue(parsing: $0) })
-        if case .object(let long) = value, let id = long.string("id"), let hash = long.string("hash") {
+        if !query.isComputed, case .object(let long) = value, let id = long.string("id"), let hash = long.string("hash")
+        {
             return cursorRecord = (id, hash)
         }
         if case .array(let values) = value, values.count == keys.count {
-            let cursor = zip(keys, values).compactMap {
-                ($0.column.type == .json ? .string : $0.column.type).content(of: $1)
+            let cursor = zip(keys, values).compactMap { key, value in
+                // The values of a view need not have the type of their column.
+                let types: [FieldType] =
+                    query.isComputed
+                    ? [.integer, .number, .boolean, .string] : [key.column.type == .json ? .string : key.column.type]
+                return types.lazy.compactMap { $0.content(of: value) }.first
             }
             if cursor.count == keys.count { return query.cursor = cursor }
         }
@@ -179,8 +287,8 @@ package struct RecordSelection: Sendable {
         return nil
     }
 
-    private mutating func column(_ name: String, at parameter: String) -> Column? {
-        if let column = columns.first(where: { $0.name == name }) { return column }
+    private mutating func column(_ name: String, at parameter: String, among others: [Column]? = nil) -> Column? {
+        if let column = (others ?? columns).first(where: { $0.name == name }) { return column }
         faults.add("unknown field or parameter", at: Self.location(parameter), .string(name))
         return nil
     }

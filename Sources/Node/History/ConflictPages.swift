@@ -8,14 +8,25 @@ package struct ConflictPages: Sendable {
     /// A conflict, and the declared field that it concerns.
     package typealias Found = (conflict: Conflict, column: CollectionLayout.Column)
 
-    /// The id of the last conflict that was looked at. It holds on every node.
+    /// The id of the last conflict that was handed out. It holds on every node.
     package private(set) var cursor: String
+    /// The id of the last one that was looked at.
+    private var place: String
     /// Those that are not read to their end, in the order of their conflicts' ids.
     private var layouts: ArraySlice<CollectionLayout>
     private let recordID: ByteString?
+    /// The collection and the name of each field that no client writes.
+    private let automatic: Set<[String]>
+    private let isShown: @Sendable (RowKey) async throws(NodeError) -> Bool
 
-    /// `id`: only the conflicts of the records with this id.
-    package init(of declarations: [CollectionDeclaration], id: String? = nil, after cursor: String? = nil) {
+    /// `id`: only the conflicts of the records with this id. `isShown` chooses among the records.
+    package init(
+        of declarations: [CollectionDeclaration], id: String? = nil, after cursor: String? = nil,
+        isShown: @escaping @Sendable (RowKey) async throws(NodeError) -> Bool = { _ in true }
+    ) {
+        (place, self.isShown) = (cursor ?? "", isShown)
+        automatic = Set(
+            declarations.flatMap { each in each.fields.filter(\.isAutomatic).map { [each.name, $0.name] } })
         layouts = ArraySlice(
             declarations.map(\.layout).sorted { Conflict.idPrefix(of: $0.name) < Conflict.idPrefix(of: $1.name) })
         (self.cursor, recordID) = (cursor ?? "", id.map { ByteString($0) })
@@ -24,26 +35,27 @@ package struct ConflictPages: Sendable {
     /// Whether no conflict follows.
     package var isAtEnd: Bool { layouts.isEmpty }
 
-    /// `limit` conflicts, unless they end or fill a page before. Those of undeclared fields are left out.
+    /// `limit` conflicts, unless they end or fill a page before. Those of undeclared and of automatic fields are left out.
     package mutating func next(upTo limit: Int, from node: Node) async throws(NodeError) -> [Found] {
         var (page, bytes): ([Found], Int) = ([], 0)
         while let layout = layouts.first {
             let prefix: String = Conflict.idPrefix(of: layout.name)
             let items: [Item] = try await node.records(
-                of: Conflict.collection, after: max(cursor, prefix), maxBytes: 64 << 10
+                of: Conflict.collection, after: max(place, prefix), maxBytes: 64 << 10
             )
             .filter { $0.key.id.hasPrefix(prefix) }
             if items.isEmpty { layouts.removeFirst() }
             for item in items {
                 if let conflict = item.record.flatMap(Conflict.init),
                     recordID.map({ $0 == ByteString(conflict.key.id) }) != false,
-                    let column = layout.fields.first(where: { $0.storedName == conflict.field })
+                    let column = layout.fields.first(where: { $0.storedName == conflict.field }),
+                    !automatic.contains([layout.name, column.name]), try await isShown(conflict.key)
                 {
                     guard page.count < limit, bytes < RecordSelection.maximumPageBytes else { return page }
                     page.append((conflict, column))
-                    bytes += item.byteCount
+                    (cursor, bytes) = (item.key.id, bytes + item.byteCount)
                 }
-                cursor = item.key.id
+                place = item.key.id
             }
         }
         return page

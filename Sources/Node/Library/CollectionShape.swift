@@ -30,7 +30,9 @@ final class CollectionShape: Sendable {
     func preview(of body: JSONObject, id: String) -> [FieldValue.Content] {
         let time: FieldValue.Content = .timestamp(milliseconds: 0)
         let fields: [FieldValue.Content] = rules.declaration.fields.map { field in
-            field.column.content(of: (body[field.name] ?? field.defaultValue).flatMap(field.value) ?? .null)
+            field.isAutomatic
+                ? time
+                : field.column.content(of: (body[field.name] ?? field.defaultValue).flatMap(field.value) ?? .null)
         }
         return [.string(id), time] + fields + (rules.declaration.layout.hasExpiry ? [time] : [])
     }
@@ -91,10 +93,12 @@ final class CollectionShape: Sendable {
     /// Throws `invalid` with all faults.
     func selection(
         _ conditions: [Node.Condition], order: [Node.SortKey] = [], limit: Int = RecordSelection.maximumLimit,
-        cursor: String? = nil, isLive: Bool = false
+        cursor: String? = nil, offset: Int = 0, totals: (names: [String], groups: [String])? = nil, isLive: Bool = false
     ) throws(NodeError) -> RecordSelection {
         var selection: RecordSelection = RecordSelection(rules.declaration.layout)
         for condition in conditions { condition.add(to: &selection, of: self) }
+        if let totals { selection.total(totals.names, by: totals.groups) }
+        selection.skip(offset)
         selection.sort(by: order.map { (column($0.field)?.name ?? $0.field, $0.isDescending) })
         selection.limit(to: limit)
         try selection.finish(cursor: cursor, isLive: isLive)

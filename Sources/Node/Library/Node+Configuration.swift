@@ -17,6 +17,8 @@ extension Node {
         public var seeds: [String]?
         /// The collections, by name. Give all nodes the same ones.
         public var collections: [String: Declaration] = [:]
+        /// The views, by name.
+        public var views: [String: View] = [:]
         /// Any further setting by its key in the file, such as `"cluster.encrypt_key"`. A list has commas.
         public var settings: [String: String] = [:]
 
@@ -49,6 +51,7 @@ extension Node {
             ]
             given.values.merge(named.compactMapValues { $0 }) { $1 }
             given.collections = collections.mapValues(\.json)
+            given.views = views.mapValues(\.json)
             do throws(ConfigurationError) {
                 return try Settings.resolve(path.map { ["config": $0] } ?? [:], given: given, transports: transports)
             } catch { throw NodeError(.configuration, error.description) }

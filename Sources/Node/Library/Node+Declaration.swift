@@ -38,6 +38,16 @@ extension Node {
             declaration.json = .object(object)
             return declaration
         }
+
+        /// The same collection, whose records belong to the subject of a JWT that this string field names. The role `owner`
+        /// of `access` reaches only those. It does not bind Swift code.
+        public func owned(by field: String) -> Declaration {
+            guard case .object(let object) = json else { return self }
+            var declaration: Declaration = self
+            let others: [(String, JSONValue)] = object.pairs.filter { $0.name != "owner" }
+            declaration.json = .object(JSONObject(others + [("owner", .string(field))]))
+            return declaration
+        }
     }
 
     /// The type of a field, and the rules for its values. A field that is not `required` may be `nil`, and a write that
@@ -63,6 +73,8 @@ extension Node {
         public static let boolean: Field = Field("boolean")
         /// For `Date`, in whole milliseconds.
         public static let timestamp: Field = Field("timestamp")
+        /// A timestamp that each write sets to the present time.
+        public static let updatedAt: Field = Field("timestamp", false, ["auto": "updated"])
         /// For any `Codable` value. Of two writes at once, one whole value stays.
         public static let json: Field = Field("json")
         /// For an `Int` whose changes on different nodes add up: see ``FieldOperation``. It is never `nil`.

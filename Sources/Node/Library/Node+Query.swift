@@ -7,6 +7,7 @@ extension Node {
     /// A test of one field, or of `id`, `created_at` or `expires_at`. A field that is `nil` meets only ``isNull(_:)``.
     /// Texts compare by their bytes.
     public struct Condition: Sendable {
+        /// For a search, its text.
         private let field: String
         /// As in a URL.
         private let operation: String
@@ -64,6 +65,9 @@ extension Node {
         /// A set has this element.
         public static func has(_ field: String, _ element: String) -> Condition { Condition(field, "has", [element]) }
 
+        /// Each word of the text occurs in some string field, without regard to case and accents.
+        public static func search(_ text: String) -> Condition { Condition(text, "search", []) }
+
         /// The field is `nil`.
         public static func isNull(_ field: String) -> Condition { Condition(field, "null", [true]) }
 
@@ -71,6 +75,7 @@ extension Node {
         public static func isNotNull(_ field: String) -> Condition { Condition(field, "null", [false]) }
 
         func add(to selection: inout RecordSelection, of shape: CollectionShape) {
+            guard operation != "search" else { return selection.search(for: field) }
             let column: CollectionLayout.Column? = shape.column(field)
             let name: String = "\(column?.name ?? field):\(operation)"
             let wantsJSON: Bool = column?.type == .json && !["contains", "starts_with", "has"].contains(operation)

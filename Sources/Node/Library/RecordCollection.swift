@@ -80,7 +80,18 @@ public struct RecordCollection<Record: Codable & Sendable>: Sendable {
         after cursor: String? = nil
     ) async throws(NodeError) -> Page {
         _ = try node.servingStore
-        var selection: RecordSelection = try shape.selection(conditions, order: order, limit: limit, cursor: cursor)
+        return try await page(of: shape.selection(conditions, order: order, limit: limit, cursor: cursor))
+    }
+
+    /// The same by page numbers: the page begins behind the first `offset` records.
+    public func page(
+        where conditions: [Node.Condition] = [], sortedBy order: [Node.SortKey] = [], limit: Int = 100, offset: Int
+    ) async throws(NodeError) -> Page {
+        try await page(of: shape.selection(conditions, order: order, limit: limit, offset: offset))
+    }
+
+    private func page(of chosen: RecordSelection) async throws(NodeError) -> Page {
+        var selection: RecordSelection = chosen
         try await node.completeCursor(of: &selection)
         var query: RecordQuery = selection.query
         query.maxBytes = RecordSelection.maximumPageBytes

@@ -4,7 +4,7 @@ package import ACSStore
 internal import NIOCore
 internal import Transport
 
-/// A collection as the configuration declares it. Its rules judge the writes of clients, and never a merge.
+/// A collection or a view as the configuration declares it. Its rules judge the writes of clients, and never a merge.
 package struct CollectionDeclaration: Sendable, Equatable {
     /// Most collections of one node.
     static let maximumCount = 200
@@ -21,6 +21,8 @@ package struct CollectionDeclaration: Sendable, Equatable {
     package var readers: Access = Access(followsServer: true)
     /// Who may write over the REST API.
     package var writers: Access = Access(followsServer: true)
+    /// The field with the `sub` of the JWT that a record belongs to.
+    package var owner: CollectionLayout.Column?
 
     /// A valid name of a collection.
     package var name: String { layout.name }
@@ -37,6 +39,7 @@ package struct CollectionDeclaration: Sendable, Equatable {
             ("history", layout.history.map { TimeToLive.milliseconds($0.milliseconds).json }),
             ("history_size", layout.history.map { .integer($0.bytes) }),
             ("access", readers.followsServer ? nil : ["read": names(readers), "write": names(writers)]),
+            ("owner", owner.map { .string($0.name) }), ("view", layout.view == nil ? nil : true),
         ]
         return members.compactMap { name, value in value.map { (name, $0) } }
     }
@@ -51,6 +54,7 @@ extension [CollectionDeclaration] {
             var ordered = each
             ordered.fields.sort { $0.name < $1.name }
             text.writeJSON([each.name: .object(JSONObject(ordered.json))])
+            text.writeString(each.layout.view?.sql ?? "")
         }
         return String(SipHash(key0: 0, key1: 0).hash([UInt8](text.readableBytesView)) >> 80, radix: 16)
     }
@@ -72,6 +76,10 @@ package struct FieldDeclaration: Sendable, Equatable {
     /// For an integer or a number, as JSON has them.
     var minimum: String?
     var maximum: String?
+    /// For a string.
+    var format: TextFormat?
+    /// For a timestamp: each write sets it to the present time.
+    package var isAutomatic: Bool = false
 
     /// The name that clients use.
     package var name: String { column.name }
@@ -83,7 +91,7 @@ package struct FieldDeclaration: Sendable, Equatable {
         FieldType.allCases.map { ("\($0)", $0, .plain) } + [("counter", .integer, .counter), ("set", .json, .set)]
 
     /// The type as a declaration names it.
-    package var typeName: String { column.kind == .plain ? "\(type)" : column.kind.rawValue }
+    package var typeName: String { !column.isTyped ? "any" : column.kind == .plain ? "\(type)" : column.kind.rawValue }
 
     fileprivate var json: JSONValue {
         let stored = String(decoding: column.storedName, as: UTF8.self)
@@ -92,6 +100,7 @@ package struct FieldDeclaration: Sendable, Equatable {
             ("min_length", minimumLength.map { .integer($0) }), ("max_length", maximumLength.map { .integer($0) }),
             ("enum", choices.isEmpty ? nil : .array(choices.map { .string($0) })),
             ("minimum", minimum.map { .number($0) }), ("maximum", maximum.map { .number($0) }),
+            ("format", format.map { .string($0.rawValue) }), ("auto", isAutomatic ? "updated" : nil),
             ("stored_as", stored == name ? nil : .string(stored)),
         ]
         return .object(JSONObject(members.compactMap { name, value in value.map { (name, $0) } }))
@@ -121,6 +130,7 @@ extension FieldDeclaration {
             column: column, isRequired: shown.boolean("required") == true, defaultValue: shown["default"],
             minimumLength: number("min_length").flatMap { Int($0) },
             maximumLength: number("max_length").flatMap { Int($0) },
-            choices: shown.strings("enum"), minimum: number("minimum"), maximum: number("maximum"))
+            choices: shown.strings("enum"), minimum: number("minimum"), maximum: number("maximum"),
+            format: shown.string("format").flatMap(TextFormat.init))
     }
 }

@@ -2,7 +2,7 @@ internal import ACSAPIValues
 internal import ACSReplication
 internal import ACSStore
 
-/// Reads the value of the key `collections`, and collects every fault with its key and its line.
+/// Reads the values of the keys `collections` and `views`, and collects every fault with its key and its line.
 struct DeclarationReader {
     private typealias Entry = (name: String, node: YAMLNode, path: String)
 
@@ -11,11 +11,13 @@ struct DeclarationReader {
     private static let refusals = [
         "unique": "two nodes can both take the same value, even as an id; one winner needs one node",
         "references":
-            "one node can delete a record while another refers to it; keep the id in a string, and join in SQL",
+            "one node can delete a record while another refers to it; keep the id in a string, and join in a view",
     ]
     private static let otherNames = ["relation": "references", "reference": "references", "foreign_key": "references"]
 
     private(set) var faults: [ConfigurationFault] = []
+    /// The views that were read.
+    private(set) var views: [ViewSource] = []
 
     /// Without the collections that have faults.
     mutating func read(_ node: YAMLNode) -> [CollectionDeclaration] {
@@ -26,21 +28,49 @@ struct DeclarationReader {
         return entries.prefix(CollectionDeclaration.maximumCount).compactMap { collection($0) }
     }
 
-    /// Reads a file that has no other key than `collections`.
+    /// Reads a file that has no other keys than `collections` and `views`.
     mutating func read(file root: YAMLNode) -> [CollectionDeclaration] {
-        entries(of: root, at: "", keys: ["collections"]).first.map { read($0.node) } ?? []
+        let parts: [Entry] = entries(of: root, at: "", keys: ["collections", "views"])
+        if let views = parts.first(where: { $0.name == "views" }) { read(views: views.node) }
+        return parts.first { $0.name == "collections" }.map { read($0.node) } ?? []
     }
 
-    private mutating func collection(_ entry: Entry) -> CollectionDeclaration? {
-        let faultCount = faults.count
+    /// Adds to `views`.
+    mutating func read(views node: YAMLNode) {
+        let all: [Entry] = entries(of: node, at: "views")
+        if all.count > CollectionDeclaration.maximumCount {
+            fault(node, "views", "expected at most \(CollectionDeclaration.maximumCount), found \(all.count)")
+        }
+        for entry in all.prefix(CollectionDeclaration.maximumCount) {
+            let faultCount: Int = faults.count
+            checkName(of: entry)
+            let parts: [Entry] = entries(of: entry.node, at: entry.path, keys: ["sql", "access", "owner"])
+            guard let sql = parts.first(where: { $0.name == "sql" }) else {
+                if faults.count == faultCount { fault(entry, "expected sql, found nothing") }
+                continue
+            }
+            let view: ViewSource = ViewSource(
+                name: entry.name, sql: text(sql) ?? "", line: sql.node.line,
+                readers: parts.first { $0.name == "access" }.map { access($0, keys: ["read"]).readers },
+                owner: parts.first { $0.name == "owner" }.flatMap { text($0) })
+            if faults.count == faultCount { views.append(view) }
+        }
+    }
+
+    private mutating func checkName(of entry: Entry) {
         if !RowKey.isCollectionName(entry.name.utf8) {
             fault(entry, "expected a name of at most \(RowKey.maxNameBytes) of a-z, 0-9 and _, with a letter first")
         } else if CollectionLayout.isReserved(entry.name) {
             fault(entry, "the node needs this name for a table of its own; choose another one")
         }
+    }
+
+    private mutating func collection(_ entry: Entry) -> CollectionDeclaration? {
+        let faultCount = faults.count
+        checkName(of: entry)
         let parts = entries(
             of: entry.node, at: entry.path,
-            keys: ["fields", "indexes", "ttl", "write_concern", "history", "history_size", "access"])
+            keys: ["fields", "indexes", "ttl", "write_concern", "history", "history_size", "access", "owner"])
         let fields = parts.first { $0.name == "fields" }.map { self.fields($0) } ?? []
         guard faults.count == faultCount else { return nil }
         let ttl = parts.first { $0.name == "ttl" && !$0.node.isAbsent }
@@ -56,11 +86,16 @@ struct DeclarationReader {
         }
         let rights = parts.first { $0.name == "access" }.map { access($0) }
         let history: HistoryLimits? = history(parts)
+        let owner: FieldDeclaration? = parts.first { $0.name == "owner" }.flatMap { entry in
+            parsed(entry, "a declared field of the type string") { name in
+                fields.first { $0.name == name && $0.type == .string }
+            }
+        }
         guard faults.count == faultCount, var layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
         else { return nil }
         layout.history = history
         var declaration = CollectionDeclaration(
-            layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern)
+            layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern, owner: owner?.column)
         if let rights { (declaration.readers, declaration.writers) = rights }
         return declaration
     }
@@ -85,10 +120,11 @@ struct DeclarationReader {
     }
 
     /// A right that is not named is nobody's. An `access` without a value is a fault, since it may have lost its lines.
-    private mutating func access(_ all: Entry) -> (readers: Access, writers: Access) {
-        if all.node.isAbsent { fault(all, "expected a mapping with read and write, found nothing") }
+    private mutating func access(_ all: Entry, keys: [String] = ["read", "write"]) -> (readers: Access, writers: Access)
+    {
+        if all.node.isAbsent { fault(all, "expected a mapping with \(keys.joined(separator: " and ")), found nothing") }
         var rights = (readers: Access(), writers: Access())
-        for entry in entries(of: all.node, at: all.path, keys: ["read", "write"]) {
+        for entry in entries(of: all.node, at: all.path, keys: keys) {
             let items = entry.node.text == nil || entry.node.isAbsent ? elements(entry) : [entry]
             let names = Set(items.compactMap { text($0) })
             let access = Access(isPublic: names.contains("public"), roles: names.subtracting(["public"]))
@@ -128,6 +164,7 @@ struct DeclarationReader {
     private mutating func field(_ entry: Entry) -> FieldDeclaration? {
         let keys = [
             "type", "required", "default", "min_length", "max_length", "enum", "minimum", "maximum", "stored_as",
+            "format", "auto",
         ]
         let faultCount = faults.count
         let parts =
@@ -148,6 +185,9 @@ struct DeclarationReader {
             type == .integer ? Int64(least) ?? 0 > Int64(most) ?? 0 : Double(least) ?? 0 > Double(most) ?? 0
         {
             fault(entry, "expected minimum <= maximum")
+        }
+        if field.isAutomatic, field.isRequired || part("default") != nil {
+            fault(entry, "each write sets this field; leave out required and default")
         }
         guard faults.count == faultCount else { return nil }
         if let given = part("default") { field.defaultValue = value(given, type, field.schema) }
@@ -173,6 +213,9 @@ struct DeclarationReader {
             if case .list(let all) = entry.node.content, all.isEmpty { fault(entry, "expected at least one value") }
         case ("minimum", .integer), ("minimum", .number): field.minimum = number(entry, field.type)
         case ("maximum", .integer), ("maximum", .number): field.maximum = number(entry, field.type)
+        case ("format", .string): field.format = parsed(entry, "email or uri", FieldDeclaration.TextFormat.init)
+        case ("auto", .timestamp):
+            field.isAutomatic = parsed(entry, "updated") { $0 == "updated" ? true : nil } ?? false
         case ("type", _), ("default", _), ("stored_as", _): break
         default: fault(entry, "does not apply to the type \(field.typeName)")
         }

@@ -9,7 +9,12 @@ extension FieldDeclaration {
         switch type {
         case .string:
             let length = (minimumLength ?? 0)...(maximumLength ?? FieldValue.maxBytes)
-            return .string(length: length, values: choices).checked(by: checkSize)
+            let schema: Schema = .string(length: length, format: format?.rawValue, values: choices)
+            guard let format else { return schema.checked(by: checkSize) }
+            return schema.example(.string(format.example)).checked { value in
+                guard case .string(let text) = value, !format.isMet(by: text) else { return checkSize(value) }
+                return "expected a text such as \(format.example)"
+            }
         case .integer: return .integer(integerRange)
         case .number:
             let bounds = [("minimum", minimum), ("maximum", maximum)].compactMap { name, text in
@@ -17,7 +22,8 @@ extension FieldDeclaration {
             }
             return .number.checked(documentedAs: bounds, by: checkBounds)
         case .boolean: return .boolean
-        case .timestamp: return .timestamp
+        case .timestamp:
+            return isAutomatic ? .timestamp.noted("Each write sets it to the present time.").readOnly : .timestamp
         case .json:
             return .any.checked { $0 == .null ? "expected a value" : checkSize($0) }.example(
                 JSONValue.object(JSONObject()))
@@ -61,7 +67,7 @@ extension FieldDeclaration {
 extension CollectionLayout.Column {
     /// What a read can show.
     package var schema: Schema {
-        kind == .plain ? type.schema.orNull : kind == .set ? .array(of: .string()) : type.schema
+        !isTyped ? .any : kind == .plain ? type.schema.orNull : kind == .set ? .array(of: .string()) : type.schema
     }
 }
 

@@ -1,4 +1,5 @@
 package import ACSAPIValues
+internal import ACSStore
 internal import Foundation
 
 /// What a program gives in code. It overrides the file, and passes the same checks.
@@ -10,6 +11,8 @@ package struct GivenSettings: Sendable {
     /// Declarations by name, with the keys that a file has. Each replaces one of its name in the file, but keeps that
     /// one's `access` unless it has its own.
     package var collections: [String: JSONValue] = [:]
+    /// Views by name, with the keys that a file has. Each replaces one of its name in the file.
+    package var views: [String: JSONValue] = [:]
 
     /// Gives nothing.
     package init() {}
@@ -32,6 +35,7 @@ package struct GivenSettings: Sendable {
             guard declaration.readers.followsServer, let replaced = others.first(where: { $0.name == declaration.name })
             else { return declaration }
             var guarded: CollectionDeclaration = declaration
+            guarded.owner = guarded.owner ?? guarded.layout.fields.first { $0 == replaced.owner }
             (guarded.readers, guarded.writers) = (replaced.readers, replaced.writers)
             return guarded
         }
@@ -42,6 +46,14 @@ package struct GivenSettings: Sendable {
             throw ConfigurationError(faults: [ConfigurationFault(location: "collections", message: message)])
         }
         return all
+    }
+
+    /// The views of the file, and these.
+    func views(besides others: [ViewSource]) throws(ConfigurationError) -> [ViewSource] {
+        var reader: DeclarationReader = DeclarationReader()
+        reader.read(views: YAMLNode(.object(JSONObject(views.sorted { $0.key < $1.key }.map { ($0, $1) }))) { $0 })
+        guard reader.faults.isEmpty else { throw ConfigurationError(faults: reader.faults) }
+        return others.filter { views[$0.name] == nil } + reader.views
     }
 
     private static func put(_ value: YAMLNode, at path: ArraySlice<String>, into node: YAMLNode?) -> YAMLNode {

@@ -20,6 +20,10 @@ struct SettingRelations {
         for key in ["node.http.token", "node.http.admin_token"] where lines[key] != nil {
             faultInFile("\(key)s_file", "expected either this or \(key), found both")
         }
+        let jwt: [String] = SettingsTable.jwt.map(\.key).filter { lines[$0] != nil }
+        if let last = jwt.last, jwt.count(where: { $0.hasSuffix("_file") || $0.hasSuffix("_url") }) != 1 {
+            faultInFile(last, "expected exactly one of jwks_file, jwks_url and secret_file in node.http.jwt")
+        }
         for key in ["cluster.encrypt_key", "cluster.encrypt_keys"] where lines[key] != nil {
             faultInFile(SettingsDraft.keyFileSetting, "expected either this or \(key), found both")
         }

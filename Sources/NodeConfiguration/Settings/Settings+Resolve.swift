@@ -8,9 +8,11 @@ extension Settings {
     /// - Parameters:
     ///   - flags: by name, without dashes. `config` names the file.
     ///   - hostName: the node's name if neither the flags nor the file have one.
+    ///   - isReload: leaves out the cluster key, which may have come through a pipe. An empty file is a fault then, since an
+    ///     editor may be writing it.
     package static func resolve(
         _ flags: [String: String], given: GivenSettings = GivenSettings(), transports: TransportRegistry,
-        hostName: String = ConfigurationFile.hostName()
+        hostName: String = ConfigurationFile.hostName(), isReload: Bool = false
     ) throws(ConfigurationError) -> Self {
         let path = flags["config"]
         var (text, isReadableByAll) = (given.yaml, false)
@@ -25,18 +27,23 @@ extension Settings {
         guard faults.isEmpty else { throw ConfigurationError(path: path, faults: faults) }
         var exposedKeyFile: String?
         do throws(ConfigurationFault) {
-            exposedKeyFile = try draft.readKeyFile()
+            exposedKeyFile = isReload ? nil : try draft.readKeyFile()
         } catch { throw ConfigurationError(path: path, faults: [error]) }
-        try draft.readCollectionsFile(beside: path)
+        let viewsPath: String? = draft.views.isEmpty ? nil : path
+        let collectionsPath: String? = try draft.readCollectionsFile(beside: path, mayBeEmpty: !isReload)
         draft.settings.collections = try given.declarations(besides: draft.settings.collections)
         var settings = draft.finished(hostName: hostName)
-        if let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
+        settings.declarationFiles = [path, collectionsPath].compactMap(\.self)
+        settings.views = try given.views(besides: draft.views)
+            .compiled(over: settings.collections, path: viewsPath ?? collectionsPath)
+        if !isReload, let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
         }
         guard settings.roleFaults.isEmpty else { throw ConfigurationError(path: path, faults: settings.roleFaults) }
         if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
         // A failed command leaves such a file, and the defaults are open to every host.
         if let path, text.allSatisfy(\.isWhitespace) {
+            if isReload { throw ConfigurationError(path: path, faults: [.emptyFile]) }
             settings.warnings.append(ConfigurationFault(location: path, message: "the file is empty; defaults apply"))
         }
         settings.exposedFile = isReadableByAll && draft.isFileSecret ? path : exposedKeyFile
@@ -75,9 +82,11 @@ extension SettingsDraft {
     }
 
     /// A relative path leads from the folder of the configuration if there is such a file, and otherwise from the working
-    /// directory. The errors have the path of that file.
-    fileprivate mutating func readCollectionsFile(beside configuration: String?) throws(ConfigurationError) {
-        guard var path = collectionsFile else { return }
+    /// directory. Returns the path of that file, which the errors have too.
+    fileprivate mutating func readCollectionsFile(beside configuration: String?, mayBeEmpty: Bool)
+        throws(ConfigurationError) -> String?
+    {
+        guard var path = collectionsFile else { return nil }
         if let folder = configuration.flatMap({ $0.lastIndex(of: "/").map($0.prefix(through:)) }), path.first != "/",
             access(folder + path, F_OK) == 0
         {
@@ -89,9 +98,16 @@ extension SettingsDraft {
             guard settings.collections.isEmpty else {
                 throw ConfigurationFault(location: "", message: "expected collections or collections_file, found both")
             }
+            guard mayBeEmpty || !text.allSatisfy(\.isWhitespace) else { throw .emptyFile }
             settings.collections = try YAMLDocument.compose(text).map { reader.read(file: $0) } ?? []
+            guard views.isEmpty || reader.views.isEmpty else {
+                throw ConfigurationFault(
+                    location: "views", message: "expected here or in the configuration, found in both")
+            }
+            views += reader.views
         } catch { throw ConfigurationError(path: path, faults: [error]) }
         guard reader.faults.isEmpty else { throw ConfigurationError(path: path, faults: reader.faults) }
+        return path
     }
 
     private mutating func read(_ flags: [String: String], by table: SettingsTable) -> [ConfigurationFault] {
@@ -116,4 +132,9 @@ extension SettingsDraft {
         }
         return faults
     }
+}
+
+extension ConfigurationFault {
+    fileprivate static let emptyFile: ConfigurationFault = ConfigurationFault(
+        location: "", message: "the file is empty")
 }

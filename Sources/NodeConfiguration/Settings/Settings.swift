@@ -32,6 +32,8 @@ package struct Settings: Sendable, Equatable {
         package var adminTokens: TokenSource?
         /// The tokens of each role that collections can name.
         package var roles: [String: TokenSource] = [:]
+        /// `nil`: no JWT is valid.
+        package var jwt: JWT?
         /// Whether a client's next request may reach another node. Todos are then named by `extern_id` alone.
         package var isBalanced = false
         /// The most that clients may take.
@@ -81,6 +83,10 @@ package struct Settings: Sendable, Equatable {
     package var rpc: RPC?
     /// The declared collections.
     package var collections: [CollectionDeclaration] = []
+    /// The declared views.
+    package var views: [CollectionDeclaration] = []
+    /// The files that `collections` and `views` were read from.
+    package var declarationFiles: [String] = []
 
     /// The part that concerns the store and the cluster.
     package var node: NodeSettings {
@@ -92,7 +98,7 @@ package struct Settings: Sendable, Equatable {
     /// Whether this process has keys or tokens.
     package var hasSecrets: Bool {
         rpc?.auth != nil || cluster?.keyring.keys.isEmpty == false || http.tls != nil || http.tokens != nil
-            || http.adminTokens != nil || !http.roles.isEmpty
+            || http.adminTokens != nil || !http.roles.isEmpty || http.jwt != nil
     }
 }
 

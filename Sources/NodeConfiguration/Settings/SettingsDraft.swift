@@ -16,6 +16,8 @@ package struct SettingsDraft: Sendable, Equatable {
     var clientCA: String?
     var token: AccessToken?
     var tokensFile: String?
+    var jwt: Settings.JWT = Settings.JWT()
+    var views: [ViewSource] = []
     var transport: TransportPlugin?
     var bindAddress: HostAndPort?
     /// The value of the older section of a transport, or of its older flag.
@@ -45,6 +47,7 @@ package struct SettingsDraft: Sendable, Equatable {
                 certificate: certificate, key: certificateKey, clientCA: clientCA)
         }
         settings.http.tokens = token.map { .token($0) } ?? tokensFile.map { .file($0) }
+        settings.http.jwt = jwt.keys == nil ? nil : jwt
         guard bindAddress != nil || seeds != nil else { return settings }
         var cluster = cluster
         cluster.transport = transport ?? cluster.transport

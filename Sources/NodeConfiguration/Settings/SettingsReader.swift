@@ -50,6 +50,12 @@ struct SettingsReader {
             draft.settings.collections = reader.read(node)
             return faults += reader.faults
         }
+        if path == "views" {
+            var reader: DeclarationReader = DeclarationReader()
+            reader.read(views: node)
+            draft.views = reader.views
+            return faults += reader.faults
+        }
         if path == SettingsTable.rolesKey { return readRoles(node, into: &draft) }
         // `transport: zmq` is short for `transport: {kind: zmq}`.
         let key = path == "node.transport" && node.text != nil ? "node.transport.kind" : path
@@ -100,7 +106,7 @@ struct SettingsReader {
         if let flaw = node.flaw { return fault(node, path, flaw) }
         guard !node.isAbsent else { return }
         let prefix = path.isEmpty ? "" : path + "."
-        let names = table.names(below: prefix) + (["": ["collections"], "node.http": ["roles"]][path] ?? [])
+        let names = table.names(below: prefix) + (["": ["collections", "views"], "node.http": ["roles"]][path] ?? [])
         let expectation = names.joined(separator: ", ")
         guard case .mapping(let entries) = node.content else {
             let hint = node.text?.contains(":") == true ? Self.colonHint : ""

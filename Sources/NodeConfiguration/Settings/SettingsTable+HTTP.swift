@@ -71,7 +71,7 @@ extension SettingsTable {
                 "node.http.admin_tokens_file", .secretsPath, default: "null",
                 "A file like tokens_file, in place of admin_token."
             ) { $0.settings.http.adminTokens = .file($1) },
-        ] + limits
+        ] + jwt + limits
 
     private static let limits = [
         Setting(

@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSReplication
+internal import ACSStore
 
 /// The settings below `node.http.roles`, whose keys have the names of the user's roles.
 extension SettingsTable {
@@ -20,16 +21,32 @@ extension SettingsTable {
 }
 
 extension Settings {
-    /// The faults of collections whose `access` names a role that this node lacks.
+    /// The faults of each `access` that names a role which no token can have, or an owner without a field.
     var roleFaults: [ConfigurationFault] {
-        collections.flatMap { collection in
-            collection.readers.union(collection.writers).roles.subtracting(http.roles.keys).sorted().map { role in
-                ConfigurationFault(
-                    location: "collections.\(collection.name).access",
-                    message:
-                        "expected public or a role of \(SettingsTable.rolesKey), found \(ConfigurationFault.quoted(role))"
-                )
+        let ofJWT: Set<String> = http.jwt == nil ? [] : [Access.owner, Access.authenticated]
+        var faults: [ConfigurationFault] = ofJWT.intersection(http.roles.keys).sorted().map {
+            ConfigurationFault(
+                location: "\(SettingsTable.rolesKey).\($0)",
+                message: "node.http.jwt needs this name; choose another one")
+        }
+        for each in collections + views {
+            let location: String = "\(each.layout.view == nil ? "collections" : "views").\(each.name).access"
+            let named: Set<String> = each.readers.union(each.writers).roles
+            if http.jwt != nil, named.contains(Access.owner), each.owner == nil {
+                let message: String = "names owner, so expected `owner: FIELD` beside access, found nothing"
+                faults.append(ConfigurationFault(location: location, message: message))
+            }
+            for role in named.subtracting(http.roles.keys).subtracting(ofJWT).sorted() where http.jwt?.rolesClaim == nil
+            {
+                let hint: String =
+                    [Access.owner, Access.authenticated].contains(role) ? ", which needs node.http.jwt" : ""
+                let found: String = ConfigurationFault.quoted(role) + hint
+                faults.append(
+                    ConfigurationFault(
+                        location: location,
+                        message: "expected public or a role of \(SettingsTable.rolesKey), found \(found)"))
             }
         }
+        return faults
     }
 }

@@ -30,6 +30,10 @@ package struct SettingsTable: Sendable {
             "HTTPS, over HTTP/1.1 and HTTP/2, with these PEM files. SIGHUP makes the node read the files again. Without cert and key: "
                 + "HTTP in clear."
         ),
+        (
+            "node.http.jwt",
+            "JSON Web Tokens of a login service, for collections and views whose access names owner or authenticated."
+        ),
         ("node.http.limits", "The most that one client may take. Sizes may have a unit: 64KiB."),
     ]
 
@@ -42,7 +46,7 @@ package struct SettingsTable: Sendable {
         },
         Setting(
             "collections_file", .path,
-            "A file with the one key collections, which all nodes can share. That key may also stand in this file."
+            "A file with the keys collections and views, which all nodes can share. These may also stand in this file. SIGHUP applies changes."
         ) { $0.collectionsFile = $1 },
         Setting(
             "node.name", flag: "node-name", .nodeName,

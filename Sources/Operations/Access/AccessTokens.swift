@@ -45,10 +45,21 @@ package final class AccessTokens: Sendable {
 
     /// `nil` if the request has an accepted token.
     func refusal(of request: HTTPRequest) -> Refusal? {
+        Self.refusal(of: request) { secrets.value.contains(Array($0)) }
+    }
+
+    /// The token of a request, if it has the three parts of a JWT.
+    static func jwt(in request: HTTPRequest) -> String? {
+        request.headerFields[.authorization].flatMap(token).flatMap { token in
+            token.count { $0 == UInt8(ascii: ".") } == 2 ? String(Substring(token)) : nil
+        }
+    }
+
+    static func refusal(of request: HTTPRequest, accepts: (Substring.UTF8View) -> Bool) -> Refusal? {
         let fields = request.headerFields[values: .authorization]
         guard fields.count <= 1 else { return .repeated }
         guard let token = fields.first.flatMap(Self.token) else { return .missing }
-        return secrets.value.contains(Array(token)) ? nil : .unknown
+        return accepts(token) ? nil : .unknown
     }
 
     /// The text after the scheme `Bearer`; `nil` for another scheme.

@@ -1,4 +1,5 @@
 package import ACSAPIValues
+internal import ACSRuntime
 internal import HTTPTypes
 
 /// What the token of a request proves.
@@ -8,6 +9,10 @@ package struct Caller: Sendable {
     private(set) var roles: Set<String> = []
     /// `nil`: the token is one of the server or of a role.
     private(set) var fault: AccessTokens.Refusal?
+    /// Why the token is no valid JWT, if it has that form.
+    private var identityFault: Identity.Fault?
+    /// That of a valid JWT.
+    private var subject: String?
     private var realm: String = ""
     /// The admin tokens have judged the request. They give every right or none.
     private var isJudgedAsAdmin: Bool = false
@@ -15,8 +20,11 @@ package struct Caller: Sendable {
     /// A caller without roles, whom the server has admitted.
     package init() {}
 
-    /// `isAdmin`: the request is for an admin operation.
-    init(_ request: HTTPRequest, isAdmin: Bool, tokens: AccessTokens?, api: API) {
+    /// `isAdmin`: the request is for an admin operation. `identity`: the result of `API.identify`.
+    init(
+        _ request: HTTPRequest, isAdmin: Bool, tokens: AccessTokens?, api: API,
+        identity: Result<Identity, Identity.Fault>? = nil
+    ) {
         realm = api.title
         if isAdmin, let adminTokens = api.adminTokens {
             (isJudgedAsAdmin, fault) = (true, adminTokens.refusal(of: request))
@@ -28,7 +36,29 @@ package struct Caller: Sendable {
         for (name, tokens) in api.roles {
             if let refusal = tokens.refusal(of: request) { fault = refusal } else { roles.insert(name) }
         }
-        if !roles.isEmpty || (tokens != nil && own == nil) { fault = nil }
+        guard roles.isEmpty, tokens == nil || own != nil else {
+            fault = nil
+            return
+        }
+        if api.identify != nil { fault = AccessTokens.refusal(of: request) { _ in false } }
+        switch identity {
+        case .success(let found)? where found.expiry ?? .infinity > Double(WallClock.milliseconds()) / 1_000:
+            (fault, subject, roles) = (nil, found.subject, found.roles)
+            roles.insert(Access.authenticated)
+            if subject == nil { roles.remove(Access.owner) } else { roles.insert(Access.owner) }
+        case .success?: identityFault = .invalid("it has expired")
+        case .failure(let cause)?: identityFault = cause
+        case nil: break
+        }
+    }
+
+    /// The subject whose data alone this caller reaches; `nil`: it reaches all, or `refusal` refuses it.
+    package func owner(under access: Access) -> String? {
+        guard let subject, access.roles.contains(Access.owner), !access.isPublic,
+            !(access.followsServer && passesServer),
+            !access.roles.contains(where: { $0 != Access.owner && roles.contains($0) })
+        else { return nil }
+        return subject
     }
 
     /// The 401 or 403 for this caller; `nil`: it has access.
@@ -37,7 +67,9 @@ package struct Caller: Sendable {
         if access.isPublic || (access.followsServer && passesServer) || !access.roles.isDisjoint(with: roles) {
             return nil
         }
-        return fault?.problem(realm: realm) ?? Self.forbidden(realm: realm)
+        var problem: Problem = fault?.problem(realm: realm) ?? Self.forbidden(realm: realm)
+        if case .invalid(let reason)? = identityFault { problem.detail += ": \(reason)" }
+        return identityFault == .noKeys ? .noKeys : problem
     }
 
     /// Whether this caller has every right that an earlier one had.
@@ -52,4 +84,10 @@ package struct Caller: Sendable {
             status: .forbidden, detail: "the access token has no role with this right",
             headers: [.wwwAuthenticate: "Bearer realm=\"\(realm)\", error=\"insufficient_scope\""])
     }
+}
+
+extension Problem {
+    static let noKeys: Problem = Problem(
+        status: .serviceUnavailable, detail: "the keys of the login service cannot be fetched",
+        headers: [.retryAfter: "1"])
 }

@@ -51,6 +51,9 @@ package struct API: Sendable {
     package var adminTokens: AccessTokens?
     /// The tokens of each role. They open only operations whose `access` names the role.
     package var roles: [String: AccessTokens] = [:]
+    /// Checks a JWT, but not its end. A JWT opens only operations whose `access` names one of its roles, and no admin
+    /// operation. `nil`: no JWT is valid.
+    package var identify: (@Sendable (String) async -> Result<Identity, Identity.Fault>)?
     /// Members that problems of this API may have besides those of RFC 9457.
     package var problemMembers: [Schema.Property] = []
 
@@ -87,7 +90,10 @@ extension API {
         let browsers = BrowserRules(settings: browserSettings)
         if needsToken(operation, wantsToken: wantsToken) || operation.access != nil {
             problems += AccessTokens.Refusal.allCases.map { $0.problem(realm: title) }
-            if !roles.isEmpty || operation.access != nil { problems.append(Caller.forbidden(realm: title)) }
+            if !roles.isEmpty || identify != nil || operation.access != nil {
+                problems.append(Caller.forbidden(realm: title))
+            }
+            if identify != nil, !operation.isAdmin { problems.append(.noKeys) }
         }
         if !operation.isOpen, !wantsToken { problems.append(browsers.misdirected("a.example")) }
         if operation.isAdmin, adminTokens == nil { problems.append(.notLocal) }

@@ -13,6 +13,8 @@ package struct Operation: Sendable {
         package var schema: Schema?
         /// The type of a body that is not JSON, such as `application/pdf`.
         package var mediaType: String?
+        /// A type that a client may ask for in place of JSON.
+        package var otherMediaType: String?
         /// Headers that the document mentions.
         package var headers: [Header]
         /// The events of a stream, each with the schema of its data; empty for any other answer.
@@ -87,6 +89,8 @@ package struct Operation: Sendable {
     package var isAdmin: Bool
     /// See `QueryRule`.
     package var queryRule = QueryRule.ignored
+    /// For `QueryRule.free`: parameters that only the document needs. They are made when it is.
+    package var freeParameters: @Sendable () -> [Parameter] = { [] }
     /// A limit for the body above that of the server; `nil`: the server's limit counts.
     package var maximumBodyBytes: Int?
     /// Whether the endpoint decides on the faults of a request whose only faults are in its body: `Arguments.bodyFaults`.

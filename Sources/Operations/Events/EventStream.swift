@@ -116,6 +116,7 @@ package actor EventStream<Event: ServerEvent>: Service {
     )
         async throws
     {
+        guard !view.hasEnded() else { throw TokenWithdrawn() }
         switch step {
         case .text(let text): try await writer.write(text)
         case .pieces(let pieces):

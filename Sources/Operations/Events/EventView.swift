@@ -8,6 +8,10 @@ package struct EventView<Event: ServerEvent>: Sendable {
 
     let beginsWithSnapshot: Bool
     let snapshot: Snapshot
+    /// Whether the view has lost its meaning. The answer then ends at the next event, `reset` or comment.
+    package var hasEnded: @Sendable () -> Bool = { false }
+    /// For an event whose common data this reader may not see: the data that it gets.
+    package var ownData: @Sendable (Event) -> ByteBuffer? = { _ in nil }
     private let name: @Sendable (Event) -> StaticString?
 
     /// - Parameters:
@@ -28,7 +32,12 @@ package struct EventView<Event: ServerEvent>: Sendable {
                 text.writeString("id: \(piece.idPrefix)\(piece.items[index].position)\nevent: ")
                 text.writeStaticString(name)
                 text.writeStaticString("\ndata: ")
-                text.writeBytes(piece.bytes.readableBytesView[piece.items[index].data])
+                if let own = ownData(piece.items[index].event) {
+                    text.writeImmutableBuffer(own)
+                    text.writeStaticString("\n\n")
+                } else {
+                    text.writeBytes(piece.bytes.readableBytesView[piece.items[index].data])
+                }
             }
         }
         return text

@@ -59,9 +59,8 @@ struct OpenAPIDocument {
             if api.needsToken(operation, wantsToken: wantsToken) {
                 object.append("security", [[Self.tokenScheme: []]])
             }
-            if !operation.parameters.isEmpty {
-                object.append("parameters", .array(operation.parameters.map { describe($0) }))
-            }
+            let parameters: [Operation.Parameter] = operation.parameters + operation.freeParameters()
+            if !parameters.isEmpty { object.append("parameters", .array(parameters.map { describe($0) })) }
             if let body = operation.body {
                 object.append(
                     "requestBody",
@@ -107,9 +106,10 @@ struct OpenAPIDocument {
             var success = JSONObject([("description", .string(answer.note))])
             append(answer.headers.map { ($0.name, $0.note) }, to: &success)
             if let schema = answer.schema {
-                success.append(
-                    "content",
-                    ["application/json": ["schema": schemas.reference(to: schema), "example": schema.sample]])
+                var content: JSONObject = JSONObject()
+                content.append("application/json", ["schema": schemas.reference(to: schema), "example": schema.sample])
+                if let other = answer.otherMediaType { content.append(other, [:]) }
+                success.append("content", .object(content))
             } else if let type = answer.mediaType {
                 // OpenAPI 3.1 has no words for the items of a stream.
                 let events = JSONObject(answer.events.map { ($0.name, schemas.reference(to: $0.data)) })

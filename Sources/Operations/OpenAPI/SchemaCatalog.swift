@@ -59,7 +59,9 @@ struct SchemaCatalog {
         case .null: object.append("type", "null")
         case .either(let other, let named):
             let second: JSONValue = named.name == "" ? .object(description(of: named)) : reference(to: named)
-            object.append("anyOf", [.object(description(of: other, isNullable: isNullable)), second])
+            let first: JSONValue =
+                other.name == nil ? .object(description(of: other, isNullable: isNullable)) : reference(to: other)
+            object.append("anyOf", [first, second])
         case .any: break
         }
         for (name, value) in schema.keywords { object.append(name, value) }

@@ -16,6 +16,7 @@ package final class Responder: Sendable {
         let refusal: Problem?
         var isBodyRead = false
         var caller = Caller()
+        var identity: Result<Identity, Identity.Fault>?
 
         init(
             _ request: HTTPRequest, _ body: RequestBody, _ match: RouteTable.Match, _ client: Client,
@@ -47,6 +48,17 @@ package final class Responder: Sendable {
         self.browsers = browsers
         self.tokens = tokens
         self.observer = observer
+    }
+
+    /// A responder with the same settings for another description.
+    package func serving(_ api: API) -> Responder {
+        Responder(api, limits: limits, browsers: browsers, tokens: tokens, observer: observer)
+    }
+
+    /// The `maximumBodyBytes` of the request's operation.
+    package func largerBodyLimit(of request: HTTPRequest) -> Int? {
+        guard case .endpoint(let endpoint, _) = routes.match(request.method, request.pathBytes) else { return nil }
+        return endpoint.operation.maximumBodyBytes
     }
 
     /// Answers a request. `HEAD` gets the same answer as `GET`, with its body. If the answer has `Connection: close`,
@@ -108,6 +120,11 @@ package final class Responder: Sendable {
         if call.isGuest, !call.match.reportsHealth { throw Problem.crowded }
         // Browsers send preflight requests without a token.
         if let answer = browsers.preflight(call.request) { return answer }
+        if let identify = api.identify, !call.match.isAdmin, !call.match.isOpen,
+            let token = AccessTokens.jwt(in: call.request)
+        {
+            call.identity = await identify(token)
+        }
         let (endpoint, segments) = try admit(call)
         var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
         var arguments = Arguments(client: call.client, caller: call.caller, headers: call.request.headerFields)
@@ -187,7 +204,8 @@ package final class Responder: Sendable {
 
     private func checkToken(_ call: Call) throws(Problem) {
         guard !call.match.isOpen else { return }
-        call.caller = Caller(call.request, isAdmin: call.match.isAdmin, tokens: tokens, api: api)
+        call.caller = Caller(
+            call.request, isAdmin: call.match.isAdmin, tokens: tokens, api: api, identity: call.identity)
         // A role is no stranger, and learns that a path does not exist.
         guard call.match.route != nil || call.caller.roles.isEmpty,
             let refusal = call.caller.refusal(by: call.match.access ?? Access(followsServer: true))
@@ -199,12 +217,14 @@ package final class Responder: Sendable {
     /// Tells whether the token of an admitted request still opens its answer; `nil`: the answer needs no token.
     private func repeatedCheck(of call: Call, _ operation: Operation) -> (@Sendable () -> Bool)? {
         guard hasTokens, !operation.isOpen, operation.isAdmin || operation.access?.isPublic != true else { return nil }
-        return { [self, request = call.request, first = call.caller, isAdmin = operation.isAdmin] in
-            Caller(request, isAdmin: isAdmin, tokens: tokens, api: api).hasRights(of: first)
+        return {
+            [self, request = call.request, first = call.caller, identity = call.identity, isAdmin = operation.isAdmin]
+            in
+            Caller(request, isAdmin: isAdmin, tokens: tokens, api: api, identity: identity).hasRights(of: first)
         }
     }
 
-    private var hasTokens: Bool { tokens != nil || api.adminTokens != nil || !api.roles.isEmpty }
+    private var hasTokens: Bool { tokens != nil || api.adminTokens != nil || !api.roles.isEmpty || api.identify != nil }
 
     /// Throws when the body exceeds `limit`, whatever length the client has announced.
     private func collect(_ chunks: RequestBody, limit: Int) async throws -> ByteBuffer {

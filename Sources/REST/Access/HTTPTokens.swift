@@ -7,45 +7,112 @@ package import Logging
 
 /// The tokens of the REST API, as the settings and their files give them.
 package struct HTTPTokens: Sendable {
+    /// Gets the text at a URL, in bounded time.
+    package typealias Download = @Sendable (_ url: String, _ maximumBytes: Int) async throws -> String
+    private typealias Role = (source: Settings.TokenSource, tokens: AccessTokens)
+
     /// `nil`: requests need no token.
     package let general: AccessTokens?
     /// `nil`: admin operations answer only over loopback.
     package let admin: AccessTokens?
-    /// By the name of the role.
-    package let roles: [String: AccessTokens]
+    /// `nil`: no JWT is valid.
+    private let verifier: JWTVerifier?
+    /// For keys that come from a URL. It must run beside the server.
+    let fetcher: KeySetFetcher?
+    private let roleSets: LockedBox<[String: Role]> = LockedBox([:])
     private let settings: Settings.HTTP
     private let files: CredentialFiles
     private let logger: Logger
 
-    /// Blocks. Throws an error whose description is one sentence for the operator. Only a role may have no token.
-    package init(_ settings: Settings.HTTP, files: CredentialFiles, logger: Logger) throws {
+    /// Blocks. Throws an error whose description is one sentence for the operator. Only a role may have no token. Fetched
+    /// keys are kept beside `database`.
+    package init(
+        _ settings: Settings.HTTP, database: String = "", download: Download? = nil, files: CredentialFiles,
+        logger: Logger
+    ) throws {
         (self.settings, self.files, self.logger) = (settings, files, logger)
-        func load(_ source: Settings.TokenSource, _ name: String, mayBeEmpty: Bool = false) throws -> AccessTokens {
-            switch source {
-            case .token(let token): return try AccessTokens([token])
-            case .file(let path):
-                let tokens: AccessTokens = try AccessTokens([])
-                try Self.fill(tokens, from: path, name, mayBeEmpty: mayBeEmpty, files, logger)
-                return tokens
+        general = try settings.tokens.map { try Self.load($0, "tokens", files, logger) }
+        admin = try settings.adminTokens.map { try Self.load($0, "admin_tokens", files, logger) }
+        verifier = settings.jwt.map(JWTVerifier.init)
+        if let verifier, case .url(let url)? = settings.jwt?.keys {
+            guard let download else {
+                throw StartError("node.http.jwt.jwks_url needs the program auto-cluster-sync; use jwks_file")
             }
+            fetcher = KeySetFetcher(
+                url: url, copyPath: database + "-jwks", download: download, for: verifier, logger: logger)
+        } else {
+            fetcher = nil
+            try loadKeys()
         }
-        general = try settings.tokens.map { try load($0, "tokens") }
-        admin = try settings.adminTokens.map { try load($0, "admin_tokens") }
-        roles = try Dictionary(
-            uniqueKeysWithValues: settings.roles.sorted { $0.key < $1.key }.map { role, source in
-                (role, try load(source, "roles.\(role).tokens", mayBeEmpty: true))
-            })
+        try prepare(roles: settings.roles)()
     }
 
-    /// For each file of tokens: its name, and a function that reads it again. It blocks. Afterwards only the tokens that
-    /// it has found are accepted, also if it throws.
+    /// By the name of the role.
+    package var roles: [String: AccessTokens] { roleSets.value.mapValues(\.tokens) }
+
+    /// See `API.identify`.
+    var identify: (@Sendable (String) async -> Result<Identity, Identity.Fault>)? {
+        guard let verifier else { return nil }
+        return { [fetcher] token in await verifier.identify(token) { await fetcher?.refresh() } }
+    }
+
+    /// Reads the tokens of new and changed roles. Blocks. The result puts them to use, and withdraws the replaced ones.
+    package func prepare(roles: [String: Settings.TokenSource]) throws -> @Sendable () -> Void {
+        let old: [String: Role] = roleSets.value
+        var new: [String: Role] = old.filter { roles[$0.key] == $0.value.source }
+        for (name, source) in roles.sorted(by: { $0.key < $1.key }) where new[name] == nil {
+            new[name] = (source, try Self.load(source, "roles.\(name).tokens", mayBeEmpty: true, files, logger))
+        }
+        return { [roleSets, new] in
+            roleSets.value = new
+            for (name, role) in old where new[name]?.tokens !== role.tokens { try? role.tokens.replace(with: []) }
+        }
+    }
+
+    /// For each file of tokens or keys: its name, and a function that reads it again. It blocks. Afterwards only the tokens
+    /// that it has found are accepted, also if it throws. Keys stay as they are then.
     package var reloads: [(name: String, run: () throws -> Void)] {
         let sets: [(String, AccessTokens?, Settings.TokenSource?)] =
             [("tokens", general, settings.tokens), ("admin_tokens", admin, settings.adminTokens)]
-            + roles.keys.sorted().map { ("roles.\($0).tokens", roles[$0], settings.roles[$0]) }
-        return sets.compactMap { name, tokens, source in
+            + roleSets.value.sorted { $0.key < $1.key }.map { ("roles.\($0).tokens", $1.tokens, $1.source) }
+        let all: [(name: String, run: () throws -> Void)] = sets.compactMap { name, tokens, source in
             guard let tokens, case .file(let path)? = source else { return nil }
             return (name, { try Self.fill(tokens, from: path, name, mayBeEmpty: true, files, logger) })
+        }
+        return all + (verifier == nil ? [] : [("jwt", loadKeys)])
+    }
+
+    private func loadKeys() throws {
+        func read(_ path: String, _ name: String, _ parse: (SmallFile) throws -> [SigningKey]) throws {
+            let key: String = "node.http.jwt.\(name)"
+            let file: SmallFile = try files.read(path, key: key, maximumBytes: SigningKey.maximumSetBytes)
+            do { verifier?.keys = try parse(file) } catch {
+                throw UnusableFile(key: key, path: path, reason: "\(error)")
+            }
+        }
+        switch settings.jwt?.keys {
+        case .file(let path)?: try read(path, "jwks_file") { try SigningKey.all(in: $0.text) }
+        case .secretFile(let path)?:
+            try read(path, "secret_file") { file in
+                if file.isReadableByAll {
+                    logger.log(.warning, "Every user of this machine can read node.http.jwt.secret_file", [.path: path])
+                }
+                return [try SigningKey(secret: file.bytes)]
+            }
+        case .url?, nil: fetcher?.begin()
+        }
+    }
+
+    private static func load(
+        _ source: Settings.TokenSource, _ name: String, mayBeEmpty: Bool = false, _ files: CredentialFiles,
+        _ logger: Logger
+    ) throws -> AccessTokens {
+        switch source {
+        case .token(let token): return try AccessTokens([token])
+        case .file(let path):
+            let tokens: AccessTokens = try AccessTokens([])
+            try fill(tokens, from: path, name, mayBeEmpty: mayBeEmpty, files, logger)
+            return tokens
         }
     }
 

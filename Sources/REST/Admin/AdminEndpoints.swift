@@ -56,7 +56,7 @@ struct AdminEndpoints: Sendable {
     private func export(_ source: ItemSource) async throws -> Response {
         let node: Node = parts.node
         let doubt: String? = source == .rescued ? nil : await node.doubt
-        let (lease, layouts) = (try exports.take(), node.configuration.collections.map(\.layout))
+        let (lease, layouts) = (try exports.take(), node.declarations.collections.map(\.layout))
         let first: [Item] = try await node.items(of: source, after: nil, maxBytes: DownloadSlot.pieceBytes)
         let body = ResponseBody { writer in
             var items: [Item] = first

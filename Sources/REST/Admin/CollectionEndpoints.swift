@@ -17,7 +17,7 @@ struct CollectionEndpoints: Sendable {
     }
 
     private func declarations(for caller: Caller) -> Response {
-        let all: [JSONValue] = node.configuration.collections.map { collection in
+        let all: [JSONValue] = node.declarations.collections.map { collection in
             let isOpen: Bool = caller.refusal(by: collection.readers.union(collection.writers)) == nil
             return .object(JSONObject([("name", .string(collection.name))] + (isOpen ? collection.json : [])))
         }
@@ -42,7 +42,7 @@ struct CollectionEndpoints: Sendable {
 extension Arguments {
     /// The name of the collection in the path, if it is declared, and the caller may read it.
     func readableCollection(of node: Node) throws(Problem) -> String {
-        guard let collection = node.configuration.collections.first(where: { $0.name == text("collection") }) else {
+        guard let collection = node.declarations.collections.first(where: { $0.name == text("collection") }) else {
             throw .noSuchCollection
         }
         try caller.demand(collection.readers, to: collection)

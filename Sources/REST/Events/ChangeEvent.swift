@@ -33,9 +33,12 @@ final class ChangeEvent: ServerEvent {
         }
     }
 
-    func writeData(to buffer: inout ByteBuffer) {
+    func writeData(to buffer: inout ByteBuffer) { writeData(of: new ?? old ?? [], to: &buffer) }
+
+    /// The data with these values of the record.
+    func writeData(of values: [FieldValue.Content], to buffer: inout ByteBuffer) {
         buffer.writeStaticString(todo == nil ? #"{"record":"# : #"{"todo":"#)
-        if let todo { RecordForm.write(todo, to: &buffer) } else { resource?.form.write(new ?? old ?? [], to: &buffer) }
+        if let todo { RecordForm.write(todo, to: &buffer) } else { resource?.form.write(values, to: &buffer) }
         buffer.writeStaticString(isLocal ? #","local":true"# : #","local":false"#)
         if let origin {
             buffer.writeStaticString(#","origin":"#)

@@ -15,16 +15,30 @@ final class EventFeed: Sendable {
     let localChanges = AtomicCount()
     let remoteChanges = AtomicCount()
     private let nodeName: String
-    private let resources: [String: RecordResource]
+    private let resources: LockedBox<[String: RecordResource]> = LockedBox([:])
     /// The names of the listed members.
     private let names = LockedBox<[NodeID: String]>([:])
 
-    init(nodeName: String, limits: EventLimits, resources: [RecordResource] = []) {
+    init(nodeName: String, limits: EventLimits) {
         self.nodeName = nodeName
-        self.resources = Dictionary(uniqueKeysWithValues: resources.map { ($0.declaration.name, $0) })
         let seats = limits.makeSeats()
         stream = EventStream(limits, seats: seats)
         records = EventStream(limits, seats: seats, hasViews: true)
+    }
+
+    /// Makes events for these collections from now on, and returns them. The readers of a changed one are sent away. The
+    /// `reset` keeps them from resuming behind events of the old form.
+    func follow(_ collections: [CollectionDeclaration], basePath: String) -> [RecordResource] {
+        let old: [String: RecordResource] = resources.value
+        let new: [RecordResource] = collections.map { declaration in
+            old[declaration.name].flatMap { $0.declaration == declaration ? $0 : nil }
+                ?? RecordResource(declaration, basePath: basePath)
+        }
+        resources.value = Dictionary(uniqueKeysWithValues: new.map { ($0.declaration.name, $0) })
+        let replaced: [RecordResource] = old.values.filter { each in !new.contains { $0 === each } }
+        for resource in replaced { resource.isReplaced.set(true) }
+        if !replaced.isEmpty { records.reset() }
+        return new
     }
 
     /// Those of both streams together.
@@ -53,7 +67,7 @@ final class EventFeed: Sendable {
         localChanges.add(localCount)
         remoteChanges.add((changes[.todo]?.count ?? 0) - localCount)
         send(changes[.todo], to: stream) { .todo(ChangeEvent($0, in: nil, origin: $1)) }
-        send(changes[.record], to: records) { change, origin in
+        send(changes[.record], to: records) { [resources = resources.value] change, origin in
             (change.new ?? change.old).flatMap { resources[$0.key.collection] }.map {
                 ChangeEvent(change, in: $0, origin: origin)
             }

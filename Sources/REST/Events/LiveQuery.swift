@@ -14,18 +14,39 @@ final class LiveQuery: Sendable {
     private let node: Node
     private let filter: RecordFilter
     private let wantsSnapshot: Bool
+    /// For a reader that follows only its own records: the place of the owner's column, and its subject.
+    private let owner: (place: Int, subject: String)?
 
     /// Throws `invalid` with all faults of the query.
     init(_ arguments: Arguments, _ resource: RecordResource, _ node: Node) throws(NodeError) {
-        filter = RecordFilter(try RecordList(arguments, resource.declaration.layout, isLive: true).selection)
+        let declaration: CollectionDeclaration = resource.declaration
+        filter = RecordFilter(try RecordList(arguments, declaration, isLive: true).selection)
         (self.resource, self.node, wantsSnapshot) = (resource, node, arguments.boolean("snapshot") == true)
+        owner = Owner(arguments.caller, declaration, \.readers).flatMap { owner in
+            declaration.layout.columns.firstIndex(of: owner.column).map { ($0, owner.subject) }
+        }
     }
 
     var view: EventView<ChangeEvent> {
-        EventView(beginsWithSnapshot: wantsSnapshot, name: { self.name(of: $0) }) {
+        var view: EventView<ChangeEvent> = EventView(beginsWithSnapshot: wantsSnapshot, name: { self.name(of: $0) }) {
             let rest = LockedBox(RecordParts(self.filter.snapshot))
             return { try await self.nextPart(of: rest) }
         }
+        view.hasEnded = { [resource] in resource.isReplaced.isSet }
+        guard owner != nil else { return view }
+        view.ownData = { event in
+            guard self.isGivenAway(event) else { return nil }
+            var data: ByteBuffer = ByteBuffer()
+            event.writeData(of: event.old ?? [], to: &data)
+            return data
+        }
+        return view
+    }
+
+    /// Whether the record belongs to somebody else after the change. For its former owner that is a delete.
+    private func isGivenAway(_ event: ChangeEvent) -> Bool {
+        guard let owner, let new = event.new else { return false }
+        return FieldValue(new[owner.place]) != FieldValue(.string(owner.subject))
     }
 
     private func name(of event: ChangeEvent) -> StaticString? {
@@ -35,7 +56,7 @@ final class LiveQuery: Sendable {
         case .created: "created"
         case .updated: "updated"
         case .deleted: "deleted"
-        case .left: "left"
+        case .left: isGivenAway(event) ? "deleted" : "left"
         }
     }
 
@@ -65,7 +86,7 @@ extension RecordResource {
             [.required("record", shown), .optional("local", .boolean), .optional("origin", .string())])
         let snapshot = Operation.Parameter(
             "snapshot", in: .query, .boolean, "Begin with `reset`, a `created` for each matching record, and `ready`.")
-        return Operation(
+        var operation: Operation = Operation(
             id: "follow-\(name)-records", method: .get, path: "/events/\(name)", tag: "/api/\(name)",
             summary: "Follow records",
             note:
@@ -76,5 +97,9 @@ extension RecordResource {
                 note: "Events, until the node stops.",
                 ["created": event, "updated": event, "deleted": event, "left": event])
         ).onRecords(query: .free).open(to: declaration.readers)
+        operation.freeParameters = { [layout = declaration.layout] in
+            RecordList.freeParameters(of: layout, isLive: true)
+        }
+        return operation
     }
 }

@@ -83,6 +83,6 @@ struct StatusReporter: Sendable {
             name: settings.nodeName, address: parts.node.transport.map { "\($0.boundAddress)" } ?? configured,
             status: .alive, http: parts.isEmbedded ? nil : settings.http.url(http), lag: .zero,
             fingerprint: fingerprint,
-            declaration: settings.collections.digest)
+            declaration: parts.node.declarations.digest)
     }
 }

@@ -40,6 +40,18 @@ struct HistoryEndpoints: Sendable {
         caller.refusal(by: resource.declaration.writers) ?? caller.refusal(by: resource.declaration.readers)
     }
 
+    private func owner(_ caller: Caller, of resource: RecordResource) -> Owner? {
+        Owner(caller, resource.declaration, \.readers) ?? Owner(caller, resource.declaration, \.writers)
+    }
+
+    /// Throws unless the caller has both rights to this record. Returns the caller if it has them only as the owner.
+    private func admit(_ caller: Caller, to key: RowKey, of resource: RecordResource) async throws -> Owner? {
+        if let problem = refusal(of: caller, by: resource) { throw problem }
+        guard let owner = owner(caller, of: resource) else { return nil }
+        guard try await owner.hasOwned(key, resource.declaration, on: node) else { throw Problem.noSuchRecord }
+        return owner
+    }
+
     private func resource(named name: String?, for caller: Caller) throws(Problem) -> RecordResource {
         guard let resource = resources.first(where: { $0.declaration.name == name }) else { throw .noSuchCollection }
         if let problem = refusal(of: caller, by: resource) { throw problem }
@@ -54,17 +66,22 @@ struct HistoryEndpoints: Sendable {
     }
 
     private func versions(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
-        if let problem = refusal(of: arguments.caller, by: resource) { throw problem }
         let (key, limit): (RowKey, Int64?) = (
             try resource.rules.key(arguments.text("id") ?? ""), arguments.integer("limit")
         )
+        let owner: Owner? = try await admit(arguments.caller, to: key, of: resource)
         var cursor: Int64? = arguments.integer("cursor")
         let body: ResponseBody = try await lists.body(for: arguments.client) {
-            let page: (versions: [RecordVersion], next: Int64?) = try await node.versions(
+            var page: (versions: [RecordVersion], next: Int64?) = try await node.versions(
                 of: key, in: resource.declaration, before: cursor, limit: limit.map(Int.init) ?? 100)
+            // The history of an owner begins where the record became its own.
+            if let owner, let other = page.versions.firstIndex(where: { $0.record.map(owner.owns) == false }) {
+                page = (Array(page.versions[..<other]), nil)
+            }
             cursor = page.next
             let bytes: Int = page.versions.reduce(0) { $0 + ($1.record.map { Item.record($0).byteCount } ?? 64) }
             return Lists.Part(count: page.versions.count, bytes: bytes, isLast: limit != nil || page.next == nil) {
+                [page] in
                 let version: RecordVersion = page.versions[$0]
                 $1.writeJSON([
                     "at": .string(Timestamp.format(version.milliseconds)),
@@ -81,17 +98,22 @@ struct HistoryEndpoints: Sendable {
     }
 
     private func undo(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
-        if let problem = refusal(of: arguments.caller, by: resource) { throw problem }
         let key: RowKey = try resource.rules.key(arguments.text("id") ?? "")
+        let owner: Owner? = try await admit(arguments.caller, to: key, of: resource)
         let past: PastRecord = try await node.past(of: key, in: resource.declaration, at: time(in: arguments.body))
         if past.then == nil, past.now == nil {
             _ = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
         }
-        let writes: [RecordWrite] = [resource.rules.undoing(past, at: node.figures?.wallMilliseconds ?? 0)]
-        let outcomes: [RecordOutcome] = try await node.write(writes, .atomic)
-        await node.cover(writes, outcomes)
+        if let owner, past.then.map(owner.owns) == false { throw Problem.otherOwner }
+        var write: RecordWrite = resource.rules.undoing(past, at: node.figures?.wallMilliseconds ?? 0)
+        if let owner { write.condition = { $0?.record.map(owner.owns) != false } }
+        let outcomes: [RecordOutcome] = try await node.write([write], .atomic)
+        await node.cover([write], outcomes)
+        guard outcomes.first != .refused else { throw Problem.noSuchRecord }
         guard past.then != nil, let outcome = outcomes.first else { return .json(.ok, JSONValue.null) }
-        return .json(.ok, resource.body(of: try resource.answer(to: outcome, for: arguments.caller)))
+        let plan: RecordResource.Plan = RecordResource.Plan(write: write, broken: nil, miss: nil)
+        return .json(
+            .ok, try resource.answer(to: outcome, of: plan, for: arguments.caller).row.map(resource.json) ?? .null)
     }
 
     private func conflicts(_ arguments: Arguments, among kept: [RecordResource]) async throws -> Response {
@@ -101,7 +123,11 @@ struct HistoryEndpoints: Sendable {
             _ = try chosen[0].declaration.historyLimits
         }
         var pages: ConflictPages = ConflictPages(
-            of: chosen.map(\.declaration), id: arguments.text("id"), after: arguments.text("cursor"))
+            of: chosen.map(\.declaration), id: arguments.text("id"), after: arguments.text("cursor")
+        ) { [chosen, caller = arguments.caller] (key) throws(NodeError) in
+            guard let resource = chosen.first(where: { $0.declaration.name == key.collection }) else { return false }
+            return try await owner(caller, of: resource)?.hasOwned(key, resource.declaration, on: node) != false
+        }
         let limit: Int? = arguments.integer("limit").map(Int.init)
         let body: ResponseBody = try await lists.body(for: arguments.client) {
             let page: [ConflictPages.Found] = try await pages.next(upTo: limit ?? 100, from: node)
@@ -132,7 +158,13 @@ struct HistoryEndpoints: Sendable {
     }
 
     private func dismiss(_ arguments: Arguments) async throws -> Response {
-        let rules: RecordRules = try resource(named: arguments.body.string("collection"), for: arguments.caller).rules
+        let resource: RecordResource = try resource(named: arguments.body.string("collection"), for: arguments.caller)
+        let rules: RecordRules = resource.rules
+        if let owner = owner(arguments.caller, of: resource),
+            try await !owner.hasOwned(rules.key(arguments.body.string("id") ?? ""), resource.declaration, on: node)
+        {
+            throw Problem.noSuchRecord
+        }
         try await node.dismissConflicts(
             of: arguments.body.string("id") ?? "", field: arguments.body.string("field"), in: rules)
         return Response(status: .noContent)

@@ -89,7 +89,8 @@ extension Operation {
                 .required("collection", .string().example("products")), .required("id", .recordID),
                 .optional("field", .string().example("price").noted("Only the conflicts of this field.")),
             ]),
-        answer: Answer(status: .noContent, note: "No node lists them any more."), errors: [.noSuchCollection]
+        answer: Answer(status: .noContent, note: "No node lists them any more."),
+        errors: [.noSuchCollection, .noSuchRecord]
     ).onRecords()
 
     /// `collection` is a name, or `{collection}` for the description.

@@ -24,31 +24,53 @@ final class HTTPMetrics: Sendable {
         0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5,
     ]
 
-    private let operations: [String: OfOperation]
+    /// By the id of the operation. A class, so that a request does not copy the series.
+    private final class Table: Sendable {
+        let operations: [String: OfOperation]
+        /// The counts of all operations that do not report the state of the node.
+        let clientCounts: [AtomicCount]
+
+        init(_ operations: [String: OfOperation] = [:], clientCounts: [AtomicCount] = []) {
+            (self.operations, self.clientCounts) = (operations, clientCounts)
+        }
+    }
+
+    private let table: LockedBox<Table> = LockedBox(Table())
     private let none = OfOperation("none", [400, 401, 403, 404, 405, 421, 431, 503])
-    /// The counts of all operations that do not report the state of the node.
-    private let clientCounts: [AtomicCount]
     let inFlight = AtomicCount()
     let connections = AtomicCount()
     let acceptPauses = AtomicCount()
 
+    /// Without series before `describe`.
+    init() {}
+
+    convenience init(_ api: API, further: [Operation] = [], wantsToken: Bool = false) {
+        self.init()
+        describe(api, further: further, wantsToken: wantsToken)
+    }
+
+    /// Adds the series of an API. Those of earlier ones go on. Calls must not overlap.
+    ///
     /// - Parameters:
     ///   - further: operations that the server has besides those of `api`.
     ///   - wantsToken: whether the server asks for a token.
-    init(_ api: API, further: [Operation] = [], wantsToken: Bool = false) {
-        // Any operation over HTTP/2 can answer 431.
-        operations = Dictionary(
-            (api.endpoints.map(\.operation) + further).map { operation in
-                let statuses = api.statuses(of: operation, wantsToken: wantsToken).union([431])
-                let isOfCollection: Bool = operation.tag?.hasPrefix("/api/") == true
-                return (operation.id, OfOperation(operation.id, statuses, isShown: !isOfCollection))
-            }, uniquingKeysWith: { first, _ in first })
-        clientCounts = api.endpoints.filter { !$0.operation.reportsHealth }
-            .compactMap { [operations] in operations[$0.operation.id] }.flatMap { $0.byStatus.map(\.count) }
+    func describe(_ api: API, further: [Operation], wantsToken: Bool) {
+        var (operations, counts) = (table.value.operations, table.value.clientCounts)
+        let described: [Operation] = api.endpoints.map(\.operation)
+        for (index, operation) in (described + further).enumerated() where operations[operation.id] == nil {
+            // Any operation over HTTP/2 can answer 431.
+            let statuses = api.statuses(of: operation, wantsToken: wantsToken).union([431])
+            let series = OfOperation(operation.id, statuses, isShown: operation.tag?.hasPrefix("/api/") != true)
+            operations[operation.id] = series
+            if index < described.count, !operation.reportsHealth { counts += series.byStatus.map(\.count) }
+        }
+        table.value = Table(operations, clientCounts: counts)
     }
 
+    private var operations: [String: OfOperation] { table.value.operations }
+
     /// Answered requests, without those for health and metrics.
-    var clientRequestCount: Int { clientCounts.reduce(0) { $0 + $1.value } }
+    var clientRequestCount: Int { table.value.clientCounts.reduce(0) { $0 + $1.value } }
 
     func ended(_ request: EndedRequest) {
         inFlight.add(-1)

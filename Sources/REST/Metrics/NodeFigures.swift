@@ -41,7 +41,7 @@ extension NodeFigures {
         figures.isReady = parts.isServing
         figures.isSynced = database?.syncWaitsAlone == []
         if let transport = node.transport {
-            let declaration: String? = node.configuration.collections.digest
+            let declaration: String? = node.declarations.digest
             if let found = await node.look({
                 (ReplicationFigures($0, at: $1), MembershipFigures($0, declaration: declaration))
             }) {

@@ -27,10 +27,10 @@ struct RecordBatch {
         ])
 
     /// The writes up to the first request with a fault.
-    private(set) var writes: [RecordWrite] = []
+    var writes: [RecordWrite] { plans.map(\.write) }
     private var resources: [RecordResource] = []
     private var preconditions: [Preconditions] = []
-    private var brokenRules: [BrokenRules?] = []
+    private var plans: [RecordResource.Plan] = []
     /// The problem of that request. An earlier write may fail first.
     private(set) var problem: Problem?
 
@@ -43,7 +43,7 @@ struct RecordBatch {
         self.caller = caller
         do throws(Problem) {
             for request in body.objects("requests") { try add(request, all, basePath) }
-        } catch { problem = Self.placed(error, at: writes.count) }
+        } catch { problem = Self.placed(error, at: plans.count) }
     }
 
     private mutating func add(_ request: JSONObject, _ all: [String: RecordResource], _ basePath: String)
@@ -58,6 +58,7 @@ struct RecordBatch {
         guard (3...4).contains(parts.count), parts[..<2] == ["", "api"],
             let resource = parts[2].flatMap({ all[$0] }), !parts.contains(nil)
         else { throw Problem(status: .notFound, detail: "the url is not that of a collection or a record") }
+        guard resource.declaration.layout.view == nil else { throw .readOnlyView }
         if let refusal = caller.refusal(by: resource.declaration.writers) { throw refusal }
         let id = parts.count == 4 && parts[3] != "" ? parts[3] : nil
         guard let method = request.string("method").flatMap({ HTTPRequest.Method($0) }),
@@ -84,13 +85,11 @@ struct RecordBatch {
         }
         let broken = try resource.brokenRules(faults.list, method, request.object("body"), for: caller)
         let conditions = try Preconditions(headers: request.object("headers"))
-        writes.append(
-            try resource.write(
-                method, id: id, method == .delete ? JSONObject() : request.object("body"), if: conditions, ttl: ttl,
-                creates: creates,
-                for: caller))
-        broken?.restrict(&writes[writes.count - 1])
-        brokenRules.append(broken)
+        plans.append(
+            try resource.plan(
+                method, id: id, method == .delete ? JSONObject() : request.object("body"), despite: broken,
+                if: conditions,
+                ttl: ttl, creates: creates, for: caller))
         resources.append(resource)
         preconditions.append(conditions)
     }
@@ -100,7 +99,7 @@ struct RecordBatch {
         var responses: [JSONValue] = []
         for (resource, outcome) in zip(resources, outcomes) {
             let answer: RecordResource.Answer
-            do { answer = try resource.answer(to: outcome, despite: brokenRules[responses.count], for: caller) } catch {
+            do { answer = try resource.answer(to: outcome, of: plans[responses.count], for: caller) } catch {
                 throw Self.placed(preconditions[responses.count].explaining(error), at: responses.count)
             }
             responses.append(["status": .integer(answer.status.code), "body": resource.body(of: answer)])

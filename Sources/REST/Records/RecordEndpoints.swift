@@ -11,22 +11,23 @@ internal import NIOCore
 /// Carries out the operations on collections and their records.
 struct RecordEndpoints: Sendable {
     let resources: [RecordResource]
+    private let views: [RecordResource]
     private let node: Node
     private let lists: Lists
     private let basePath: String
 
-    init(_ node: Node, lists: Lists, basePath: String) {
-        (self.node, self.lists, self.basePath) = (node, lists, basePath)
-        resources = node.configuration.collections.map { RecordResource($0, basePath: basePath) }
+    init(_ node: Node, resources: [RecordResource], views: [RecordResource], lists: Lists, basePath: String) {
+        (self.node, self.resources, self.views, self.lists, self.basePath) = (node, resources, views, lists, basePath)
     }
 
     var tags: [API.Tag] {
         [API.Tag(Operation.collectionsTag, "The collections that the configuration declares.")]
             + resources.map(\.declaration.name).map { API.Tag("/api/\($0)", "The records of the collection `\($0)`.") }
+            + views.map(\.declaration.name).map { API.Tag("/api/\($0)", "The rows of the view `\($0)`.") }
     }
 
     func all(_ consistency: Consistency, _ imports: ImportEndpoints) -> [Endpoint] {
-        let byName = Dictionary(uniqueKeysWithValues: resources.map { ($0.declaration.name, $0) })
+        let byName = Dictionary(uniqueKeysWithValues: (resources + views).map { ($0.declaration.name, $0) })
         let hasConcerns = resources.contains { $0.declaration.writeConcern != nil }
         let batch: @Sendable (Arguments) -> RecordBatch = {
             RecordBatch($0.body, byName, basePath: basePath, caller: $0.caller)
@@ -37,16 +38,22 @@ struct RecordEndpoints: Sendable {
             consistency.around(
                 Endpoint(.batch.open(to: anyone(\.writers))) { try await write(batch($0)) },
                 concerns: { hasConcerns ? batch($0).concerns : [] }),
-            imports.ofRecords(byName),
+            imports.ofRecords(byName.filter { $0.value.declaration.layout.view == nil }),
         ]
-        return common
+        let ofViews: [Endpoint] = views.flatMap { view in
+            [
+                Endpoint(view.listOperation, isBrief: true) { try await list(view, $0) },
+                Endpoint(view.rowOperation, isBrief: true) { try await row(of: view, $0) },
+            ]
+        }
+        return common + ofViews.map { consistency.around($0) }
             + HistoryEndpoints(node: node, resources: resources, lists: lists, basePath: basePath).all(consistency)
             + resources.flatMap { resource in
                 let operations = resource.operations
                 let concerns = resource.declaration.writeConcern.map { [$0] } ?? []
                 let endpoints =
                     [
-                        Endpoint(operations.list, isBrief: true) { try await list(resource, $0) },
+                        Endpoint(resource.listOperation, isBrief: true) { try await list(resource, $0) },
                         Endpoint(operations.get, isBrief: true) { try await get(resource, $0) },
                     ]
                     + operations.writes.map { operation in
@@ -60,20 +67,21 @@ struct RecordEndpoints: Sendable {
 
     /// Admits those that have this right for some collection.
     private func anyone(_ right: KeyPath<CollectionDeclaration, Access>) -> Access {
-        resources.reduce(Access(followsServer: resources.isEmpty)) { $0.union($1.declaration[keyPath: right]) }
+        (resources + views).reduce(Access(followsServer: resources.isEmpty)) {
+            $0.union($1.declaration[keyPath: right])
+        }
     }
 
     private func listCollections(_ caller: Caller) async throws -> Response {
         var (all, challenge) = ([JSONValue](), String?.none)
-        for declaration in resources.map(\.declaration) {
+        for declaration in (resources + views).map(\.declaration) {
             if let refusal = caller.refusal(by: declaration.readers) {
                 challenge = refusal.headers[.wwwAuthenticate]
                 continue
             }
-            let count = try await node.count(RecordQuery(declaration.layout))
-            all.append(
-                .object(
-                    JSONObject([("name", .string(declaration.name)), ("count", .integer(count))] + declaration.json)))
+            let count: [(String, JSONValue)] =
+                try await count(of: declaration, for: caller).map { [("count", .integer($0))] } ?? []
+            all.append(.object(JSONObject([("name", .string(declaration.name))] + count + declaration.json)))
         }
         var response = Response.json(.ok, .array(all))
         // Another token would show more (RFC 9110 §11.6.1).
@@ -81,15 +89,27 @@ struct RecordEndpoints: Sendable {
         return response
     }
 
+    /// `nil` for a view, which may take seconds, and for a table that is being filled.
+    private func count(of declaration: CollectionDeclaration, for caller: Caller) async throws -> Int? {
+        guard declaration.layout.view == nil else { return nil }
+        do { return try await node.count(RecordSelection(declaration, for: caller).query) } catch {
+            guard case .tableChanges? = error.storeError else { throw error }
+            return nil
+        }
+    }
+
     private func list(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
-        var list = try RecordList(arguments, resource.declaration.layout)
+        var list = try RecordList(arguments, resource.declaration)
         try await node.completeCursor(of: &list.selection)
         guard let figures = node.figures else { throw Problem.unavailable }
         // An expiry changes a list without a commit. So the time counts too, until the sweep.
-        let time =
-            figures.nextExpiry.flatMap { $0 <= figures.wallMilliseconds ? "-\(figures.wallMilliseconds)" : nil } ?? ""
+        let isTimed: Bool =
+            figures.nextExpiry ?? .max <= figures.wallMilliseconds
+            || resource.declaration.layout.view?.isVolatile == true
         // The tag is taken before the first read, so the list is never older than its tag.
-        let tag = EntityTag(isWeak: true, opaque: node.fingerprint + resource.digest + time)
+        let tag = EntityTag(
+            isWeak: true,
+            opaque: node.fingerprint + resource.digest + (isTimed ? "-\(figures.wallMilliseconds)" : "") + list.variant)
         var headers = HTTPFields.json(tag)
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
         var query: RecordQuery = list.selection.query
@@ -98,26 +118,49 @@ struct RecordEndpoints: Sendable {
         }
         query.maxBytes = list.isPaged ? RecordSelection.maximumPageBytes : 256 << 10
         var parts: RecordParts = RecordParts(query, isWanted: arguments.client.isThere)
-        var next: [FieldValue.Content]?
+        var next: (cursor: String?, offset: Int)?
         let form: RecordForm = RecordForm(query.columns.map(\.name))
-        let body: ResponseBody = try await lists.body(for: arguments.client) { [isPaged = list.isPaged, query] in
-            guard let page = isPaged ? try await node.page(query) : try await parts.next(from: node) else {
+        let table: CSVForm? = list.wantsCSV ? CSVForm(query.columns.map { ($0.name, $0.type == .json) }) : nil
+        if table != nil {
+            headers[.contentType] = "\(RecordList.csvMediaType); charset=utf-8"
+            headers[.contentDisposition] = "attachment; filename=\"\(resource.declaration.name).csv\""
+        }
+        let frame: Lists.Frame = table.map { Lists.Frame(start: $0.header) } ?? .array
+        let body: ResponseBody = try await lists.body(for: arguments.client, in: frame) { [list, query] in
+            guard let page = list.isPaged ? try await node.page(query) : try await parts.next(from: node) else {
                 throw Problem.unexpected
             }
-            next = page.next
+            if list.isPaged { next = list.selection.next(after: page) }
             let bytes: Int = page.texts.count + page.cells.count * MemoryLayout<RecordQuery.Page.Cell>.stride
-            return Lists.Part(count: page.rowCount, bytes: bytes, isLast: isPaged || parts.isAtEnd) {
-                form.write(row: $0, of: page, to: &$1)
+            return Lists.Part(count: page.rowCount, bytes: bytes, isLast: list.isPaged || parts.isAtEnd) {
+                if let table {
+                    table.write(page.row($0).map(\.json), to: &$1)
+                } else {
+                    form.write(row: $0, of: page, to: &$1)
+                }
             }
         }
-        if list.isPaged, let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
+        if let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
         return Response(status: .ok, headers: headers, body: body)
     }
 
+    private func row(of view: RecordResource, _ arguments: Arguments) async throws -> Response {
+        var selection: RecordSelection = RecordSelection(view.declaration, for: arguments.caller)
+        selection.add(condition: "id", [arguments.text("id") ?? ""])
+        selection.limit(to: 1)
+        // An id of the wrong type is no condition.
+        guard (try? selection.finish()) != nil else { throw Problem.noSuchRecord }
+        let page: RecordQuery.Page = try await node.page(selection.query)
+        guard page.rowCount > 0 else { throw Problem.noSuchRecord }
+        var text: ByteBuffer = ByteBuffer()
+        view.form.write(row: 0, of: page, to: &text)
+        return .json(.ok, text)
+    }
+
     private func get(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
-        guard let row = try await node.row(resource.rules.key(arguments.text("id") ?? "")) else {
-            throw Problem.noSuchRecord
-        }
+        guard let row = try await node.row(resource.rules.key(arguments.text("id") ?? "")),
+            Owner(arguments.caller, resource.declaration, \.readers).map({ row.record.map($0.owns) == true }) != false
+        else { throw Problem.noSuchRecord }
         let tag = resource.tag(of: row)
         return try Preconditions(arguments).answer(for: tag, .json(tag)) ?? response(.ok, row, resource)
     }
@@ -126,13 +169,12 @@ struct RecordEndpoints: Sendable {
         -> Response
     {
         let broken = try resource.brokenRules(arguments.bodyFaults, method, arguments.body, for: arguments.caller)
-        var write = try resource.write(
-            method, id: arguments.text("id"), arguments.body, if: Preconditions(arguments),
+        let plan: RecordResource.Plan = try resource.plan(
+            method, id: arguments.text("id"), arguments.body, despite: broken, if: Preconditions(arguments),
             ttl: arguments.text(TimeToLive.parameter.name), creates: arguments.boolean("create") == true,
             for: arguments.caller)
-        broken?.restrict(&write)
-        guard let outcome = try await commit([write], .atomic).first else { throw Problem.unexpected }
-        let answer = try resource.answer(to: outcome, despite: broken, for: arguments.caller)
+        guard let outcome = try await commit([plan.write], .atomic).first else { throw Problem.unexpected }
+        let answer = try resource.answer(to: outcome, of: plan, for: arguments.caller)
         guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }
         return answer.row.map { response(answer.status, $0, resource) } ?? Response(status: answer.status)
     }

@@ -1,62 +1,130 @@
 internal import ACSAPIValues
+internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import Foundation
 internal import HTTPTypes
+internal import Transport
 
 /// The records that a client asks for in the query of a list.
 struct RecordList: Sendable {
-    static let note =
-        "Each other parameter is a condition: `field=value`, or `field:op=value` with one of \(RecordSelection.operators). Without `limit` "
-        + "the answer has all records, and is sent while they are read."
-    static let parameters: [ACSOperations.Operation.Parameter] = [
-        .init("sort", in: .query, .string().example("-created_at"), "Fields with commas between them; `-` descends."),
-        .init("fields", in: .query, .string().example("created_at"), "The fields to show besides `id`."),
-        .pageLimit(upTo: Int64(RecordSelection.maximumLimit), items: "records"),
-        .init("cursor", in: .query, .string(), "Take it from the `Link` header of the previous page, of any node."),
-        .init("count", in: .query, .boolean, "Adds `X-Total-Count`, the number of all matching records."),
-    ]
+    /// A parameter that is no condition. With `_` before it, its name always means the parameter.
+    enum Option: String, CaseIterable {
+        case sort, fields, limit, cursor, count, q, offset, group, total, format
+
+        /// Whether a field of this name takes the name without `_`.
+        var yieldsToField: Bool { ![.sort, .fields, .limit, .cursor, .count].contains(self) }
+
+        init?(_ name: String, in layout: CollectionLayout) {
+            self.init(rawValue: name.hasPrefix("_") ? String(name.dropFirst()) : name)
+            if yieldsToField, layout.fields.contains(where: { $0.name == name }) { return nil }
+        }
+    }
+
+    static let csvMediaType: String = "text/csv"
 
     var selection: RecordSelection
     /// `false`: all records.
     let isPaged: Bool
-    let wantsCount: Bool
-    private let items: [(name: String, value: String)]
+    private(set) var wantsCount: Bool = false
+    private(set) var wantsCSV: Bool
+    private let subject: String?
+    /// The query without the place of the page.
+    private var items: [(name: String, value: String)] = []
 
-    /// Throws `invalid` with all faults. `isLive`: the query of a stream, which has only conditions and `snapshot`.
-    init(_ arguments: Arguments, _ layout: CollectionLayout, isLive: Bool = false) throws(NodeError) {
-        (selection, items) = (RecordSelection(layout), arguments.query)
-        (isPaged, wantsCount) = (arguments.integer("limit") != nil, arguments.boolean("count") == true)
-        if let limit = arguments.integer("limit") { selection.limit(to: Int(limit)) }
-        for (name, value) in items {
-            switch name {
-            case "snapshot" where isLive: break
-            case _ where isLive && Self.parameters.contains(where: { $0.name == name }):
-                selection.refuse(name, "does not apply to a live query")
-            case "limit", "count", "cursor": break
-            case "sort":
-                // A plus sign in a query is a blank.
-                selection.sort(
-                    by: value.split(separator: ",").map {
-                        (String($0.dropFirst(["-", "+", " "].contains($0.first) ? 1 : 0)), $0.first == "-")
-                    })
-            case "fields": selection.keep(fields: value.split(separator: ",").map(String.init))
-            case _ where name.hasSuffix(":in"):
+    /// Throws `invalid` with all faults. `isLive`: the query of a stream, which has only conditions, `q` and `snapshot`.
+    init(_ arguments: Arguments, _ declaration: CollectionDeclaration, isLive: Bool = false) throws(NodeError) {
+        selection = RecordSelection(declaration, for: arguments.caller)
+        subject = arguments.caller.owner(under: declaration.readers)
+        wantsCSV = arguments.headers[.accept].map(Self.prefersCSV) ?? false
+        var options: [Option: String] = [:]
+        var conditions: [(name: String, texts: [String])] = []
+        for (name, value) in arguments.query where !isLive || name != "snapshot" {
+            let option: Option? = Option(name, in: declaration.layout)
+            if option != .cursor, option != .offset { items.append((name, value)) }
+            if let option {
+                if isLive, option != .q { selection.refuse(name, "does not apply to a live query") }
+                if options.updateValue(value, forKey: option) != nil { selection.refuse(name, "expected once") }
+            } else if name.hasSuffix(":in") {
                 let texts = value.utf8.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false)
-                selection.add(condition: name, texts.map { String(Substring($0)) })
-            default: selection.add(condition: name, [value])
+                conditions.append((name, texts.map { String(Substring($0)) }))
+            } else if !name.contains(":") || name.hasSuffix(":eq"),
+                let same = conditions.firstIndex(where: { $0.name == name })
+            {
+                conditions[same].texts.append(value)
+            } else {
+                conditions.append((name, [value]))
             }
         }
-        try selection.finish(cursor: arguments.text("cursor"), isLive: isLive)
+        isPaged = options[.limit] != nil
+        for (name, texts) in conditions { selection.add(condition: name, texts) }
+        if let text = options[.q] { selection.search(for: text) }
+        if !isLive { read(options) }
+        try selection.finish(cursor: isLive ? nil : options[.cursor], isLive: isLive)
     }
 
-    /// The query of the page that begins behind `cursor`, percent-encoded.
-    func queryText(behind cursor: [FieldValue.Content]) -> String {
-        (items.filter { $0.name != "cursor" } + [("cursor", RecordSelection.text(ofCursor: cursor))]).map {
-            name, value in
+    private mutating func read(_ options: [Option: String]) {
+        func names(_ option: Option) -> [String]? { options[option]?.split(separator: ",").map(String.init) }
+        if let limit = options[.limit] { selection.limit(to: Int(limit) ?? 0) }
+        if let offset = options[.offset] { selection.skip(Int(offset) ?? -1) }
+        if options[.total] != nil || options[.group] != nil {
+            selection.total(names(.total) ?? [], by: names(.group) ?? [])
+        }
+        // A plus sign in a query is a blank.
+        if let keys = names(.sort) {
+            selection.sort(
+                by: keys.map { (String($0.dropFirst(["-", "+", " "].contains($0.first) ? 1 : 0)), $0.first == "-") })
+        }
+        if let fields = names(.fields) { selection.keep(fields: fields) }
+        if let count = options[.count]?.lowercased() {
+            wantsCount = count == "true" || count == "1"
+            if !wantsCount, count != "false", count != "0" { selection.refuse("count", "expected true or false") }
+        }
+        if let format = options[.format] {
+            wantsCSV = format == "csv"
+            if !wantsCSV, format != "json" { selection.refuse("format", "expected json or csv") }
+        }
+    }
+
+    /// Whether `Accept` gives CSV more weight than JSON (RFC 9110 §12.5.1).
+    private static func prefersCSV(_ accept: String) -> Bool {
+        guard accept.utf8.count >= csvMediaType.utf8.count else { return false }
+        let ranges: [[Substring]] = accept.lowercased().filter { $0 != " " }.split(separator: ",").map {
+            $0.split(separator: ";")
+        }
+        func weight(_ type: String) -> Double {
+            ranges.first { $0.first == type[...] }.map { parts in
+                parts.first { $0.hasPrefix("q=") }.flatMap { Double($0.dropFirst(2)) } ?? 1
+            } ?? 0
+        }
+        return weight(csvMediaType) > weight("application/json")
+    }
+
+    /// For the tag of the answer: what differs between two answers to the same URL.
+    var variant: String {
+        let owner: String? = subject.map {
+            "-" + String(SipHash(key0: 0, key1: 0).hash(Array($0.utf8)) >> 64, radix: 16)
+        }
+        return (owner ?? "") + (wantsCSV ? "-csv" : "")
+    }
+
+    /// The query of the page that begins at this place, percent-encoded.
+    func queryText(behind place: (cursor: String?, offset: Int)) -> String {
+        let own: [(name: String, value: String)] =
+            (place.offset > 0 ? [("_offset", String(place.offset))] : [])
+            + (place.cursor.map { [("cursor", $0)] } ?? [])
+        return (items + own).map { name, value in
             "\(PercentEncoding.encode(name, keeping: "_:"))=\(PercentEncoding.encode(value, keeping: "-._~,"))"
         }.joined(separator: "&")
+    }
+}
+
+extension RecordSelection {
+    /// All records that this reader may see.
+    init(_ declaration: CollectionDeclaration, for caller: Caller) {
+        self.init(declaration.layout)
+        if let owner = Owner(caller, declaration, \.readers) { require(owner.column, toBe: owner.subject) }
     }
 }

@@ -21,6 +21,8 @@ extension Problem {
     static let wrongBatchMethod = Problem(
         status: .methodNotAllowed, detail: "POST is for a collection, and the other methods for a record",
         headers: [.allow: "POST"])
+    static let readOnlyView: Problem = Problem(
+        status: .methodNotAllowed, detail: "a view takes no writes", headers: [.allow: "POST"])
     static let duplicateRecord = Problem(status: .conflict, detail: "a record with this id already exists")
 }
 
@@ -34,15 +36,18 @@ extension Operation {
         id: "list-collections", method: .get, path: "/api", tag: collectionsTag,
         summary: "List the declared collections",
         answer: Answer(
-            status: .ok, note: "The collections of this node's configuration that the caller may read.",
+            status: .ok,
+            note:
+                "The collections and views of this node's configuration that the caller may read. A view has no count.",
             schema: .array(
                 of: .object(
                     named: "DeclaredCollection",
                     [
-                        .required("name", .string()), .required("count", .integer(0...Int64.max)),
+                        .required("name", .string()), .optional("count", .integer(0...Int64.max)),
                         .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
                         .optional("ttl", .any), .optional("write_concern", .string()), .optional("history", .number),
                         .optional("history_size", .integer(0...Int64.max)), .optional("access", .any),
+                        .optional("owner", .string()), .optional("view", .boolean),
                     ])))
     ).onRecords()
 
@@ -85,13 +90,41 @@ extension Operation {
 extension RecordResource {
     /// A record in an answer.
     var shown: Schema {
-        let fields = declaration.layout.fields.map { Schema.Property.optional($0.name, $0.schema) }
-        return .object(
-            named: declaration.name, [.required("id", .string()), .optional("created_at", .createdAt)] + fields)
+        let layout: CollectionLayout = declaration.layout
+        let fields = layout.fields.map { Schema.Property.optional($0.name, $0.schema) }
+        let common: [Schema.Property] = [.required("id", .string()), .optional("created_at", .createdAt)]
+        return .object(named: "\(declaration.name).record", layout.view == nil ? common + fields : fields)
     }
 
-    /// The operations of the collection.
-    var operations: (list: Operation, get: Operation, writes: [Operation]) {
+    /// The list of a collection or a view.
+    var listOperation: Operation {
+        let name: String = declaration.name
+        var answer: Operation.Answer = Operation.Answer(
+            status: .ok, note: "The records; with `group` or `total`, a row for each group.",
+            schema: .array(of: .either(shown, .object(named: "Totals", []))),
+            headers: [.listTag, .nextPage] + [Operation.Header.totalCount].compactMap(\.self))
+        answer.otherMediaType = RecordList.csvMediaType
+        var list: Operation = Operation(
+            id: "list-\(name)-records", method: .get, path: "/api/\(name)", tag: "/api/\(name)",
+            summary: "List records",
+            note: RecordList.note, parameters: RecordList.parameters + [.ifMatch, .ifNoneMatch], answer: answer)
+        list.freeParameters = { [layout = declaration.layout] in RecordList.freeParameters(of: layout) }
+        return list.onRecords(query: .free).open(to: declaration.readers)
+    }
+
+    /// The read of one row of a view.
+    var rowOperation: Operation {
+        let name: String = declaration.name
+        return Operation(
+            id: "get-\(name)-record", method: .get, path: "/api/\(name)/{id}", tag: "/api/\(name)",
+            summary: "Get a row",
+            parameters: [.init("id", in: .path, .string(), "The value of the column `id`, percent-encoded.")],
+            answer: Operation.Answer(status: .ok, note: "The row.", schema: shown), errors: [.noSuchRecord]
+        ).onRecords().open(to: declaration.readers)
+    }
+
+    /// The other operations of a collection.
+    var operations: (get: Operation, writes: [Operation]) {
         let (name, record) = (declaration.name, self.shown)
         let tag = Operation.Header(
             name: .eTag, note: "The strong tag of this version, on every node with these fields.")
@@ -120,13 +153,6 @@ extension RecordResource {
             summary: "Create a record",
             body: rules.create, answer: created, errors: [.duplicateRecord]
         ).onRecords()
-        let list = Operation(
-            id: "list-\(name)-records", method: .get, path: "/api/\(name)", tag: "/api/\(name)",
-            summary: "List records",
-            note: RecordList.note, parameters: RecordList.parameters + [.ifMatch, .ifNoneMatch],
-            answer: Operation.Answer(
-                status: .ok, note: "The records.", schema: .array(of: record), headers: [.listTag, .nextPage])
-        ).onRecords(query: .free)
         var patch: Operation = one("patch", .patch, "Write the named fields; null clears one", rules.patch, shown)
         patch.parameters.append(.init("create", in: .query, .boolean, "Create the record if there is none."))
         patch.otherAnswers = [created]
@@ -141,6 +167,9 @@ extension RecordResource {
         let guarded = writes.map { write in
             var write = write.open(to: declaration.writers)
             guard write.method != .delete else { return write }
+            if declaration.owner != nil {
+                write.errors += [.otherOwner] + (write.method == .patch ? [] : [.noOwnRecord])
+            }
             write.judgesBodyFaults = write.method != .post
             if declaration.timeToLive == nil {
                 write.unsupportedParameters = [.init(TimeToLive.parameter.name, advice: RecordRules.timeToLiveAdvice)]
@@ -150,7 +179,7 @@ extension RecordResource {
             return write
         }
         let get = one("get", .get, "Get a record", nil, shown)
-        return (list.open(to: declaration.readers), get.open(to: declaration.readers), guarded)
+        return (get.open(to: declaration.readers), guarded)
     }
 }
 

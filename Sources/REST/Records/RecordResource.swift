@@ -2,12 +2,13 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
+internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import NIOCore
 
-/// One collection as clients see it. It turns their requests into writes, and the outcomes into answers.
+/// One collection or view as clients see it. It turns their requests into writes, and the outcomes into answers.
 final class RecordResource: Sendable {
     /// What a write answers, alone or in a batch.
     struct Answer {
@@ -18,7 +19,16 @@ final class RecordResource: Sendable {
         var isHidden = false
     }
 
+    /// A write, and what is needed to explain its failure.
+    struct Plan {
+        let write: RecordWrite
+        let broken: BrokenRules?
+        let miss: Owner.Miss?
+    }
+
     let declaration: CollectionDeclaration
+    /// Set once a reload has changed or removed the declaration.
+    let isReplaced: AtomicFlag = AtomicFlag()
     let rules: RecordRules
     /// With the base path of a proxy.
     let path: String
@@ -37,11 +47,15 @@ final class RecordResource: Sendable {
 
     /// `id`: that in the path. The body must have passed the schema of its method. `ttl`: the valid one of the query.
     /// `creates`: a patch makes the record if there is none.
-    func write(
-        _ method: HTTPRequest.Method, id: String?, _ body: JSONObject, if conditions: Preconditions,
-        ttl: String? = nil, creates: Bool = false, for caller: Caller = Caller()
-    ) throws(Problem) -> RecordWrite {
-        if let cause = causeToRead(method, body, conditions), var refusal = caller.refusal(by: declaration.readers) {
+    func plan(
+        _ method: HTTPRequest.Method, id: String?, _ given: JSONObject, despite broken: BrokenRules?,
+        if conditions: Preconditions,
+        ttl: String?, creates: Bool, for caller: Caller
+    ) throws(Problem) -> Plan {
+        let owner: Owner? = Owner(caller, declaration, \.writers)
+        let canCreate: Bool = creates || method == .post || method == .put
+        let body: JSONObject = try owner?.body(given, of: method, creates: canCreate) ?? given
+        if let cause = causeToRead(method, body, conditions), var refusal = refusal(toReadWritesOf: caller) {
             refusal.detail = "\(cause) needs the right to read: \(refusal.detail)"
             throw refusal
         }
@@ -53,8 +67,19 @@ final class RecordResource: Sendable {
                 creates ? .upsert : Self.action(of: method), id: id, body, timeToLive: timeToLive)
             write.keepsExpiry = keepsExpiry
             if !conditions.isEmpty { write.condition = { [self] in conditions.allowWrite(over: $0.map(tag)) } }
-            return write
+            broken?.restrict(&write)
+            let mayCreate: Bool = canCreate && id.map { owner?.mayCreate($0) == true } != false
+            let miss: Owner.Miss? = owner?.restrict(&write, mayCreate: mayCreate)
+            return Plan(write: write, broken: broken, miss: miss)
         } catch { throw Problem(error) }
+    }
+
+    /// `nil` if the caller may read each record that it may write.
+    private func refusal(toReadWritesOf caller: Caller) -> Problem? {
+        guard Owner(caller, declaration, \.readers) != nil, Owner(caller, declaration, \.writers) == nil else {
+            return caller.refusal(by: declaration.readers)
+        }
+        return caller.refusal(by: Access())
     }
 
     /// The part of a write whose outcome depends on stored values, and so would reveal them.
@@ -72,7 +97,7 @@ final class RecordResource: Sendable {
         throws(Problem) -> BrokenRules?
     {
         guard !faults.isEmpty else { return nil }
-        guard caller.refusal(by: declaration.readers) == nil,
+        guard refusal(toReadWritesOf: caller) == nil,
             let broken = BrokenRules(faults, Self.action(of: method), body, by: rules)
         else { throw .invalid(RequestFaults(list: faults)) }
         return broken
@@ -90,11 +115,12 @@ final class RecordResource: Sendable {
         }
     }
 
-    func answer(to outcome: RecordOutcome, despite broken: BrokenRules? = nil, for caller: Caller = Caller())
-        throws(Problem) -> Answer
-    {
-        if outcome.isFailure, let error = broken?.error { throw Problem(error) }
-        let isHidden = caller.refusal(by: declaration.readers) != nil
+    func answer(to outcome: RecordOutcome, of plan: Plan, for caller: Caller) throws(Problem) -> Answer {
+        if outcome.isFailure, let error = plan.broken?.error { throw Problem(error) }
+        if outcome.isFailure, plan.miss?.isSet == true {
+            throw [.put, .upsert].contains(plan.write.action) ? .noOwnRecord : .noSuchRecord
+        }
+        let isHidden = refusal(toReadWritesOf: caller) != nil
         switch outcome {
         case .created(let row): return Answer(status: .created, row: row)
         case .updated(let row), .unchanged(let row): return Answer(status: .ok, row: row, isHidden: isHidden)

@@ -29,6 +29,8 @@ package struct CollectionLayout: Hashable, Sendable {
         package let type: FieldType
         /// A counter has the type `integer`, and a set `json`.
         package let kind: Kind
+        /// `false` for a computed column of a view. Each of its values has a type of its own.
+        package private(set) var isTyped: Bool = true
 
         /// `nil`: a name is not valid.
         package init?(_ name: String, _ type: FieldType, storedAs: String? = nil, kind: Kind = .plain) {
@@ -39,6 +41,12 @@ package struct CollectionLayout: Hashable, Sendable {
 
         private init(builtIn name: String, _ type: FieldType, storedAs stored: ArraySlice<UInt8> = []) {
             (self.name, storedName, self.type, kind) = (name, stored, type, .plain)
+        }
+
+        /// A column of a query's result. `name` is safe in SQL between double quotes.
+        init(result name: String, _ type: FieldType?, kind: Kind = .plain) {
+            (self.name, storedName, self.type, self.kind) = (name, ArraySlice(name.utf8), type ?? .string, kind)
+            isTyped = type != nil
         }
 
         var quoted: String { "\"\(name)\"" }
@@ -69,6 +77,13 @@ package struct CollectionLayout: Hashable, Sendable {
     package let indexes: [[Column]]
     /// `nil`: the collection keeps no history.
     package var history: HistoryLimits?
+    /// For a view, which has no table. Its `fields` are all of its columns.
+    package private(set) var view: ViewQuery?
+
+    /// The layout of a view. One of the columns is `id`.
+    init(view name: String, _ query: ViewQuery, columns: [Column]) {
+        (self.name, view, fields, indexes) = (name, query, columns, [])
+    }
 
     /// `nil`: the name is not valid, there are too many fields, names repeat without regard to case, stored names repeat,
     /// or an index is empty or names no column.
@@ -94,7 +109,13 @@ package struct CollectionLayout: Hashable, Sendable {
     }
 
     /// All columns, in the order of the table.
-    package var columns: [Column] { [.id, .createdAt] + fields }
+    package var columns: [Column] { view == nil ? [.id, .createdAt] + fields : fields }
+
+    /// The column `id`.
+    package var key: Column { view == nil ? .id : fields.first { $0.name == Column.id.name } ?? .id }
+
+    /// The collections that a query reads.
+    var tables: [CollectionLayout] { view?.tables ?? [self] }
 
     /// Whether the table shows when its records expire.
     package var hasExpiry: Bool { fields.last == .expiresAt }

@@ -5,6 +5,8 @@ internal import ACSReplication
 final class CollectionTable {
     let layout: CollectionLayout
     let reader: TableReader
+    /// The key from which `fill` goes on; `nil`: the table has all records.
+    var fillPlace: String?
     private let put: Statement
     private let putMany: MultiRowStatement
     private let delete: Statement
@@ -58,18 +60,27 @@ final class CollectionTable {
         return layout.fields.count { $0.hides(record[$0.storedName]) }
     }
 
-    /// Fills the empty table from the records, and returns the sum of their `mistypedCount`. Damaged ones are left out;
-    /// their repair fills the table again.
-    func fill(_ connection: borrowing Connection) throws(StoreError) -> Int {
-        var mistyped = 0
+    /// Whether `fill` has passed this key.
+    func isFilled(at key: RowKey) -> Bool { fillPlace.map { key.text.utf8.lexicographicallyPrecedes($0.utf8) } ?? true }
+
+    /// Adds records of about `maxBytes` from `fillPlace` on, and returns the sum of their `mistypedCount`. Damaged ones are
+    /// left out; their repair fills the table again.
+    func fill(upTo maxBytes: Int, _ connection: borrowing Connection) throws(StoreError) -> Int {
+        var (mistyped, bytes): (Int, Int) = (0, 0)
         let records = try RowScanner(.records, .fromKey, on: connection)
         let prefix = layout.name + "/"
-        try records.statement.bind(prefix, at: 1)
+        try records.statement.bind(fillPlace ?? prefix, at: 1)
         while try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) }) {
-            guard let record = records.verifiedRow()?.record else { continue }
+            guard let row = records.verifiedRow(), let record = row.record else { continue }
+            guard bytes < maxBytes else {
+                fillPlace = record.key.text.string
+                return mistyped
+            }
             try show(record, id: record.key.id)
             mistyped += mistypedCount(in: record)
+            bytes += row.bytes.count + 256
         }
+        fillPlace = nil
         return mistyped
     }
 }

@@ -16,11 +16,16 @@ final class CollectionTables {
         let name: String
         let text: String
         let isStale: Bool
+        /// Whether the table lacks records that `fillPart` would add. It is stale too.
+        let isPartial: Bool
         /// Whether the triggers that note writes are there, and those that note their times.
         var hasTriggers: (edits: Bool, times: Bool) = (false, false)
         /// For an altered table; `nil` also if its rows cannot be found by their ids.
         var altered: TableReader?
     }
+
+    /// The value of `is_stale` while a table is filled in parts.
+    static let partial: Int64 = 2
 
     /// The tables that follow the records, by name.
     private(set) var tables: [String: CollectionTable] = [:]
@@ -51,7 +56,10 @@ final class CollectionTables {
         let select = try Statement("SELECT name, layout, is_stale FROM acs_tables", on: connection)
         (made, isInDoubt) = ([], true)
         while try select.step() {
-            made.append(Made(name: select.text(0), text: select.text(1), isStale: select.isTrue(2)))
+            made.append(
+                Made(
+                    name: select.text(0), text: select.text(1), isStale: select.isTrue(2),
+                    isPartial: select.integer(2) == Self.partial))
         }
         guard !made.isEmpty else { return tables = [:] }
         let found = Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' OR name GLOB 'acs:*'"))
@@ -70,6 +78,7 @@ final class CollectionTables {
                 continue
             }
             let known = tables[each.name].flatMap { $0.layout.fields == layout.fields ? $0 : nil }
+            if !each.isPartial { known?.fillPlace = nil }
             if let known { intact[each.name] = known } else { intact[each.name] = try .init(layout, on: connection) }
         }
         tables = intact
@@ -91,6 +100,7 @@ final class CollectionTables {
     func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
         guard let table = tables[key.collection] else { return }
         try table.show(new, id: key.id)
+        guard table.isFilled(at: key) else { return }
         try countMistyped(table.mistypedCount(in: new) - table.mistypedCount(in: old), in: table)
     }
 
@@ -103,8 +113,18 @@ final class CollectionTables {
             rest.removeFirst(part.count)
             guard let table = tables[name] else { continue }
             try table.show(part, connection)
-            try countMistyped(part.reduce(0) { $0 + table.mistypedCount(in: $1) }, in: table)
+            try countMistyped(
+                part.reduce(0) { $0 + (table.isFilled(at: $1.key) ? table.mistypedCount(in: $1) : 0) }, in: table)
         }
+    }
+
+    /// Adds the next records to a table that `reconcile` has left empty.
+    func fillPart(of name: String, _ connection: borrowing Connection) throws(StoreError) {
+        guard let table = tables[name], table.fillPlace != nil else { return }
+        try countMistyped(try table.fill(upTo: 1 << 20, connection), in: table)
+        guard table.fillPlace == nil else { return }
+        try Statement("UPDATE acs_tables SET is_stale = 0 WHERE name = ?1 AND is_stale = ?2", on: connection)
+            .run(name, Self.partial)
     }
 
     private func countMistyped(_ change: Int, in table: CollectionTable) throws(StoreError) {
@@ -149,9 +169,11 @@ final class CollectionTables {
     }
 
     /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the tables that
-    /// were not as this node had made them, and what could not be put on the new ones.
+    /// were not as this node had made them, and what could not be put on the new ones. Without `fills`, these are left to
+    /// `fillPart`.
     @discardableResult
-    func reconcile(with declared: [CollectionLayout], _ connection: borrowing Connection) throws(StoreError)
+    func reconcile(with declared: [CollectionLayout], fills: Bool = true, _ connection: borrowing Connection)
+        throws(StoreError)
         -> OutsideChanges
     {
         var changes: OutsideChanges = OutsideChanges()
@@ -159,7 +181,8 @@ final class CollectionTables {
         var theirs: [ForeignSchema.Object] = []
         for each in made {
             let layout = declared.first { $0.name == each.name }
-            if let layout, !each.isStale, tables[each.name] != nil, layout.text == each.text {
+            let isBeingFilled: Bool = each.isPartial && tables[each.name]?.fillPlace != nil
+            if let layout, !each.isStale || isBeingFilled, tables[each.name] != nil, layout.text == each.text {
                 if !each.hasTriggers.times { try make(triggers: layout.createTimeTriggers, connection) }
             } else {
                 theirs += try retire(each.name, connection)
@@ -167,7 +190,7 @@ final class CollectionTables {
         }
         let hasIndexes: Bool = try !BulkLoad.isUnderWay(connection)
         for layout in declared {
-            if tables[layout.name] == nil { try make(layout, connection) }
+            if tables[layout.name] == nil { try make(layout, fills: fills, connection) }
             if hasIndexes, tables[layout.name] != nil { try makeIndexes(of: layout, connection) }
         }
         // Indexes and triggers of other programs stay if their table and columns do.
@@ -204,15 +227,16 @@ final class CollectionTables {
         }
     }
 
-    private func make(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
+    private func make(_ layout: CollectionLayout, fills: Bool, _ connection: borrowing Connection) throws(StoreError) {
         guard try kind(of: layout.name, connection).isEmpty, !CollectionLayout.isReserved(layout.name) else { return }
         try connection.execute(layout.createTable)
         let table = try CollectionTable(layout, on: connection)
-        let mistypedCount = Int64(try table.fill(connection))
+        table.fillPlace = layout.name + "/"
+        let mistypedCount = fills ? Int64(try table.fill(upTo: .max, connection)) : 0
         try make(triggers: layout.createTriggers, connection)
         try make(triggers: layout.createTimeTriggers, connection)
-        try Statement("INSERT INTO acs_tables VALUES (?1, ?2, 0, ?3)", on: connection)
-            .run(layout.name, layout.text, mistypedCount)
+        try Statement("INSERT INTO acs_tables VALUES (?1, ?2, ?3, ?4)", on: connection)
+            .run(layout.name, layout.text, fills ? 0 : Self.partial, mistypedCount)
         tables[layout.name] = table
     }
 
@@ -234,8 +258,9 @@ final class CollectionTables {
 
 extension Connection {
     /// The layout of a collection's table, without indexes; `nil`: the collection has no table.
-    func layout(of collection: String) throws(StoreError) -> CollectionLayout? {
-        let select = try Statement("SELECT layout FROM acs_tables WHERE name = ?1", on: self)
+    func layout(of collection: String, ifFilled: Bool = false) throws(StoreError) -> CollectionLayout? {
+        let filled: String = ifFilled ? " AND is_stale <> \(CollectionTables.partial)" : ""
+        let select = try Statement("SELECT layout FROM acs_tables WHERE name = ?1" + filled, on: self)
         try select.bind(collection, at: 1)
         return try select.step() ? CollectionLayout(collection, text: select.text(0)) : nil
     }

@@ -11,7 +11,7 @@ extension RecordQuery.Test {
         case .compare(.equal, let value): values = [value]
         case .compare(.notEqual, let value): (values, isOneOf) = ([value], false)
         case .oneOf(let all): values = all
-        case .compare, .contains, .startsWith, .isNull, .json, .has: return self
+        case .compare, .contains, .startsWith, .isNull, .json, .has, .either: return self
         }
         let texts: [String] = values.compactMap { if case .json(let text) = $0 { text } else { nil } }
         guard texts.contains(where: { !"\"tf".utf8.contains($0.utf8.first ?? 0) }) else { return self }
@@ -23,6 +23,9 @@ extension RecordQuery.Test {
     package func isMet(by value: FieldValue.Content) -> Bool {
         switch self {
         case .isNull(let isNull): return (value == .null) == isNull
+        case .either(let text, let number):
+            if case .string = value { return text.isMet(by: value) }
+            return number.isMet(by: value)
         case .has(let element): return StringSet(FieldValue(value))?[ArraySlice(element.utf8)] == true
         case .json(let texts, let isOneOf):
             guard case .json(let text) = value else { return false }

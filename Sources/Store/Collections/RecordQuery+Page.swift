@@ -29,8 +29,11 @@ extension RecordQuery {
         }
 
         /// The values of the query's `columns`, for each record.
-        package var rows: [[FieldValue.Content]] {
-            (0..<rowCount).map { cells[($0 * types.count)...].prefix(types.count).map(content) }
+        package var rows: [[FieldValue.Content]] { (0..<rowCount).map(row) }
+
+        /// One of `rows`.
+        package func row(_ index: Int) -> [FieldValue.Content] {
+            cells[(index * types.count)...].prefix(types.count).map(content)
         }
 
         /// The value of one of `cells`.

@@ -17,6 +17,8 @@ package struct RecordQuery: Sendable {
         case has(String)
         /// Whether the column is one of these JSON values, or is none of them: see `byValue`.
         case json(comparable: [String], isOneOf: Bool)
+        /// For a column without a type: one test for its texts, and one for its numbers.
+        indirect case either(text: Test, number: Test)
     }
 
     /// The raw value is the operator in SQL.
@@ -34,9 +36,16 @@ package struct RecordQuery: Sendable {
     /// A key of the order. NULL is the least value.
     package typealias SortKey = (column: Column, isDescending: Bool)
 
-    let layout: CollectionLayout
+    /// The collection or the view.
+    package let layout: CollectionLayout
     /// All of them must hold.
     package var conditions: [Condition] = []
+    /// Each must occur in some column of the type `string`.
+    package var words: [SearchWord] = []
+    /// `nil`: a row for each record. Otherwise `order`, `columns` and `cursor` are about the columns of the totals.
+    package var totals: Totals? { didSet { columns = totals?.columns ?? layout.columns } }
+    /// So many rows after the cursor are skipped.
+    package var offset: Int = 0
     /// See `sortKeys`.
     package var order: [SortKey] = []
     /// The columns to read; at first all.
@@ -53,9 +62,19 @@ package struct RecordQuery: Sendable {
     /// All records, by id.
     package init(_ layout: CollectionLayout) { (self.layout, columns) = (layout, layout.columns) }
 
-    /// `order`, and then `id`. Keys after an `id` in `order` decide nothing.
+    /// Whether SQLite computes the rows. Then each further statement would compute them again.
+    package var isComputed: Bool { totals != nil || layout.view != nil }
+
+    /// The columns that `words` are looked for in.
+    package var searchedColumns: [Column] { layout.fields.filter { $0.type == .string && $0.name != Column.id.name } }
+
+    /// `order`, and then `id`, or the columns of a group. Keys after an `id` in `order` decide nothing.
     package var sortKeys: [SortKey] {
-        order.firstIndex { $0.column == .id }.map { Array(order[...$0]) } ?? order + [(.id, false)]
+        if let totals {
+            return order + totals.groups.map(\.column).filter { !order.map(\.column).contains($0) }.map { ($0, false) }
+        }
+        let key: Column = layout.key
+        return order.firstIndex { $0.column == key }.map { Array(order[...$0]) } ?? order + [(key, false)]
     }
 
     /// The columns of an index that serves the query: those with equal values, and then the order or one range.
@@ -64,11 +83,12 @@ package struct RecordQuery: Sendable {
         for (column, test) in conditions {
             switch test {
             case .compare(.equal, _), .isNull(true): equal.append(column)
-            case .compare(.notEqual, _), .contains, .json, .has: break
+            case .compare(.notEqual, _), .contains, .json, .has, .either: break
             case .compare, .oneOf, .startsWith, .isNull: ranges.append(column)
             }
         }
-        let all = equal + (order.isEmpty ? Array(ranges.prefix(1)) : order.map(\.column))
+        let sorted: [Column] = totals?.groups.compactMap(\.source) ?? order.map(\.column)
+        let all = equal + (sorted.isEmpty ? Array(ranges.prefix(1)) : sorted)
         return all.indices.filter { all[$0] != .id && !all[..<$0].contains(all[$0]) }.map { all[$0] }
     }
 
@@ -90,7 +110,7 @@ package struct RecordQuery: Sendable {
 
     /// The only key before `id`, if it descends and an index has it after the columns with equal values.
     var descendingIndexKey: Column? {
-        guard sortKeys.count == 2, let (key, isDescending) = order.first, isDescending else { return nil }
+        guard let (key, isDescending) = order.first, isDescending, sortKeys.count == 2 else { return nil }
         let equal = helpfulIndex.filter { $0 != key }
         return layout.indexes.contains { $0.last == key && $0.dropLast().allSatisfy(equal.contains) } ? key : nil
     }

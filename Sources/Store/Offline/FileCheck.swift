@@ -89,7 +89,7 @@ package struct FileCheck: Sendable {
     }
 
     /// Hands over the records of a collection, expired ones too, in the order of their ids. The layout is that of the
-    /// collection's table, if the file has one. Returns `false` if the file has neither a table nor a record.
+    /// collection's table, if the file has one; an empty table comes as one empty piece. Returns `false` if the file has neither a table nor a record.
     package func records(in collection: String, _ take: ([Item], CollectionLayout?) throws -> Void) throws -> Bool {
         let connection = try Self.open(path)
         guard try connection.integer("SELECT 1 FROM sqlite_schema WHERE name = 'acs_tables'") == 1 else { return false }
@@ -97,8 +97,8 @@ package struct FileCheck: Sendable {
         var last: RowKey?
         while true {
             let rows = try connection.items(of: .collection(collection), after: last, maxBytes: 64 << 10)
+            if !rows.isEmpty || last == nil && layout != nil { try take(rows, layout) }
             guard let next = rows.last else { return last != nil || layout != nil }
-            try take(rows, layout)
             last = next.key
         }
     }

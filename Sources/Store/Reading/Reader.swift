@@ -16,6 +16,8 @@ final class Reader {
     let recordByKey: RowScanner
     /// The tables of collections that the scrub has met.
     var tables: [String: CollectionTable] = [:]
+    /// The version of the schema that `tables` are of.
+    var tablesVersion: Int64 = 0
     /// The last queries of lists.
     var queries: [PreparedQuery] = []
     private let begin: Statement
@@ -31,6 +33,7 @@ final class Reader {
         connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
         connection.keepLogOnClose()
         JSONText.register(on: connection)
+        SearchWord.register(on: connection)
         // A sort that outgrows the cache goes on in a file.
         let sorts: String = vfsName == nil && connection.temporaryDirectory != nil ? "FILE" : "MEMORY"
         try connection.execute("PRAGMA cache_size = -\(Self.cacheBytes >> 10); PRAGMA temp_store = \(sorts)")

@@ -40,7 +40,7 @@ extension Store {
         async throws(StoreError) -> SpooledList
     {
         let list: SpooledList = SpooledList(query, spool, readers)
-        try await readers.read(.list) { [query = hidingExpired(query), readers] (reader) throws(StoreError) in
+        try await read(query) { [readers] (reader, query) throws(StoreError) in
             let directory: String? = reader.connection.temporaryDirectory
             try reader.eachPart(of: query, timeLimit: timeLimit, goesOn: { readers.noteProgress() && isWanted() }) {
                 (part) throws(StoreError) in

@@ -62,6 +62,7 @@ extension Reader {
     func holds(_ bucket: Scrub.Bucket) throws(StoreError) -> Bool {
         var sum: UInt128 = 0
         do throws(StoreError) {
+            try forgetReplacedTables()
             for reference in bucket.references {
                 guard let row = try lookup.verifiedRow(reference) else { return false }
                 if reference.space == .todos, try todo(.externID(row.key.text.string))?.id != reference.id {

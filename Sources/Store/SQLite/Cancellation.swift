@@ -5,17 +5,18 @@ internal import CACSSQLite
 ///
 /// Must live until the connection is closed, or until `letGo`.
 final class Cancellation {
-    /// Steps of SQLite's virtual machine between two calls of `isCancelled`: about a millisecond.
-    private static let interval: Int32 = 100_000
-
+    private let interval: Int32
     private let isCancelled: @Sendable () -> Bool
 
-    init(_ isCancelled: @escaping @Sendable () -> Bool) { self.isCancelled = isCancelled }
+    /// `interval`: the steps of SQLite's virtual machine between two calls of `isCancelled`; by default about a millisecond.
+    init(everySteps interval: Int32 = 100_000, _ isCancelled: @escaping @Sendable () -> Bool) {
+        (self.interval, self.isCancelled) = (interval, isCancelled)
+    }
 
     func watch(_ connection: borrowing Connection) {
         let context = Unmanaged.passUnretained(self).toOpaque()
         sqlite3_progress_handler(
-            connection.handle, Self.interval,
+            connection.handle, interval,
             { context in
                 guard let context else { return 0 }
                 return Unmanaged<Cancellation>.fromOpaque(context).takeUnretainedValue().isCancelled() ? 1 : 0

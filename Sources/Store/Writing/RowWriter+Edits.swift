@@ -9,15 +9,15 @@ extension RowWriter {
     /// Takes over what other programs have written to the tables of collections, and then makes these tables those of the
     /// declarations. Call this before any other work on records, so that no merge overwrites an edit unseen.
     /// `isStart`: a taken name throws `nameTaken`. Later it must not stop the node's writes. `waitingSince`: as in
-    /// `takeLoggedWrites`.
-    func reconcileCollections(_ connection: borrowing Connection, isStart: Bool, waitingSince: Int64?)
+    /// `takeLoggedWrites`. `fills`: as in `CollectionTables.reconcile`.
+    func reconcileCollections(_ connection: borrowing Connection, isStart: Bool, fills: Bool, waitingSince: Int64?)
         throws(StoreError)
     {
         try table.records.history.reconcile(with: collections, at: wallReading.milliseconds, connection)
         try table.collections.open(connection, declared: collections)
         changes.outside.invalidIDs += try table.collections.setInvalidRowsAside(connection)
         if admitsRecords { try takeEdits(waitingSince: waitingSince) }
-        changes.outside += try table.collections.reconcile(with: collections, connection)
+        changes.outside += try table.collections.reconcile(with: collections, fills: fills, connection)
         if isStart, let taken = collections.first(where: { table.collections.tables[$0.name] == nil }) {
             throw .nameTaken(path: try connection.text("SELECT file FROM pragma_database_list"), name: taken.name)
         }

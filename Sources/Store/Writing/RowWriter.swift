@@ -41,7 +41,7 @@ final class RowWriter {
     /// The changes of the transaction so far.
     var changes = Changes()
     /// The declared collections.
-    let collections: [CollectionLayout]
+    var collections: [CollectionLayout]
     /// See `Store.recordVersion`; as committed.
     var recordVersion: UInt8
     var shareWriter: ShareWriter

@@ -6,7 +6,12 @@ internal import ACSRuntime
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
     /// What a transaction without requests does.
-    private enum Upkeep { case readAll, saveTree, forgetTree, reconcile, endBulkLoad, trimHistory }
+    private enum Upkeep: Equatable {
+        case readAll, saveTree, forgetTree, reconcile, endBulkLoad, trimHistory
+        /// As `reconcile`, but new tables stay empty.
+        case redeclare
+        case fill(String)
+    }
 
     /// The rows that each `repair` reads for the audit: about 2 ms.
     private static let auditRowCount = 1_024
@@ -27,7 +32,9 @@ final class WriterCore {
     private var damageReadings = DamageReadings()
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private var isUnreadable = false
+    /// Whether a collection whose name is taken is an error.
     private var isStarting = false
+    private var isReconcileDue: Bool = false
     /// Whether SQLite's temporary data goes to files now.
     private var hasTemporaryFiles = false
     /// What the transaction under way does without, since it has failed before.
@@ -72,6 +79,29 @@ final class WriterCore {
         defer { isStarting = false }
         news.publish(try transactionWithTemporaryFiles([], .reconcile))
         database.checkpoint()
+    }
+
+    /// See `Store.declare`. Runs between transactions.
+    func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
+        try takeOutsideChanges()
+        let old: [CollectionLayout] = rows.collections
+        (rows.collections, isStarting) = (layouts, true)
+        defer { isStarting = false }
+        do { news.publish(try transactionWithTemporaryFiles([], .redeclare)) } catch {
+            // The next transaction reconciles, since the statements of the histories are those of `layouts`.
+            (rows.collections, isReconcileDue) = (old, true)
+            throw error
+        }
+    }
+
+    /// Adds some records to a table that `declare` has left empty. Returns whether more follow. Runs between transactions.
+    func fill(_ name: String) throws(StoreError) -> Bool {
+        guard let table = rows.table.collections.tables[name], let place = table.fillPlace else { return false }
+        do { news.publish(try transaction([], .fill(name))) } catch {
+            table.fillPlace = place
+            throw error
+        }
+        return true
     }
 
     /// Builds the indexes that a bulk load has left out, once its end was asked for. Runs between transactions.
@@ -392,10 +422,13 @@ final class WriterCore {
             if readsAll, !hasTemporaryFiles { return try transactionWithTemporaryFiles(work, .readAll) }
             var reloaded = readsAll ? try readAll() : nil
             if upkeep == .endBulkLoad { try BulkLoad.end(database.connection) }
-            if isUnreadable || readsAll || upkeep == .reconcile || upkeep == .endBulkLoad || hasDueEdits {
+            if isUnreadable || readsAll || isReconcileDue || hasDueEdits
+                || [.reconcile, .redeclare, .endBulkLoad].contains(upkeep)
+            {
                 do throws(StoreError) {
                     try rows.reconcileCollections(
-                        database.connection, isStart: isStarting, waitingSince: queue.oldestArrival)
+                        database.connection, isStart: isStarting, fills: upkeep != .redeclare,
+                        waitingSince: queue.oldestArrival)
                 } catch .rowChanged where !readsAll {
                     // Another program has edited the row of a damaged record.
                     database.connection.rollBack()
@@ -409,6 +442,7 @@ final class WriterCore {
             }
             isUnreadable = false
             for piece in work { try piece.run(self) }
+            if case .fill(let name) = upkeep { try rows.table.collections.fillPart(of: name, database.connection) }
             rows.changes.outside.dropped +=
                 foreign.dropped + (try ForeignSchema.restore(foreign.indexes, database.connection))
             if suspects != nil { try keeper.renewHeader(cluster, database.connection) }
@@ -448,7 +482,7 @@ final class WriterCore {
             try database.commit.run()
             database.clockBound.durable = bound
             database.dataVersion.known = version
-            (self.keeper, rows.table.collections.isInDoubt) = (keeper, false)
+            (self.keeper, rows.table.collections.isInDoubt, isReconcileDue) = (keeper, false, false)
             rows.recordVersion = max(rows.recordVersion, rows.changes.recordVersion)
             cluster = adoption?.cluster ?? cluster
             adoption = nil

@@ -56,7 +56,7 @@ extension FuzzTarget {
             (String($0.prefix { $0 != "=" }), String($0.drop { $0 != "=" }.dropFirst()))
         }
         arguments.parameters = arguments.query.filter { $0.name == "cursor" }.map { ($0.name, .text($0.value)) }
-        guard let query = try? RecordList(arguments, things.declaration.layout).selection.query else { return }
+        guard let query = try? RecordList(arguments, things.declaration).selection.query else { return }
         let named = query.columns + query.conditions.map(\.column) + query.sortKeys.map(\.column)
         try require(named.allSatisfy(things.declaration.layout.columns.contains), "a query names another column")
         try require(query.cursor.map { $0.count == query.sortKeys.count } != false, "a cursor of another order")

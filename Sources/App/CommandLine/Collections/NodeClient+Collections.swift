@@ -19,7 +19,7 @@ extension NodeClient {
             throw CommandFailure(
                 "the node declares no collection \(RecordFault.quote(collection))"
                     + (names.isEmpty ? "; 'auto-cluster-sync declare' proposes one" : ", only \(names)")
-                    + "\nA node reads its collections when it starts: restart it after you declare one.")
+                    + "\nAfter you declare one, send the node SIGHUP, or restart it.")
         }
         guard found["fields"] != nil else {
             throw CommandFailure("\(collection) needs an admin token, or a token that may use it; see --token-file")

@@ -1,5 +1,6 @@
 internal import ACSAPIValues
 internal import ACSCommands
+internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST
 internal import ACSReplication
@@ -9,10 +10,12 @@ internal import ArgumentParser
 internal import Glibc
 internal import NIOCore
 
-/// Writes the todos or the records of a running node, or of a file, as JSON lines.
+/// Writes the todos or the records of a running node, or of a file, as JSON lines or CSV.
 struct ExportCommand: AsyncParsableCommand {
+    enum Format: String, CaseIterable, ExpressibleByArgument { case jsonl, csv }
+
     static let configuration = CommandConfiguration.ofOperator(
-        "export", "Writes the todos or a collection of a node or a backup as JSON lines.",
+        "export", "Writes the todos or a collection of a node or a backup as JSON lines or CSV.",
         """
         The line of a todo has extern_id, todo, completed and created_at. The lines are ordered by extern_id, so nodes with \
         equal data give equal files. Writes during the export may show or not; 'backup' saves one moment.
@@ -34,6 +37,10 @@ struct ExportCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "Write the records of this collection, ordered by id, not todos.", valueName: "name"))
     var collection: String?
+    @Option(
+        name: CommandLineNames.both("format"),
+        help: "csv is a table for spreadsheets, with only the declared fields. (default: jsonl)")
+    var format: Format?
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
@@ -45,10 +52,26 @@ struct ExportCommand: AsyncParsableCommand {
 
     func run() async throws {
         let target = file == "-" ? nil : try NewFile(file)
-        var count = 0
-        let doubt = try await read { piece in
-            guard let target else { return try piece.write(to: STDOUT_FILENO, named: "the standard output") }
-            try target.append(piece)
+        if format == nil, file.lowercased().hasSuffix(".csv") {
+            TerminalProgress.warn("The file gets JSON lines, despite its name: see --format csv.")
+        }
+        func write(_ piece: ByteBuffer) throws {
+            if let target {
+                try target.append(piece)
+            } else {
+                try piece.write(to: STDOUT_FILENO, named: "the standard output")
+            }
+        }
+        var (count, table): (Int, CSVExport?) = (0, nil)
+        let doubt = try await read { layout in
+            guard format == .csv, table == nil else { return }
+            guard layout != nil || collection == nil else {
+                throw CommandFailure("the file has no declaration of the collection, so export it without --format csv")
+            }
+            table = CSVExport(layout)
+            try table.map { try write($0.header) }
+        } _: { piece in
+            try write(table?.rows(of: piece) ?? piece)
             count += piece.withUnsafeReadableBytes { $0.count { $0 == UInt8(ascii: "\n") } }
         }
         let warning = CopyWarning("export", doubt: doubt)
@@ -62,14 +85,20 @@ struct ExportCommand: AsyncParsableCommand {
         try warning?.raise()
     }
 
-    /// Hands over the lines, piece by piece. Returns the reason why they may lack writes, if there is one.
-    private func read(_ take: (ByteBuffer) throws -> Void) async throws -> String? {
+    /// Hands over the lines, piece by piece, and before them the layout of a collection. Returns the reason why they may lack
+    /// writes, if there is one.
+    private func read(_ begin: (CollectionLayout?) throws -> Void, _ take: (ByteBuffer) throws -> Void) async throws
+        -> String?
+    {
         guard let from else {
             return try await NodeClient.with(node) { client in
                 if let collection {
-                    _ = try await client.declaration(of: collection)
-                } else if (try? await client.declarations())?.isEmpty == false {
-                    TerminalProgress.warn("The node also has collections: see --collection.")
+                    try begin(await client.declaration(of: collection).layout)
+                } else {
+                    if (try? await client.declarations())?.isEmpty == false {
+                        TerminalProgress.warn("The node also has collections: see --collection.")
+                    }
+                    try begin(nil)
                 }
                 let operation = collection.map { Operation.exportRecords(of: $0) } ?? .exportTodos
                 return try await client.download(operation) { piece, _ in try take(piece) }
@@ -80,23 +109,27 @@ struct ExportCommand: AsyncParsableCommand {
             throw CommandFailure("\(from) is damaged: \(check.faults.joined(separator: "; "))")
         }
         if let collection {
-            try Self.records(in: collection, of: check, take)
+            try Self.records(in: collection, of: check, begin, take)
         } else {
             if check.rows?.recordCount ?? 0 > 0 {
                 TerminalProgress.warn("The file also has records: see --collection.")
             }
+            try begin(nil)
             try check.todos { try take(ByteBuffer(lines: $0, [])) }
         }
         return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
     }
 
-    private static func records(in collection: String, of check: FileCheck, _ take: (ByteBuffer) throws -> Void) throws
-    {
+    private static func records(
+        in collection: String, of check: FileCheck, _ begin: (CollectionLayout?) throws -> Void,
+        _ take: (ByteBuffer) throws -> Void
+    ) throws {
         let now: Int64 = WallClock.milliseconds()
         var expiredCount: Int = 0
         let isKnown: Bool = try check.records(in: collection) { rows, layout in
             let living: [Item] = rows.filter { $0.record?.isAlive(at: now) == true }
             expiredCount += rows.count - living.count
+            try begin(layout)
             try take(ByteBuffer(lines: living, layout.map { [$0] } ?? []))
         }
         guard isKnown else { throw CommandFailure("\(check.path) has no collection \(RecordFault.quote(collection))") }

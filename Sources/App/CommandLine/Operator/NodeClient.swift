@@ -22,16 +22,31 @@ struct NodeClient {
 
     private let client: HTTPClient
     private let url: String
-    private let token: AccessToken?
+    private let token: String?
 
     /// Gives `body` a client.
     @discardableResult
     static func with<Value>(_ options: NodeOptions, _ body: (Self) async throws -> Value) async throws -> Value {
-        let token = try options.tokenFile.flatMap { try AccessTokenFile.read($0, key: "--token-file").first }
+        let token: String? = try options.tokenFile.flatMap(token)
         let tls: TLSConfiguration = try tls(options)
         let client: HTTPClient = HTTPClient(
             tls: options.url.hasPrefix("https") ? try context(tls) : nil, timeout: .seconds(options.timeoutSeconds))
         return try await body(Self(client: client, url: options.url, token: token))
+    }
+
+    /// The first token of a file of tokens, or a JWT, which may be longer than those.
+    private static func token(in path: String) throws -> String? {
+        let file: SmallFile = try UnusableFile.read(
+            path, key: "--token-file", maximumBytes: AccessTokenFile.maximumBytes)
+        let words: [Substring] = file.text.split(whereSeparator: \.isWhitespace)
+        if words.count == 1, words[0].hasPrefix("eyJ"), words[0].utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) {
+            return String(words[0])
+        }
+        do {
+            return try AccessTokenFile.parse(file.bytes).first.map { String(decoding: $0.bytes, as: UTF8.self) }
+        } catch {
+            throw UnusableFile(key: "--token-file", path: path, reason: error.description)
+        }
     }
 
     /// Sends `body`, and returns the object that the node answers with; an empty one for the status 204.
@@ -84,9 +99,7 @@ struct NodeClient {
         _ operation: Operation, _ body: ByteBuffer?, _ read: (inout HTTPClient.Response) async throws -> Value
     ) async throws -> Value {
         var headers: HTTPHeaders = body == nil ? [:] : ["Content-Type": "application/json"]
-        if let token {
-            headers.add(name: "Authorization", value: "Bearer " + String(decoding: token.bytes, as: UTF8.self))
-        }
+        if let token { headers.add(name: "Authorization", value: "Bearer " + token) }
         let method: HTTPMethod = HTTPMethod(rawValue: operation.method.rawValue)
         do {
             return try await client.send(method, url + operation.path, headers: headers, body: body) { response in
@@ -100,7 +113,7 @@ struct NodeClient {
 
     private func check(_ response: inout HTTPClient.Response, of operation: Operation) async throws {
         let status = response.head.status.code
-        guard status == operation.answer.status.code else {
+        guard status == operation.answer.status.code || status == 201 && operation.method == .put else {
             let detail = await Self.problem(in: &response) ?? response.head.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" : ""
             throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
@@ -158,7 +171,7 @@ struct NodeClient {
         do { return try NIOSSLContext(configuration: tls) } catch { throw CommandFailure(reason(error)) }
     }
 
-    private static func reason(_ error: any Error) -> String {
+    static func reason(_ error: any Error) -> String {
         switch error {
         case let error as IOError: String(cString: strerror(error.errnoCode)).lowercased()
         case let error as NIOConnectionError: error.connectionErrors.last.map { reason($0.error) } ?? "no such host"

@@ -24,7 +24,8 @@ struct NodeOptions: ParsableArguments {
     @Option(
         name: CommandLineNames.both("token-file"),
         help: ArgumentHelp(
-            "A file with the token: an access token for status and todos, else an admin token.", valueName: "file"),
+            "A file with the token: an access token for status, todos and records, else an admin token.",
+            valueName: "file"),
         completion: .file())
     var tokenFile: String?
 

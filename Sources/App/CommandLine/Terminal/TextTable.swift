@@ -14,7 +14,9 @@ struct TextTable {
     private var rows: [[Cell]] = []
     private var widths: [Int]
 
-    init(_ header: String...) {
+    init(_ header: String...) { self.init(header) }
+
+    init(_ header: [String]) {
         widths = header.map { _ in 0 }
         add(header.map { Cell($0, .strong) })
     }

@@ -1,0 +1,161 @@
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSRuntime
+internal import ArgumentParser
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import NIOCore
+
+/// The records of a running node, for people without curl.
+struct RecordsCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "records", abstract: "Lists, gets, puts or deletes the records of a collection.",
+        subcommands: [List.self, Get.self, Put.self, Remove.self], helpNames: CommandLineNames.help)
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .ofOperator(
+            "list", "Prints the records of a collection, or the rows of a view.",
+            """
+            With --json each record is one line.
+
+            Example: auto-cluster-sync records list products 'q=green tea' price:lt=500 sort=-price
+            """, failure: "the list is incomplete")
+
+        @OptionGroup var target: Target
+        @Argument(
+            help: ArgumentHelp("Conditions and other parameters of a list, as in a URL.", valueName: "name=value"))
+        var query: [String] = []
+        @Option(
+            name: CommandLineNames.both("limit"), help: ArgumentHelp("At most this many records.", valueName: "count"))
+        var limit: Int?
+
+        func validate() throws {
+            guard limit ?? 1 > 0 else { throw ValidationError("--limit must be at least 1") }
+            if let word = query.first(where: { !$0.contains("=") || $0.hasPrefix("limit=") }) {
+                throw ValidationError(
+                    "expected name=value, such as q=tea, or --limit; found \(RecordFault.quote(word))")
+            }
+        }
+
+        func run() async throws {
+            var remaining: Int = limit ?? .max
+            let items: [String] = query.map { item in
+                item.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+                    .map { PercentEncoding.encode(String($0)) }.joined(separator: "=")
+            }
+            var next: String? = (items + ["limit=\(min(remaining, RecordSelection.maximumLimit))"]).joined(
+                separator: "&")
+            var (table, names): (TextTable?, [String]) = (nil, [])
+            try await NodeClient.with(target.node) { client in
+                while let query = next, remaining > 0 {
+                    let page: (items: [JSONObject], next: String?) = try await client.page(
+                        target.operation(.get), query: query)
+                    let records: ArraySlice<JSONObject> = page.items.prefix(remaining)
+                    for record in records {
+                        if table == nil {
+                            names = record.members.map(\.name)
+                            table = TextTable(names.map { $0.uppercased() })
+                        }
+                        table?.add(names.map { TextTable.Cell(RecordsCommand.text(of: record[$0] ?? .null)) })
+                    }
+                    try target.result.show(
+                        lines: table?.takeLines(for: .output) ?? [], each: records.map(JSONValue.object))
+                    (next, remaining) = (page.next, remaining - records.count)
+                }
+            }
+        }
+    }
+
+    struct Get: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .ofOperator(
+            "get", "Prints one record.", "Example: auto-cluster-sync records get products tea",
+            failure: "the record is missing, or the node refuses")
+
+        @OptionGroup var target: Target
+        @Argument(help: "The id of the record.") var id: String
+
+        func run() async throws {
+            let record: JSONObject = try await NodeClient.with(target.node) {
+                try await $0.call(target.operation(.get, id: id), nil)
+            }
+            var table: TextTable = TextTable("FIELD", "VALUE")
+            for member in record.members {
+                table.add([TextTable.Cell(member.name), TextTable.Cell(RecordsCommand.text(of: member.value))])
+            }
+            try target.result.show(lines: table.takeLines(for: .output), .object(record))
+        }
+    }
+
+    struct Put: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .ofOperator(
+            "put", "Creates a record, or replaces its fields.",
+            "Example: auto-cluster-sync records put products tea '{\"name\": \"Tea\", \"price\": 450}'",
+            failure: "the record was not written")
+
+        @OptionGroup var target: Target
+        @Argument(help: "The id of the record.") var id: String
+        @Argument(help: "The fields, as a JSON object. With -, they come from the standard input.") var fields: String =
+            "-"
+
+        func run() async throws {
+            let text: String =
+                fields == "-"
+                ? try UnusableFile.read("/dev/stdin", key: "the fields", maximumBytes: Operation.maximumRecordBytes)
+                    .text : fields
+            let record: JSONObject = try await NodeClient.with(target.node) {
+                try await $0.call(target.operation(.put, id: id), text: ByteBuffer(string: text))
+            }
+            try target.result.show("Wrote \(id)", .object(record))
+        }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = {
+            var configuration: CommandConfiguration = .ofOperator(
+                "rm", "Deletes records.",
+                "A missing record does not stop the work on the others. Each record gets one line.",
+                failure: "a record is missing, or the node refuses")
+            configuration.aliases = ["delete"]
+            return configuration
+        }()
+
+        @OptionGroup var target: Target
+        @Argument(help: ArgumentHelp("The ids of the records.", valueName: "id")) var ids: [String]
+
+        func run() async throws {
+            var missing: [String] = []
+            try await NodeClient.with(target.node) { client in
+                for id in ids {
+                    do {
+                        _ = try await client.call(target.operation(.delete, id: id), nil)
+                        try target.result.show("Removed \(id)", ["id": .string(id)])
+                    } catch let refusal as NodeClient.Refusal where refusal.status == 404 { missing.append(id) }
+                }
+            }
+            guard missing.isEmpty else {
+                throw CommandFailure("no such record in \(target.collection): \(missing.joined(separator: ", "))")
+            }
+        }
+    }
+
+    /// One collection of one node.
+    struct Target: ParsableArguments {
+        @Argument(help: "The name of the collection.") var collection: String
+        @OptionGroup var node: NodeOptions
+        @OptionGroup var result: ResultOptions
+
+        func operation(_ method: HTTPRequest.Method, id: String? = nil) -> Operation {
+            let path: [String] = [collection, id].compactMap { $0.map { PercentEncoding.encode($0) } }
+            return Operation(
+                id: "", method: method, path: "/api/" + path.joined(separator: "/"), summary: "",
+                answer: Operation.Answer(status: method == .delete ? .noContent : .ok, note: ""))
+        }
+    }
+
+    private static func text(of value: JSONValue) -> String? {
+        if case .string(let text) = value { text } else { value == .null ? nil : String(buffer: value.text) }
+    }
+}

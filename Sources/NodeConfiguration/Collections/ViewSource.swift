@@ -1,0 +1,56 @@
+internal import ACSAPIValues
+internal import ACSReplication
+internal import ACSStore
+
+/// A view as the configuration has it. Its SQL is checked once all collections are known.
+struct ViewSource: Sendable, Equatable {
+    let name: String
+    let sql: String
+    /// That of the SQL.
+    let line: Int
+    /// `nil`: it has no `access`.
+    let readers: Access?
+    let owner: String?
+
+    func compiled(over collections: [CollectionDeclaration]) throws(ConfigurationFault) -> CollectionDeclaration {
+        func fault(_ key: String, _ message: String) -> ConfigurationFault {
+            ConfigurationFault(location: "views.\(name)\(key)", line: line, message: message)
+        }
+        guard !collections.contains(where: { $0.name == name }) else { throw fault("", "a collection has this name") }
+        let layout: CollectionLayout
+        do { layout = try .view(name, sql: sql, over: collections.map(\.layout)) } catch {
+            throw fault(
+                ".sql",
+                String(
+                    error.message.unicodeScalars.prefix(300).map {
+                        $0.properties.generalCategory == .control ? " " : Character($0)
+                    }))
+        }
+        let read: [CollectionDeclaration] = collections.filter { layout.view?.tables.contains($0.layout) == true }
+        if readers == nil, let guarded = read.first(where: { !$0.readers.followsServer && !$0.readers.isPublic }) {
+            throw fault(
+                "", "expected access, such as {read: [office]}, since the view reads the guarded \(guarded.name)")
+        }
+        let column: CollectionLayout.Column? = layout.columns.first { $0.name == owner && $0.type == .string }
+        if let owner, column == nil {
+            throw fault(".owner", "expected a column with texts, found \(ConfigurationFault.quoted(owner))")
+        }
+        return CollectionDeclaration(
+            layout: layout, fields: layout.columns.filter { $0 != layout.key }.map { FieldDeclaration(column: $0) },
+            readers: readers ?? Access(followsServer: true), writers: Access(), owner: column)
+    }
+}
+
+extension [ViewSource] {
+    /// Throws the faults of all views. `path` is that of their file.
+    func compiled(over collections: [CollectionDeclaration], path: String?) throws(ConfigurationError)
+        -> [CollectionDeclaration]
+    {
+        var (views, faults): ([CollectionDeclaration], [ConfigurationFault]) = ([], [])
+        for source in self {
+            do { views.append(try source.compiled(over: collections)) } catch { faults.append(error) }
+        }
+        guard faults.isEmpty else { throw ConfigurationError(path: path, faults: faults) }
+        return views
+    }
+}

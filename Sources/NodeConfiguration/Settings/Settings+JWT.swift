@@ -1,0 +1,68 @@
+internal import ACSAPIValues
+internal import Foundation
+
+extension Settings {
+    /// The settings below `node.http.jwt`.
+    package struct JWT: Sendable, Equatable {
+        /// Where the keys come from that check a signature.
+        package enum KeySource: Sendable, Equatable {
+            case file(String)
+            case url(String)
+            /// A file with the secret of HS256.
+            case secretFile(String)
+        }
+
+        /// Not `nil` in checked settings.
+        package var keys: KeySource?
+        /// The only accepted `iss`; `nil`: any.
+        package var issuer: String?
+        /// `aud` must name this; `nil`: a token must have no `aud`.
+        package var audience: String?
+        /// The claim with the roles of a token; `nil`: tokens have none.
+        package var rolesClaim: String?
+    }
+}
+
+extension SettingsTable {
+    static let jwt: [Setting] = [
+        Setting(
+            "node.http.jwt.jwks_file", .secretsPath, default: "null",
+            "A JSON Web Key Set with the public keys of the login service. SIGHUP makes the node read the file again."
+        ) { $0.jwt.keys = .file($1) },
+        Setting(
+            "node.http.jwt.jwks_url", .webAddress, default: "null",
+            "The URL of such a set, in place of jwks_file. The node keeps a copy beside its database, and goes on with that "
+                + "while the URL does not answer."
+        ) { $0.jwt.keys = .url($1) },
+        Setting(
+            "node.http.jwt.secret_file", .secretsPath, default: "null",
+            "A file with the secret of HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count."
+        ) { $0.jwt.keys = .secretFile($1) },
+        Setting("node.http.jwt.issuer", .claim, default: "null", "The claim iss that a token must have. null: any.") {
+            $0.jwt.issuer = $1
+        },
+        Setting(
+            "node.http.jwt.audience", .claim, default: "null",
+            "What the claim aud of a token must name. null: a token with that claim is refused."
+        ) { $0.jwt.audience = $1 },
+        Setting(
+            "node.http.jwt.roles_claim", .claim, default: "null",
+            "The claim with the roles of a token: a list, or names between blanks. Dots lead into objects: realm_access.roles."
+        ) { $0.jwt.rolesClaim = $1 },
+    ]
+}
+
+extension ValueRule<String> {
+    fileprivate static var claim: Self {
+        Self(expectation: "a text of 1 to 1024 bytes", isGuard: true) { (1...1_024).contains($0.utf8.count) ? $0 : nil }
+    }
+
+    fileprivate static var webAddress: Self {
+        Self(expectation: "a URL such as https://login.example/jwks.json", noun: "url", isGuard: true) { text in
+            guard let parts = URLComponents(string: text), ["http", "https"].contains(parts.scheme), parts.user == nil,
+                parts.host?.isEmpty == false, (1...65_535).contains(parts.port ?? 80)
+            else { return nil }
+            return parts.path.isEmpty && parts.query == nil ? text + "/" : text
+        }
+    }
+}

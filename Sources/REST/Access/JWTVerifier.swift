@@ -1,0 +1,107 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSRuntime
+internal import Foundation
+
+/// Checks JSON Web Tokens (RFC 7519). A client sends one token many times, and a signature costs more than a read. So the
+/// verifier remembers valid tokens until the keys change.
+final class JWTVerifier: Sendable {
+    private struct State {
+        var keys: [SigningKey] = []
+        var valid: [String: Identity] = [:]
+        /// The size of the tokens in `valid`.
+        var bytes: Int = 0
+    }
+
+    private static let maximumRememberedBytes: Int = 8 << 20
+    /// As in OpenID Connect.
+    private static let maximumSubjectBytes: Int = 255
+    /// The clock of the login service may be so many seconds ahead.
+    private static let leeway: Double = 5
+
+    private let settings: Settings.JWT
+    private let state: LockedBox<State> = LockedBox(State())
+
+    init(_ settings: Settings.JWT) { self.settings = settings }
+
+    var keys: [SigningKey] {
+        get { state.update { $0.keys } }
+        set { state.update { if $0.keys != newValue { $0 = State(keys: newValue) } } }
+    }
+
+    /// See `API.identify`. `refresh` is awaited for a token that names an unknown key.
+    func identify(_ token: String, refresh: () async -> Void) async -> Result<Identity, Identity.Fault> {
+        if let known = state.update({ $0.valid[token] }) { return .success(known) }
+        let parts: [JSONObject] = token.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+            .prefix(2).compactMap(Self.object)
+        guard parts.count == 2, let algorithm = parts[0].string("alg"), parts[0]["crit"] == nil else {
+            return .failure(.invalid("it is no signed JWT"))
+        }
+        let id: String? = parts[0].string("kid")
+        func isNamed(_ key: SigningKey) -> Bool { id == nil || key.id == nil || key.id == id }
+        if !keys.contains(where: isNamed) { await refresh() }
+        let keys: [SigningKey] = keys
+        guard !keys.isEmpty else { return .failure(.noKeys) }
+        let fitting: [SigningKey] = keys.filter { isNamed($0) && $0.algorithm == algorithm }
+        guard !fitting.isEmpty else { return .failure(.invalid("no key has its kid and its algorithm")) }
+        for key in fitting {
+            guard await key.hasSigned(token) else { continue }
+            let result: Result<Identity, Identity.Fault> = identity(in: parts[1])
+            if case .success(let identity) = result { remember(identity, of: token, keys) }
+            return result
+        }
+        return .failure(.invalid("its signature is wrong"))
+    }
+
+    private func remember(_ identity: Identity, of token: String, _ keys: [SigningKey]) {
+        state.update { state in
+            guard state.keys == keys else { return }
+            if state.bytes > Self.maximumRememberedBytes { state = State(keys: keys) }
+            state.valid[token] = identity
+            state.bytes += 2 * token.utf8.count
+        }
+    }
+
+    private func identity(in claims: JSONObject) -> Result<Identity, Identity.Fault> {
+        func refused(_ reason: String) -> Result<Identity, Identity.Fault> { .failure(.invalid(reason)) }
+        if let issuer = settings.issuer, claims["iss"] != .string(issuer) { return refused("it is of another issuer") }
+        let audiences: [JSONValue] =
+            if case .array(let all)? = claims["aud"] { all } else { claims["aud"].map { [$0] } ?? [] }
+        guard settings.audience.map({ audiences.contains(.string($0)) }) ?? audiences.isEmpty else {
+            return refused("its audience is not node.http.jwt.audience")
+        }
+        guard ["exp", "nbf"].allSatisfy({ claims[$0] == nil || claims.number($0) != nil }) else {
+            return refused("a time in it is no number")
+        }
+        guard claims.number("nbf") ?? 0 <= Double(WallClock.milliseconds()) / 1_000 + Self.leeway else {
+            return refused("it is not valid yet")
+        }
+        let subject: String? = claims.string("sub") ?? claims.integer("sub").map(String.init)
+        guard claims["sub"] == nil || (1...Self.maximumSubjectBytes).contains(subject?.utf8.count ?? 0) else {
+            return refused("its sub is no text of 1 to \(Self.maximumSubjectBytes) bytes")
+        }
+        return .success(Identity(subject: subject, roles: roles(in: claims), expiry: claims.number("exp")))
+    }
+
+    private func roles(in claims: JSONObject) -> Set<String> {
+        guard var name = settings.rolesClaim else { return [] }
+        var object: JSONObject = claims
+        // A name that is a URL has dots too.
+        while object[name] == nil, let dot = name.firstIndex(of: ".") {
+            (object, name) = (object.object(String(name[..<dot])), String(name[dot...].dropFirst()))
+        }
+        return Set(object.string(name)?.split(separator: " ").map(String.init) ?? object.strings(name))
+    }
+
+    /// A part of a token, which is base64url without padding.
+    private static func object(_ part: Substring.UTF8View) -> JSONObject? {
+        let (plus, slash): (UInt8, UInt8) = (UInt8(ascii: "+"), UInt8(ascii: "/"))
+        let standard: [UInt8] = part.map { $0 == UInt8(ascii: "-") ? plus : $0 == UInt8(ascii: "_") ? slash : $0 }
+        let padding: [UInt8] = Array(repeating: UInt8(ascii: "="), count: -standard.count & 3)
+        guard let bytes = Data(base64Encoded: Data(standard + padding)),
+            case .object(let object)? = try? JSONValue(parsing: bytes)
+        else { return nil }
+        return object
+    }
+}

@@ -1,0 +1,52 @@
+package import ACSAPIValues
+package import NIOCore
+
+/// Writes records as CSV (RFC 4180) that spreadsheets open, and in which no text becomes a formula.
+package struct CSVForm: Sendable {
+    /// The first heading is in quotes, and no other one. By that, `import` knows the file.
+    package let header: String
+    /// For each column, whether its values are written as JSON.
+    private let areJSON: [Bool]
+
+    /// No name of a column needs quotes.
+    package init(_ columns: [(name: String, isJSON: Bool)]) {
+        areJSON = columns.map(\.isJSON)
+        // Without the byte order mark, Excel would not read UTF-8.
+        header =
+            "\u{feff}" + columns.enumerated().map { $0 == 0 ? "\"\($1.name)\"" : $1.name }.joined(separator: ",")
+            + "\r\n"
+    }
+
+    /// Whether a text gets an apostrophe before it. One that has the apostrophe already gets another, so that a reader can
+    /// always take one away.
+    package static func looksLikeFormula(_ text: String) -> Bool {
+        text.unicodeScalars.first { $0 != "'" && $0 != " " }.map("=+-@\t\r\n＝＋－＠".unicodeScalars.contains) ?? false
+    }
+
+    /// Appends a row. Null is an empty cell, and each text is in quotes.
+    package func write(_ values: [JSONValue], to text: inout ByteBuffer) {
+        for (index, (value, isJSON)) in zip(values, areJSON).enumerated() {
+            if index > 0 { text.writeStaticString(",") }
+            switch value {
+            // A reader would skip an empty line.
+            case .null: if values.count == 1 { text.writeStaticString("\"\"") }
+            case .number, .boolean: text.writeJSON(value)
+            case .string(let string) where !isJSON:
+                Self.quote(Self.looksLikeFormula(string) ? "'" + string : string, &text)
+            case .string, .array, .object: Self.quote(String(buffer: value.text), &text)
+            }
+        }
+        text.writeStaticString("\r\n")
+    }
+
+    private static func quote(_ cell: String, _ text: inout ByteBuffer) {
+        text.writeStaticString("\"")
+        for (index, part) in cell.utf8.split(separator: UInt8(ascii: "\""), omittingEmptySubsequences: false)
+            .enumerated()
+        {
+            if index > 0 { text.writeStaticString("\"\"") }
+            text.writeSubstring(Substring(part))
+        }
+        text.writeStaticString("\"")
+    }
+}
