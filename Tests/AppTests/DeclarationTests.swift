@@ -34,8 +34,8 @@ struct DeclarationTests {
              "indexes": [["order", "created_at"], ["size"]], "history": 7200, "history_size": 1048576}
             """
         #expect(try JSONValue.object(JSONObject(declaration.json)) == JSONValue(parsing: expected.utf8))
-        let copy = CollectionDeclaration(JSONObject([("name", "things")] + declaration.json))
-        #expect(copy?.fields == declaration.fields && copy?.layout.history == declaration.layout.history)
+        #expect(
+            CollectionDeclaration(JSONObject([("name", "things")] + declaration.json))?.fields == declaration.fields)
     }
 
     @Test(

@@ -9,6 +9,7 @@ final class CounterAndSetTests: SingleNode {
             fields: {name: {type: string, required: true}, stock: {type: counter, minimum: 0, maximum: 200}, tags: set}
           pages: {fields: {views: counter, kind: {type: string, default: page}, details: json}, ttl: never}
           receipts: {fields: {}}
+          players: {fields: {lives: {type: counter, default: 3}, items: {type: set, default: [map]}}}
         """
 
     private func run() async throws -> NodeProcess { try await run(http() + Self.collections) }
@@ -33,6 +34,7 @@ final class CounterAndSetTests: SingleNode {
             PUT /api/products/tea {"name": "Tea", "stock": {"$add": 1}} -> 422 body.stock
             GET /api/products?tags:has=a&stock:gt=97 -> 200 [{"id": "tea", "name": "Tea", "stock": 98}]
             GET /api/products?tags:has=new -> 200 []
+            GET /api/products?tags=a -> 422 ask for an element with :has
             GET /api/products?name:has=T -> 422 applies only to a set
             GET /api/products?sort=-stock -> 200 [{"id": "tea"}, {"id": "gum"}]
             PUT /api/products/tea {"name": "Mate"} -> 200 {"stock": 98, "tags": []}
@@ -52,6 +54,9 @@ final class CounterAndSetTests: SingleNode {
             PATCH /api/pages/home {"views": null} -> 200 {"views": 0}
             PATCH /api/pages/home {"views": {"$add": -9223372036854775808}} -> 200 "views":-9223372036854775808
             PATCH /api/pages/home {"views": {"$add": -1}} -> 422 body.views
+            PATCH /api/players/a?create=true {"lives": {"$add": -1}, "items": {"$add": ["key"]}} -> 201
+            GET /api/players/a -> 200 {"lives": 2, "items": ["key", "map"]}
+            PUT /api/players/b {"lives": 9, "items": ["key"]} -> 201 {"lives": 9, "items": ["key"]}
             """)
         node.stop()
     }

@@ -50,6 +50,7 @@ final class HistoryTests: SingleNode {
             PATCH /api/products/tea {"stock": {"$add": 1}} -> 200 {"stock": 8}
             POST /api/products/tea/undo {"to": "10m"} -> 410
             POST /api/products/tea/undo {"to": "2026"} -> 422 body.to
+            POST /api/products/tea/undo {"to": "2999-01-01T00:00:00Z"} -> 422 expected a time before
             POST /api/products/none/undo {"to": "\(times[1])"} -> 404
             GET /api/products/none/history -> 404
             PUT /api/products/history {} -> 201
@@ -192,6 +193,7 @@ final class HistoryTests: SingleNode {
         try await clients[1].expect(#"GET /api -> 200 [{"name": "products", "count": 1}]"#)
 
         let dismiss = #"POST /api/_conflicts/dismiss {"collection": "products", "id": "tea""#
+        try await clients[1].expect(#"\#(dismiss), "field": "none"} -> 422 body.field"#)
         try await clients[1].expect(#"\#(dismiss), "field": "name"} -> 204"#)
         try await awaitConflicts(2)
         try await clients[0].expect("\(dismiss)} -> 204")

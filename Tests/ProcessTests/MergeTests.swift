@@ -52,7 +52,8 @@ struct MergeTests {
             + "5, and A's stock as a conflict": Row(
                 a: #"PATCH @ {"stock": {"$add": 1}}"#, b: "DELETE @\n" + #"PUT @ {"name": "Tea", "stock": 5}"#,
                 shown: #"200 {"stock": 5}"#,
-                conflicts: #"[{"field": "stock", "lost": 101, "kept": 5, "origin": "node-1"}]"#),
+                // `kept` is null if the delete arrives before the create, and else 5.
+                conflicts: #"[{"field": "stock", "lost": 101, "origin": "node-1"}]"#),
         "A adds `green` to `tags`; B adds `loose` | both elements": Row(
             a: #"PATCH @ {"tags": {"$add": ["green"]}}"#, b: #"PATCH @ {"tags": {"$add": ["loose"]}}"#,
             shown: #"200 {"tags": ["green", "loose"]}"#),
@@ -171,9 +172,10 @@ struct MergeTests {
         let sums = try await (0..<3).asyncMap {
             try await cluster[$0].client.get("/api/products/tea").json?["stock"]?.integer
         }
-        print("\(transport): \(acknowledged) acknowledged, \(acknowledged + tally.value.unanswered) sent, sums \(sums)")
+        let sent = acknowledged + tally.value.unanswered
+        print("\(transport): \(acknowledged) acknowledged, \(sent) sent, sums \(sums.map { $0 ?? 0 })")
         #expect(acknowledged >= 30_000 && Set(sums).count == 1, "\(sums)")
-        #expect((acknowledged...acknowledged + tally.value.unanswered).contains(sums[0] ?? 0), "\(sums) \(tally.value)")
+        #expect((acknowledged...sent).contains(sums[0] ?? 0), "\(sums) \(tally.value)")
         try await cluster[1].client.expect("GET /api/_conflicts -> 200 []")
     }
 }

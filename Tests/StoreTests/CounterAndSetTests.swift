@@ -162,6 +162,22 @@ struct CounterAndSetTests {
         #expect(try await shop.write(.compact, "water") == .missing)
     }
 
+    @Test("a set that a merge has grown beyond its limit can be compacted, and restored after a delete")
+    func grownSet() async throws {
+        let (shop, peer) = try await pair()
+        let elements = (100..<180).map { "\($0)" + String(repeating: "x", count: 1_000) }
+        try await shop.add(1, Array(elements[..<40]), to: "tea")
+        try await peer.add(1, Array(elements[40...]), to: "tea")
+        try await peer.send("tea", to: shop)
+        let grown = try #require(try await shop.row("tea").record)
+        var restore = RecordWrite(.restore, grown.key, grown.values)
+        (restore.createdAtMilliseconds, restore.changes.sets) = (grown.createdAtMilliseconds, shop.layout.sets)
+        for writes in [[product(.compact, "tea")], [product(.delete, "tea"), restore]] {
+            for write in writes { #expect(try await !shop.store.write([write])[0].isFailure) }
+            #expect(try shop.rows("SELECT stock, json_array_length(tags) FROM products") == ["102|82"])
+        }
+    }
+
     @Test("restoring makes a record show the given values and no others")
     func restore() async throws {
         let (shop, _) = try await pair()
