@@ -114,7 +114,7 @@ let package = Package(
         .systemLibrary(name: "CACSLibZMQ", path: "Sources/CShims/CLibZMQ", providers: [.apt(["libzmq3-dev"])]),
         .systemLibrary(name: "CACSSodium", path: "Sources/CShims/CSodium", providers: [.apt(["libsodium-dev"])]),
         .target(name: "CACSSockets", path: "Sources/CShims/CSockets"),
-        .target(name: "CACSPages", path: "Sources/CShims/CPages", exclude: ["docs", "frame", "live"]),
+        .target(name: "CACSPages", path: "Sources/CShims/CPages", exclude: ["client", "docs", "frame", "live"]),
         // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
         .target(name: "CACSZMQGuard", path: "Sources/CShims/CZMQGuard", publicHeadersPath: "."),
         // Where no Swift module imports them, nothing else tells the linker.
@@ -232,7 +232,8 @@ let package = Package(
         .executableTarget(
             name: "ACSReadmeExample", dependencies: ["AutoClusterSyncNode", "TransportUDP"], path: "Tests/ReadmeExample"
         ),
-        tests("AppTests", ["ACSExecutable", "ACSTestSupport", nioLocks], exclude: ["docs-test.js"]),
+        tests(
+            "AppTests", ["ACSExecutable", "ACSTestSupport", nioLocks], exclude: ["client-test.mjs", "docs-test.js"]),
         tests("ArchitectureTests", []),
         tests("BenchmarksTests", ["ACSBenchmarks", "TransportInMemory"]),
         tests("ClusterTests", ["ACSSimulationSupport"]),

@@ -103,12 +103,12 @@ struct DocsTests {
     }
 }
 
-/// What the page makes of documents and forms, carried out by another engine than a browser's.
-@Suite("The script of the documentation", .enabled(if: Program.node != nil, "needs Node.js, which is not installed"))
-struct DocsScriptTests {
-    @Test("it keeps what docs-test.js says", .timeLimit(.minutes(1)))
-    func script() throws {
-        let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("docs-test.js")
+/// The page of the documentation and the client, carried out by another engine than a browser's.
+@Suite("The scripts for browsers", .enabled(if: Program.node != nil, "needs Node.js, which is not installed"))
+struct PageScriptTests {
+    @Test("they pass their own tests", .timeLimit(.minutes(1)), arguments: ["docs-test.js", "client-test.mjs"])
+    func script(name: String) throws {
+        let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent(name)
         let (status, output) = try Program.run(try #require(Program.node), tests.path)
         #expect(status == 0, "\(output)")
         #expect(output.contains("# fail 0"))

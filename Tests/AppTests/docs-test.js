@@ -1,4 +1,4 @@
-// What the page of /docs makes of documents and forms, without a browser. Run by DocsScriptTests, or: node docs-test.js
+// What the page of /docs makes of documents and forms, without a browser. Run by PageScriptTests, or: node docs-test.js
 "use strict";
 
 const assert = require("node:assert/strict");

@@ -5,7 +5,7 @@ from typing import Any
 from .browser import PATIENCE_SECONDS
 from .checks import MARKUP, check, expect
 from .live_page import DESK, TELEPHONE, LivePage
-from .nodes import Node, free_port
+from .nodes import OPENER, ROOT, Node, free_port
 
 TOKEN = "a-token-for-the-walk"
 
@@ -188,6 +188,10 @@ def token(walk):
         page = LivePage(walk.stage, node)
         source = page.run("document.documentElement.outerHTML")
         check("a locked page has no data", "A secret" not in source and "guarded" not in source)
+        with OPENER.open(f"{node.url}/client.js") as answer:
+            served = (answer.headers.get_content_type(), answer.headers["Access-Control-Allow-Origin"], answer.read())
+        client = (ROOT / "Sources/CShims/CPages/client/client.js").read_bytes()
+        check("any page may import the client without a token", served == ("text/javascript", "*", client), served[:2])
         check("it asks for the token", page.focus() == "Bearer token", page.focus())
         page.type("a-wrong-token-of-some-length")
         page.press("Enter")

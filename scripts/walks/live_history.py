@@ -26,7 +26,6 @@ def history(walk: Any) -> None:
     with member(walk, "north", []) as north, member(walk, "south", [north]) as south:
         expect("the nodes take records", lambda: stocks(north), True)
         page = LivePage(walk.stage, north)
-        page.click('#page-tabs [href="#/products"]')
         counters_and_sets(page, north)
         undo(page, north)
         conflicts(page, north, south)
@@ -103,10 +102,13 @@ def conflicts(page: Any, north: Any, south: Any) -> None:
     south.ask("PATCH", CAKE, {"price": 450})
     south.kill()
     north.start()
+    expect("a collection's tab tells that its node is cut off",
+           lambda: page.shown("#page-name, #page-state, #page-link .good"), ["north", "Cut off"])
     north.ask("PATCH", TEA, {"price": 290, "name": "Sencha"})
     north.ask("DELETE", CAKE)
     south.start()
     page.expect("the conflicts are counted", "#page-conflicts-open", "3 conflicts")
+    page.expect("and the cluster is whole again", "#page-state", "2 of 2 nodes")
     glance(page, "conflict-count")
     page.click("#page-conflicts-open")
     page.expect("a value has lost to a delete", DISPUTES, "price of cake deleted")

@@ -13,13 +13,13 @@ def row(text, part):
 
 
 class LivePage(Tab):
-    def __init__(self, stage, node, blocked=()):
-        """`blocked` are patterns of URLs that the page cannot reach."""
+    def __init__(self, stage, node, blocked=(), tab=""):
+        """`blocked` are patterns of URLs that the page cannot reach. `tab` is the fragment of the page's URL."""
         super().__init__(stage.browser)
         self.stage, self.node = stage, node
         self.size(*DESK)
         self.call("Network.setBlockedURLs", urls=list(blocked))
-        self.open(node.url + "/")
+        self.open(node.url + "/" + tab)
 
     def shown(self, selector):
         """The texts of the visible elements that match."""

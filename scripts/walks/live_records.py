@@ -17,7 +17,7 @@ FIELDS = {
     "details": "json",
 }
 IDS = "#page-grid-rows button"
-TABS = "#page-tabs a"
+TABS = '#page-tabs a:not([href="#/"])'
 TOKENS = {name: f"the-token-of-{name}-0123456789" for name in ["till", "office", "node", "nobody"]}
 GUARDED = {
     "menu": {"fields": {"name": "string"}, "access": {"read": ["public"], "write": ["office"]}},
@@ -55,7 +55,7 @@ def records(walk: Any) -> None:
     node = start(walk)
     page = LivePage(walk.stage, node)
     page.expect("the collection has a tab", "#page-tabs a", "products")
-    page.click('#page-tabs [href="#/products"]')
+    page.expect("which the page shows first", "#page-records-title", "products")
     page.expect("markup stays text", "#page-grid-rows .string", "<img src=x")
     page.run("document.getElementById('page-grid').scrollTop = 1e9")
     page.expect("the table scrolls to its last record", IDS, f"{COUNT - 1}")
@@ -67,6 +67,7 @@ def records(walk: Any) -> None:
     expect("it follows the filter", lambda: requested(page, "/events/products")[-1:],
            [f"{node.url}/events/products?order%3Alt=3"])
     page.expect_live()
+    check("the URL keeps both", page.run("location.hash") == "#/products?order=%3C+3&_sort=-order")
     # Without the health, only the live query can tell the page of changes.
     page.run("""window.realFetch = fetch, window.fetch = (url, options) =>
         url.endsWith("/health/info") ? new Promise((go) => { window.resume = () => go(realFetch(url)); })
@@ -93,6 +94,7 @@ def records(walk: Any) -> None:
            ["Tea 2", 2**53 + 1, "draft", {"new": 2}])
     expect("the form closes", lambda: page.run("document.getElementById('page-record').open"), False)
     page.fill('[aria-label="Filter by order"]', ">= 49990")
+    expect("another filter shows other records", lambda: len(page.shown(IDS)), 11)
     page.expect("the table shows exact values", "#page-grid-rows .integer", str(2**53 + 1))
     look(walk, page, "records")
     page.click("#page-record-new")
@@ -139,7 +141,6 @@ def expiry(walk: Any) -> None:
     with declared(walk, {"carts": {"fields": {"name": "string"}, "ttl": "30m"}}) as node:
         record = node.ask("PUT", "/api/carts/kept", {"name": "Anna"})
         page = LivePage(walk.stage, node)
-        page.click('#page-tabs [href="#/carts"]')
         page.expect("the table shows the expiry", "#page-grid-rows .timestamp", record["expires_at"])
         page.expect_live()
         node.ask("PUT", "/api/carts/brief", {"name": "Ben"})
@@ -181,7 +182,7 @@ def access(walk: Any) -> None:
     with guarded(walk, None) as node:
         node.ask("PUT", "/api/orders/first", {"name": "Tea"})
         page = LivePage(walk.stage, node)
-        expect("only open collections have tabs", lambda: page.shown(TABS)[1:], ["menu", "notes"])
+        expect("only open collections have tabs", lambda: page.shown(TABS), ["menu", "notes"])
         page.run("location.hash = '#/orders'")
         page.expect("a link to another one asks for a token", "#page-denied", "needs the token of a role")
         look(walk, page, "denied")
@@ -191,7 +192,7 @@ def access(walk: Any) -> None:
         look(walk, page, "role")
         enter(page, "#page-role-token", "till")
         expect("a role's token opens its collection", lambda: page.shown(IDS), ["first"])
-        check("and no other", page.shown(TABS)[1:] == ["menu", "notes", "orders"], page.shown(TABS))
+        check("and no other", page.shown(TABS) == ["menu", "notes", "orders"], page.shown(TABS))
         page.click(IDS)
         page.fill("#page-field-name", "Coffee")
         page.press("Enter")
@@ -199,7 +200,7 @@ def access(walk: Any) -> None:
         look(walk, page, "forbidden")
         page.click("#page-record-fault button")
         enter(page, "#page-role-token", "office")
-        expect("another token opens more", lambda: page.shown(TABS)[1:], list(GUARDED))
+        expect("another token opens more", lambda: page.shown(TABS), list(GUARDED))
         page.click("#page-record-form .primary")
         page.expect("and saves the draft", "#page-grid-rows .string", "Coffee")
         kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage, sessionStorage,
@@ -219,10 +220,10 @@ def role_alone(walk: Any) -> None:
     """The node has a general token, which the reader lacks at first."""
     with guarded(walk, TOKENS["node"]) as node:
         page = LivePage(walk.stage, node)
-        expect("a locked page offers the public collection", lambda: page.shown(TABS)[1:], ["menu"])
+        expect("a locked page offers the public collection", lambda: page.shown(TABS), ["menu"])
         look(walk, page, "locked-public")
         enter(page, "#page-token", "till")
-        expect("the lock takes a role's token", lambda: page.shown(TABS)[1:], ["menu", "orders"])
+        expect("the lock takes a role's token", lambda: page.shown(TABS), ["menu", "orders"])
         page.click('#page-tabs [href="#/orders"]')
         page.expect("the collection is shown", "#page-records-title", "orders")
         page.expect_live()
@@ -231,7 +232,8 @@ def role_alone(walk: Any) -> None:
         page.click('#page-tabs [href="#/"]')
         page.expect("the todos stay locked, with the reason", "#page-refusal", "opens collections only")
         enter(page, "#page-token", "node")
-        expect("both tokens work side by side", lambda: page.shown(TABS)[1:], ["menu", "notes", "orders"])
+        expect("both tokens work side by side", lambda: page.shown(TABS), ["menu", "notes", "orders"])
+        page.click('#page-tabs [href="#/"]')
         page.add("A secret")
         expect("the general one opens the todos", page.todos, ["A secret"])
         page.click('#page-tabs [href="#/orders"]')

@@ -37,6 +37,7 @@ static const unsigned char live_style[] = {
 #embed "live/live.css" suffix(,)
     0};
 static const unsigned char live_script[] = {
+#embed "client/client.js" suffix(,)
 #embed "live/live-view.js" suffix(,)
 #embed "live/live-node.js" suffix(,)
 #embed "live/live-cluster.js" suffix(,)
@@ -52,8 +53,15 @@ static const unsigned char live_script[] = {
 #embed "live/live-record-history.js" suffix(,)
 #embed "live/live-record-conflicts.js" suffix(,)
 #embed "live/live-record-form.js" suffix(,)
+#embed "live/live-record-filters.js" suffix(,)
+#embed "live/live-record-widths.js" suffix(,)
 #embed "live/live-record-table.js" suffix(,)
 #embed "live/live-record-tabs.js" suffix(,)
 #embed "live/live-page.js" suffix(,)
     0};
 const acs_page acs_live_page = {live_body, live_style, live_script};
+
+static const unsigned char client_script[] = {
+#embed "client/client.js" suffix(,)
+    0};
+const unsigned char *const acs_client_script = client_script;

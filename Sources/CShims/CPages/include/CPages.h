@@ -12,3 +12,5 @@ extern const acs_page acs_frame_page;
 extern const acs_page acs_docs_page;
 /// The page at `/`.
 extern const acs_page acs_live_page;
+/// The module at `/client.js`, as UTF-8 that ends with a zero.
+extern const unsigned char *_Nonnull const acs_client_script;

@@ -22,6 +22,27 @@ export function showCluster(answer, isStale) {
     patch(byID("waits"), waits(info).map(([tone, text]) => make("li", { class: tone }, text)));
 }
 
+/** A tone and a few words for what this node knows of its cluster. */
+export function clusterState(info) {
+    const members = membersOf(info).filter(({ status }) => status !== "left");
+    const aliveCount = members.filter(isAlive).length;
+    const count = `${aliveCount} of ${members.length} nodes`;
+    const lag = Math.max(0, ...members.map((member) => member.lag ?? 0));
+    if (info.disk_fault) return ["bad", "Takes no writes"];
+    if (info.unreachable || (members.length > 1 && aliveCount <= 1)) return ["bad", "Cut off"];
+    if (members.some(({ status }) => statusTones[status] === "bad")) return ["bad", count];
+    if (aliveCount < members.length) return ["warn", count];
+    if (!info.synced) return ["warn", "Not synced"];
+    if (lag >= notableLagSeconds) return ["warn", `${durationText(lag)} behind`];
+    if (members.some((member) => member.differs_since)) return ["plain", "Nodes differ"];
+    return members.length > 1 ? ["good", count] : ["calm", "Single node"];
+}
+
+/** Changes with the declarations of the node; `undefined` if it declares nothing. */
+export function declarationDigest(info) {
+    return info?.members.find(({ name }) => name === info.node_name)?.declaration;
+}
+
 /** A link to the page of another living member, if the member has announced a web address. */
 export function memberLink(member, info) {
     const hasPage = member.name !== info.node_name && isAlive(member) && /^https?:\/\//.test(member.http);

@@ -1,11 +1,9 @@
 // Keeps the part of a list that the reader needs equal to the node, from pages and events. Nothing here draws.
 
-import { nextCursor } from "./live-node.js";
+import { nextCursor } from "../client/client.js";
 
 const firstPageSize = 100;
 const pageSize = 1000;
-/** Steady writes make a list read its pages again at most this often. */
-const refreshMilliseconds = 250;
 
 function itemCount(pages) {
     return pages.reduce((sum, page) => sum + page.items.length, 0);
@@ -13,7 +11,8 @@ function itemCount(pages) {
 
 /**
  * The `source` has `read(query)`, `canRead`, the name of its items' `key`, and `keptRows`: how far from the reader
- * items stay in memory. It may have a filter, `matches(item)`. For `apply`, it needs that and `compare(a, b)`.
+ * items stay in memory. Steady writes make the list read its pages again at most once in `refreshMilliseconds`.
+ * The source may have a filter, `matches(item)`. For `apply`, it needs that and `compare(a, b)`.
  */
 export class ListLoader {
     /**
@@ -56,7 +55,7 @@ export class ListLoader {
             [this.#refreshTimer, this.#refreshedAt] = [undefined, performance.now()];
             this.#version++;
             this.onChange();
-        }, Math.max(0, this.#refreshedAt + refreshMilliseconds - performance.now()));
+        }, Math.max(0, this.#refreshedAt + this.source.refreshMilliseconds - performance.now()));
     }
 
     /** Takes the change of one item without a request. `item` is `undefined` after a delete. */

@@ -1,7 +1,7 @@
 // Builds the live page, and shows the state of the contact with the node.
 
 import { byID, embeddedDocument, onShortcut } from "../frame/page.js";
-import { memberLink, showCluster } from "./live-cluster.js";
+import { clusterState, memberLink, showCluster } from "./live-cluster.js";
 import { TodoEditor } from "./live-editor.js";
 import { apiRoot, NodeLink } from "./live-node.js";
 import { showRates } from "./live-rates.js";
@@ -14,8 +14,14 @@ function showHealth(node) {
     const { contact, info, rates } = node.health;
     const [isLocked, wasLocked] = [contact === "locked", !byID("lock").hidden];
     const [tone, word] = contactWord(node);
-    document.title = [tone === "bad" && word, info?.node_name, "auto-cluster-sync"].filter(Boolean).join(" · ");
-    patch(byID("link"), pill(tone, word));
+    const [clusterTone, clusterWords] = isLocked || contact === "away" || !info
+        ? ["calm", "Cluster unknown"] : clusterState(info);
+    const alarm = (tone === "bad" && word) || (clusterTone === "bad" && clusterWords);
+    document.title = [alarm, info?.node_name, "auto-cluster-sync"].filter(Boolean).join(" · ");
+    patch(byID("name"), info?.node_name ?? location.host);
+    patch(byID("state"), pill(clusterTone, clusterWords));
+    // A live stream from a node in trouble is no good news.
+    patch(byID("link"), pill(tone === "good" && ["bad", "warn"].includes(clusterTone) ? "calm" : tone, word));
     patch(byID("banner"), !isLocked && banner(node.health));
     byID("lock").hidden = !isLocked;
     byID("content").hidden = isLocked || !info;
@@ -60,7 +66,6 @@ function connectTodos(node, state) {
     };
     byID("new").addEventListener("input", () => showLength("new", typed()));
     onSubmit("add", () => typed() && showLength("new", typed()) && add(typed()));
-    onShortcut("/", () => byID("filter").focus());
     onShortcut("n", () => byID("new").focus());
     if (state?.todos) list.restart(state.todos, state.todos.length === state.info.todo_count);
 }
@@ -80,6 +85,7 @@ function startPage(state) {
         patch(byID("refusal"), refusal ?? (status === 403 && "Your token is a role's, and opens collections only. "
             + "The cluster and the todos need the node's own token."));
     });
+    onShortcut("/", () => byID(tabs.table.collection ? "search" : "filter").focus());
     byID("docs").href = `${apiRoot}/docs`;
     // A link cannot carry a token.
     byID("docs").hidden = !state;

@@ -1,4 +1,4 @@
-// The collections that the reader may see, and the token of the reader's role.
+// The collections and views that the reader may see, and the token of the reader's role.
 
 import { button, byID } from "../frame/page.js";
 import { bearer } from "./live-node.js";
@@ -50,7 +50,7 @@ export class RecordAccess {
         await this.read();
     }
 
-    /** A node may have other declarations after each start, and other tokens at any time. */
+    /** A node may have other declarations and other tokens at any time. */
     async read() {
         this.isStale = false;
         const read = this.#lastRead = Promise.all([this.#list(), this.hasToken ? this.#list(this.#token) : undefined]);
@@ -62,8 +62,8 @@ export class RecordAccess {
         this.#ofRole = new Set(role?.collections.map(({ name }) => name));
         const others = general.collections.filter(({ name }) => !this.#ofRole.has(name));
         this.collections = [...others, ...role?.collections ?? []]
-            .map(({ name, fields, ttl, history }) => ({ name, fields, ttl, history }))
-            .sort((a, b) => (a.name < b.name ? -1 : 1));
+            .map(({ name, fields, ttl, history, view }) => ({ name, fields, ttl, history, isView: Boolean(view) }))
+            .sort((a, b) => a.isView - b.isView || (a.name < b.name ? -1 : 1));
         this.hasMore = general.hasMore && (role?.hasMore ?? true);
         this.onChange();
     }
@@ -72,8 +72,8 @@ export class RecordAccess {
         return bearer(this.#ofRole.has(name) && this.#token);
     }
 
-    request(collection, method, path, body) {
-        return this.node.request(method, path, body, this.headers(collection));
+    request(collection, method, path, body, parse) {
+        return this.node.request(method, path, body, this.headers(collection), parse);
     }
 
     /** Words for a 401 or a 403. `action` is "read", "write" or "read and write". */

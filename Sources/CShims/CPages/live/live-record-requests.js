@@ -1,6 +1,6 @@
-// The requests about single records, their history and their conflicts. None is repeated after a fault.
+// The requests about single records, their history and their conflicts.
 
-import { nextCursor } from "./live-node.js";
+import { nextCursor } from "../client/client.js";
 
 /** Each method throws a `NodeFault`. Writes return the node's answer. */
 export class RecordRequests {

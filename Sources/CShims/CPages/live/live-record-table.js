@@ -1,29 +1,22 @@
-// A collection as the source of a scrolling list: its columns, their filters and order, and its rows.
+// A collection or a view as the source of a scrolling list: its columns, its rows, and their download.
 
 import { button, byID, make } from "../frame/page.js";
 import { ScrollingList } from "./live-list.js";
+import { todoEvents } from "./live-node.js";
 import { RecordConflicts } from "./live-record-conflicts.js";
 import { valueNodes } from "./live-record-fields.js";
+import { RecordFilters } from "./live-record-filters.js";
 import { RecordForm } from "./live-record-form.js";
 import { RecordHistory } from "./live-record-history.js";
 import { RecordRequests } from "./live-record-requests.js";
-import { counted, notice, patch, quoted } from "./live-view.js";
+import { ColumnWidths } from "./live-record-widths.js";
+import { counted, notice, patch, quoted, valueText } from "./live-view.js";
 
-const signs = { "<=": "lte", ">=": "gte", "!=": "ne", "<": "lt", ">": "gt", "=": "eq" };
-const textTypes = ["string", "json"];
-
-/**
- * The parameter for what the reader has typed above a column: a value, a comparison such as `>= 5`, or `null`. Above a
- * set, it is an element.
- */
-function condition({ name, value, dataset: { type } }) {
-    if (type === "set") return value.trim() ? [`${name}:has`, value.trim()] : undefined;
-    // A text may begin with `<`, so a comparison of texts needs a blank after its sign.
-    const pattern = textTypes.includes(type) ? /^(?:(<=|>=|!=|<|>|=)\s+)?(.*)$/s : /^(<=|>=|!=|<|>|=)?\s*(.*)$/s;
-    const [, sign, rest] = pattern.exec(value.trim());
-    if (rest === "") return undefined;
-    if (rest === "null" && (!sign || sign === "!=")) return [`${name}:null`, !sign];
-    return [`${name}:${signs[sign] ?? (textTypes.includes(type) ? "contains" : "eq")}`, rest];
+/** The `name` and the `type` of each column. A list can neither filter nor sort by one that `isFixed`. */
+function columnsOf({ fields, ttl, isView }) {
+    const types = { id: { type: "string" }, ...fields, ...(!isView && { created_at: { type: "timestamp" } }) };
+    const columns = Object.entries(types).map(([name, { type }]) => ({ name, type }));
+    return ttl ? [...columns, { name: "expires_at", type: "timestamp", isFixed: true }] : columns;
 }
 
 export class RecordTable {
@@ -31,11 +24,10 @@ export class RecordTable {
     keptRows = 1000;
     /** `undefined` while the page shows the todos. */
     collection;
-    /** The name and the type of each. */
     #columns;
     #requests;
-    #filters;
-    #sort;
+    #filters = new RecordFilters(() => this.#restart());
+    #widths = new ColumnWidths(byID("grid"));
 
     constructor(node, access) {
         Object.assign(this, { node, access, list: new ScrollingList(this, byID("grid"), byID("grid-rows")) });
@@ -47,71 +39,99 @@ export class RecordTable {
         node.on("records", () => this.list.loader.refresh());
         byID("record-new").addEventListener("click", () => this.form.open(this.#requests));
         byID("history-open").addEventListener("click", () => this.history.open(this.#requests));
+        byID("csv").addEventListener("click", () => this.#download());
     }
 
-    /** An unchanged declaration keeps its filters, its order and its place, also with another token. */
-    show(collection) {
+    /** `query` is that of the URL. An unchanged declaration and query keep their place, also with another token. */
+    show(collection, query) {
         const isSame = JSON.stringify(collection) === JSON.stringify(this.collection);
         this.collection = collection;
         this.#requests = collection && new RecordRequests(this.access, collection);
         this.conflicts.show(this.#requests);
-        byID("history-open").hidden = !collection?.history;
-        if (!collection) return this.node.follow();
-        if (isSame) return this.#follow();
-        const fields = Object.entries(collection.fields).map(([name, { type }]) => [name, type]);
-        this.#columns = [["id", "string"], ...fields, ["created_at", "timestamp"]];
-        const headings = this.#columns.map(([name, type]) => [
-            button(name, () => this.#toggleSort(name), { class: "quiet", title: `${name}: ${type}` }),
-            make("input", {
-                type: "search", name, "data-type": type, "aria-label": `Filter by ${name}`, autocomplete: "off",
-                placeholder: type === "set" ? "has" : textTypes.includes(type) ? "contains" : "=, <, >",
-                oninput: () => this.#restart(),
-            }),
-        ]);
-        if (collection.ttl) {
-            // A list can neither filter nor sort by this column.
-            this.#columns.push(["expires_at", "timestamp"]);
-            headings.push(make("span", {}, "expires_at"));
+        if (!collection) return this.node.follow(todoEvents);
+        if (!isSame) {
+            this.#columns = columnsOf(collection);
+            this.#filters.showColumns(collection.name, this.#columns);
+            this.#widths.restart(this.#columns);
+            byID("history-open").hidden = !collection.history;
+            byID("record-new").hidden = collection.isView;
+            byID("grid-rows").classList.toggle("view", collection.isView);
+            byID("grid").scrollLeft = 0;
+            patch(byID("records-title"), collection.name);
+            patch(byID("records-remark"));
         }
-        byID("grid").style.setProperty("--columns", headings.length);
-        byID("grid-head").replaceChildren(...headings.map((parts) => make("div", { role: "columnheader" }, parts)));
-        patch(byID("records-title"), collection.name);
-        patch(byID("records-remark"));
-        this.#sort = "";
-        this.#restart();
+        if (this.#filters.take(query) || !isSame) this.#restart();
+        else this.#follow();
+    }
+
+    /** Each read of a view runs its SQL. */
+    get refreshMilliseconds() {
+        return this.collection?.isView ? 2000 : 250;
     }
 
     get canRead() {
         return this.collection !== undefined;
     }
 
-    read(page) {
-        const query = new URLSearchParams({ ...this.#filters, sort: this.#sort, count: true, ...page });
-        return this.access.request(this.collection, "GET", `/api/${this.collection.name}?${query}`).catch((fault) => {
-            if (fault.isDenial || fault.status === 404) this.access.read();
-            throw fault;
-        });
+    async read(page) {
+        const answer = await this.#list({ count: true, ...page });
+        // The id of a view's row may be a number, which is an object here and so no key.
+        return { ...answer, value: answer.value.map((record) => ({ ...record, id: valueText(record.id) })) };
     }
 
     makeRow() {
         const element = make("div", { role: "row" });
         const show = (record, index) => {
+            const { isView } = this.collection ?? {};
             element.ariaRowIndex = index + 2;
-            element.onclick = () => this.form.open(this.#requests, record);
-            patch(element, this.#columns.map(([name, type]) => make("div", { role: "cell", class: type }, name === "id"
-                ? button(record.id, undefined, { class: "quiet" }) : valueNodes(record[name], type, 100))));
+            element.onclick = isView ? null : () => this.form.open(this.#requests, record);
+            patch(element, this.#columns.map(({ name, type }) => make("div",
+                // No form shows the whole text of a view's cell.
+                { role: "cell", class: type, title: isView && valueText(record[name], type).slice(0, 1000) },
+                name === "id" && !isView
+                    ? button(record.id, undefined, { class: "quiet" }) : valueNodes(record[name], type, 100))));
         };
         return { element, show };
     }
 
-    onDraw() {
+    onDraw(records, top) {
         if (!this.collection) return;
+        this.#widths.fit(records, top);
         const { total, fault } = this.list.loader;
+        const noun = this.collection.isView ? "row" : "record";
         const rest = total > this.list.maximumRows ? "; filter to see the last ones" : "";
-        patch(byID("records-count"), total !== undefined && counted(total, "record") + rest);
+        patch(byID("records-count"), total !== undefined && counted(total, noun) + rest);
         const column = /^query\.(\w+):/.exec(fault?.errors?.[0]?.location)?.[1];
         const message = fault?.isDenial ? this.access.denial(this.collection, "read", fault) : fault?.message;
         patch(byID("records-fault"), message && notice("bad", (column ? `Filter by ${column}: ` : "") + message));
+    }
+
+    #list(parameters, parse) {
+        const { collection } = this;
+        const { conditions, sort } = this.#filters;
+        const query = new URLSearchParams({ ...conditions, ...(sort && { sort }), ...parameters });
+        const path = `/api/${collection.name}?${query}`;
+        return this.access.request(collection, "GET", path, undefined, parse).catch((fault) => {
+            if (fault.isDenial || fault.status === 404) this.access.read();
+            throw fault;
+        });
+    }
+
+    /** A link could not carry the token. */
+    async #download() {
+        const { collection } = this;
+        byID("csv").disabled = true;
+        patch(byID("records-remark"));
+        try {
+            const { value = "" } = await this.#list({ _format: "csv" }, String);
+            const href = URL.createObjectURL(new Blob([value], { type: "text/csv" }));
+            make("a", { href, download: `${collection.name}.csv` }).click();
+            setTimeout(() => URL.revokeObjectURL(href), 60_000);
+        } catch (fault) {
+            const reason = this.access.explain(collection, "read", fault);
+            byID("records-remark").replaceChildren(notice("bad", `${collection.name}.csv is not saved.`, reason));
+        }
+        byID("csv").disabled = false;
     }
 
     #showWritten({ status }, deletedID) {
@@ -125,23 +145,14 @@ export class RecordTable {
         this.list.loader.refresh();
     }
 
-    #toggleSort(name) {
-        this.#sort = this.#sort === name ? `-${name}` : this.#sort === `-${name}` ? "" : name;
-        this.#restart();
-    }
-
     #restart() {
-        const inputs = [...byID("grid-head").querySelectorAll("input")];
-        for (const { name, parentElement } of inputs) {
-            parentElement.ariaSort = { [name]: "ascending", [`-${name}`]: "descending" }[this.#sort] ?? null;
-        }
-        this.#filters = Object.fromEntries(inputs.map(condition).filter(Boolean));
         this.#follow();
         this.list.restart();
     }
 
     #follow() {
-        const path = `/events/${this.collection.name}?${new URLSearchParams(this.#filters)}`;
-        this.node.follow(path, this.access.headers(this.collection));
+        const { name, isView } = this.collection;
+        const path = `/events/${name}?${new URLSearchParams(this.#filters.conditions)}`;
+        this.node.follow(isView ? undefined : path, this.access.headers(this.collection));
     }
 }

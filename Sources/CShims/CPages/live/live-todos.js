@@ -74,6 +74,7 @@ class TodoRow {
 export class TodoList {
     key = "extern_id";
     keptRows = 25_000;
+    refreshMilliseconds = 250;
     recent = new RecentChanges();
     /** "true", "false" or "". */
     #completed = "";

@@ -1,0 +1,593 @@
+// @ts-check
+// The JavaScript client of auto-cluster-sync, for browsers and Node.js 18 or later. See docs/client.md. MIT licence.
+
+/**
+ * @typedef {string | number | boolean | undefined} Parameter
+ * @typedef {Record<string, Parameter | Parameter[]>} Query An array repeats a parameter, and `undefined` leaves it out.
+ * @typedef {{ location: string, message: string, value?: unknown }} Fault
+ * @typedef {{ detail?: string, errors?: Fault[], index?: number, record?: any }} Problem See RFC 9457.
+ * @typedef {{ method: string, url: string, body?: unknown, headers?: Record<string, string> }} BatchRequest
+ */
+
+/**
+ * @typedef {object} ClientOptions
+ * @property {string | (() => string | Promise<string>)} [token] A function is called at first, and after each 401.
+ * @property {number} [timeout] The milliseconds for which a node may be silent in a request. By default 10,000.
+ */
+
+/**
+ * @typedef {object} RequestOptions
+ * @property {Query} [query]
+ * @property {unknown} [body] Is sent as JSON.
+ * @property {Record<string, string>} [headers]
+ * @property {(text: string) => any} [parse] Reads a successful answer, in place of `JSON.parse`.
+ * @property {AbortSignal} [signal]
+ * @property {boolean} [keepalive] Lets the request outlive its page.
+ */
+
+/**
+ * @template [T=any]
+ * @typedef {{ value: T, status: number, headers: Headers }} Answer
+ */
+
+/** The node sends a comment after 10 s of silence. A stream without two such comments is dead. */
+const streamSilenceMilliseconds = 25_000;
+const reconnectMilliseconds = { first: 200, longest: 5000 };
+/** A node that has answered within this time gets an unrepeatable write without a probe. */
+const trustMilliseconds = 1000;
+
+/** A request that has failed. */
+export class ClientError extends Error {
+    name = "ClientError";
+    /** The request was a write, and may have taken place. */
+    isUnconfirmed = false;
+
+    /**
+     * @param {number} [status] `undefined` if no answer came.
+     * @param {Problem} [problem]
+     * @param {unknown} [cause]
+     */
+    constructor(status, problem, cause) {
+        const fault = problem?.errors?.[0];
+        const reason = fault ? `${fault.location}: ${fault.message}` : problem?.detail ?? `status ${status}`;
+        super(status ? reason : "no answer from a node", cause ? { cause } : {});
+        this.status = status;
+        this.problem = problem;
+    }
+}
+
+/** Sends all requests to one node, and moves to the next when that one fails. */
+export class Client {
+    /**
+     * Stands for this client's writes. Each request carries it, so each node shows them.
+     * @type {string | undefined}
+     */
+    syncToken;
+    #urls;
+    #url;
+    #answeredAt = -Infinity;
+    #timeout;
+    #login;
+    /** @type {Promise<string | undefined> | undefined} */
+    #token;
+    /** @type {Set<Connection>} */
+    #streams = new Set();
+
+    /**
+     * @param {string | string[]} urls The nodes of one cluster, in the order in which they are tried.
+     * @param {ClientOptions} [options]
+     */
+    constructor(urls, options = {}) {
+        const { token, timeout = 10_000 } = options;
+        this.#urls = [urls].flat().map((url) => url.replace(/\/+$/, ""));
+        if (this.#urls.length === 0) throw new TypeError("a client needs the URL of a node");
+        this.#url = this.#urls[0];
+        this.#timeout = timeout;
+        this.#login = async () => (typeof token === "function" ? token() : token);
+    }
+
+    /** The node that gets the next request. */
+    get url() {
+        return this.#url;
+    }
+
+    /**
+     * @template {object} [T=Record<string, any>] The declared fields.
+     * @param {string} name Of a collection or a view.
+     * @returns {Collection<T>}
+     */
+    collection(name) {
+        return new Collection(this, name);
+    }
+
+    /**
+     * Writes all or nothing, on one node.
+     * @param {BatchRequest[]} requests
+     * @param {RequestOptions} [options]
+     * @returns {Promise<{ status: number, body?: any }[]>}
+     */
+    async batch(requests, options) {
+        return (await this.request("POST", "/api/_batch", { ...options, body: { requests } })).value.responses;
+    }
+
+    /**
+     * Any request. Throws a `ClientError` unless the status is 2xx.
+     * @param {string} method
+     * @param {string} path Such as `/api/products`.
+     * @param {RequestOptions} [options]
+     * @returns {Promise<Answer>}
+     */
+    async request(method, path, options = {}) {
+        const request = new PreparedRequest(method, path, options);
+        // `fetch` does not tell a refused connection from a lost answer. So a read first finds a node that runs.
+        const isInDoubt = performance.now() - this.#answeredAt > trustMilliseconds;
+        if (isInDoubt && !request.isRepeatable && this.#urls.length > 1) {
+            await this.request("GET", "/health/ready", { signal: options.signal }).catch(() => {});
+        }
+        const { status, headers, text } = await this.#send(request, async (connection, { status, headers }) => (
+            { status, headers, text: await connection.text() }));
+        const parse = options.parse ?? (headers.get("Content-Type")?.includes("json") ? JSON.parse : String);
+        return { value: text ? parse(text) : undefined, status, headers };
+    }
+
+    /**
+     * Follows a stream of events until `close` is called. After each break or refusal, `receive` gets the event `error`
+     * with the exception, and the client connects again.
+     * @param {string} path Such as `/events`.
+     * @param {Pick<RequestOptions, "query" | "headers" | "parse"> & { resumes?: boolean }} options
+     *     With `resumes: false`, a new connection does not ask for the missed events.
+     * @param {(name: string, data: any) => void} receive
+     * @returns {{ close(): void }}
+     */
+    events(path, options, receive) {
+        const control = new AbortController();
+        const { signal } = control;
+        const request = new PreparedRequest("GET", path, { ...options, signal });
+        // An exception of `receive` is the caller's own, and must not count as a broken stream.
+        this.#follow(request, options.resumes ?? true, (name, data) =>
+            queueMicrotask(() => signal.aborted || receive(name, data)));
+        return { close: () => control.abort() };
+    }
+
+    /**
+     * @param {PreparedRequest} request
+     * @param {boolean} resumes
+     * @param {(name: string, data: any) => void} emit
+     */
+    async #follow(request, resumes, emit) {
+        const { signal, parse = JSON.parse } = request.options;
+        for (let pause = reconnectMilliseconds.first; !signal?.aborted;) {
+            /** @type {Connection | undefined} */
+            let stream;
+            try {
+                stream = await this.#send(request, async (connection) => connection);
+                this.#streams.add(stream);
+                await stream.readEvents(({ id, event, data }) => {
+                    if (id && resumes) request.resumption = { id, token: stream?.token };
+                    if (event === "ready") pause = reconnectMilliseconds.first;
+                    emit(event, parse(data));
+                });
+                throw new ClientError();
+            } catch (error) {
+                emit("error", error);
+            } finally {
+                if (stream) this.#streams.delete(stream);
+                stream?.close();
+                this.#answeredAt = -Infinity;
+            }
+            // The clients of a failed node must not all arrive at the next one at once.
+            if (!signal?.aborted) await new Promise((resolve) => setTimeout(resolve, pause * (0.5 + Math.random())));
+            pause = Math.min(2 * pause, reconnectMilliseconds.longest);
+        }
+    }
+
+    /**
+     * Tries each node once. If none has the writes of the sync token, it tries each again without that token.
+     * @template R
+     * @param {PreparedRequest} request
+     * @param {(connection: Connection, response: Response) => Promise<R>} read
+     * @returns {Promise<R>}
+     */
+    async #send(request, read) {
+        const first = this.#urls.indexOf(this.#url);
+        const urls = [...this.#urls.slice(first), ...this.#urls.slice(0, first)];
+        for (let syncToken = this.syncToken; ; syncToken = undefined) {
+            const errors = [];
+            for (const url of urls) {
+                try {
+                    const result = await this.#ask(url, request, syncToken, read);
+                    this.#stayAt(url);
+                    return result;
+                } catch (error) {
+                    if (!(error instanceof ClientError)) throw error;
+                    errors.push(error);
+                    const isRefusal = error.status !== undefined && error.status < 500;
+                    if (!isRefusal && !isAboutSyncToken(error)) request.isUnconfirmed = !request.isRead;
+                    error.isUnconfirmed = request.isUnconfirmed;
+                    if (isAboutSyncToken(error)) continue;
+                    if (isRefusal) {
+                        this.#stayAt(url);
+                        throw error;
+                    }
+                    this.#answeredAt = -Infinity;
+                    if (request.isRepeatable) continue;
+                    // A node with a full disk would pass the probe of the next write.
+                    if (error.status) this.#moveTo(urls[(urls.indexOf(url) + 1) % urls.length]);
+                    throw error;
+                }
+            }
+            if (!syncToken || !errors.some(isAboutSyncToken)) {
+                const error = errors.find(({ status }) => status) ?? errors[0];
+                throw Object.assign(error, { isUnconfirmed: request.isUnconfirmed });
+            }
+            if (this.syncToken === syncToken) this.syncToken = undefined;
+        }
+    }
+
+    /**
+     * One attempt at one node. A 401 has written nothing, so any request is sent again with a new token.
+     * @template R
+     * @param {string} url
+     * @param {PreparedRequest} request
+     * @param {string | undefined} syncToken
+     * @param {(connection: Connection, response: Response) => Promise<R>} read
+     * @returns {Promise<R>}
+     */
+    async #ask(url, request, syncToken, read) {
+        for (let isRenewed = false; ; isRenewed = true) {
+            const login = this.#currentToken();
+            const connection = new Connection(url, await login, request.options.signal, this.#timeout);
+            const response = await connection.open(request, syncToken);
+            this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
+            // An earlier attempt may have deleted the record.
+            const isDeleted = response.status === 404 && request.method === "DELETE" && request.isUnconfirmed;
+            if (response.ok || isDeleted) return read(connection, response);
+            const error = new ClientError(response.status, problemOf(await connection.text()));
+            if (response.status !== 401) throw error;
+            if (this.#token === login) this.#token = undefined;
+            if (isRenewed || await this.#currentToken() === connection.token) throw error;
+        }
+    }
+
+    /** Concurrent requests share one call of the token's function. */
+    #currentToken() {
+        return this.#token ??= this.#login().catch((error) => {
+            this.#token = undefined;
+            throw error;
+        });
+    }
+
+    /** @param {string} url */
+    #stayAt(url) {
+        this.#answeredAt = performance.now();
+        this.#moveTo(url);
+    }
+
+    /**
+     * Streams follow, since a stream from another node may not show this client's writes.
+     * @param {string} url
+     */
+    #moveTo(url) {
+        this.#url = url;
+        for (const stream of this.#streams) if (stream.url !== url) stream.close();
+    }
+}
+
+/**
+ * The records of a collection, or the rows of a view.
+ * @template {object} T The declared fields.
+ */
+export class Collection {
+    #client;
+    #name;
+
+    /**
+     * @param {Client} client
+     * @param {string} name
+     */
+    constructor(client, name) {
+        this.#client = client;
+        this.#name = encodeURIComponent(name);
+    }
+
+    /**
+     * @param {Query} [query]
+     * @param {RequestOptions} [options]
+     * @returns {Promise<Stored<T>[]>}
+     */
+    async list(query, options) {
+        return (await this.page(query, options)).records;
+    }
+
+    /**
+     * `next` is the `cursor` for the next page. `total` needs `count: true`.
+     * @param {Query} [query]
+     * @param {RequestOptions} [options]
+     * @returns {Promise<{ records: Stored<T>[], next?: string, total?: number }>}
+     */
+    async page(query, options) {
+        const { value, headers } = await this.#client.request("GET", `/api/${this.#name}`, { ...options, query });
+        const total = headers.get("X-Total-Count");
+        return { records: value, next: nextCursor(headers) ?? undefined, total: total ? Number(total) : undefined };
+    }
+
+    /**
+     * @param {string} id
+     * @param {RequestOptions} [options]
+     */
+    get(id, options) {
+        return this.#ask("GET", id, options);
+    }
+
+    /**
+     * @param {Partial<T> & { id?: string }} body
+     * @param {RequestOptions} [options]
+     * @returns {Promise<Stored<T>>}
+     */
+    async create(body, options) {
+        return (await this.#client.request("POST", `/api/${this.#name}`, { ...options, body })).value;
+    }
+
+    /**
+     * Creates or replaces a record.
+     * @param {string} id
+     * @param {Partial<T>} body
+     * @param {RequestOptions} [options]
+     */
+    put(id, body, options) {
+        return this.#ask("PUT", id, { ...options, body });
+    }
+
+    /**
+     * Writes the named fields.
+     * @param {string} id
+     * @param {{ [K in keyof T]?: T[K] | null | { $add: number } | { $add?: string[], $remove?: string[] } }} body
+     * @param {RequestOptions} [options]
+     */
+    patch(id, body, options) {
+        return this.#ask("PATCH", id, { ...options, body });
+    }
+
+    /**
+     * @param {string} id
+     * @param {RequestOptions} [options]
+     */
+    async delete(id, options) {
+        await this.#ask("DELETE", id, options);
+    }
+
+    /**
+     * Keeps a copy of the records that match the conditions, and calls `onChange` after each change of its state.
+     * @param {Query} conditions
+     * @param {(list: LiveList<T>) => void} onChange
+     * @param {Pick<RequestOptions, "headers" | "parse">} [options]
+     * @returns {LiveList<T>}
+     */
+    live(conditions, onChange, options) {
+        const query = { ...conditions, snapshot: true };
+        return new LiveList((receive) => this.#client.events(`/events/${this.#name}`, { ...options, query }, receive),
+            onChange);
+    }
+
+    /**
+     * @param {string} method
+     * @param {string} id
+     * @param {RequestOptions} [options]
+     * @returns {Promise<Stored<T>>}
+     */
+    async #ask(method, id, options) {
+        // A URL would drop such a segment, and so name another resource.
+        if (/^\.{0,2}$/.test(id ?? "")) throw new TypeError(`no URL can name the id "${id}"`);
+        return (await this.#client.request(method, `/api/${this.#name}/${encodeURIComponent(id)}`, options)).value;
+    }
+}
+
+/**
+ * @template T
+ * @typedef {T & { id: string, created_at?: string, expires_at?: string | null }} Stored
+ */
+
+/** @template T */
+export class LiveList {
+    /**
+     * By id, in no order. It never has half a snapshot. Without a connection it keeps the last state.
+     * @type {Map<string, Stored<T>>}
+     */
+    records = new Map();
+    /** Changes arrive. */
+    isLive = false;
+    /**
+     * The reason why the list is not live.
+     * @type {Error | undefined}
+     */
+    error;
+    /** Takes the events. During a snapshot, that is not `records`. */
+    #copy = this.records;
+    #stream;
+    #isChangeDue = false;
+
+    /**
+     * @param {(receive: (name: string, data: any) => void) => { close(): void }} follow
+     * @param {(list: LiveList<T>) => void} onChange
+     */
+    constructor(follow, onChange) {
+        this.#stream = follow((name, data) => {
+            this.#apply(name, data);
+            const isWithinSnapshot = this.#copy !== this.records && name === "created";
+            if (isWithinSnapshot || this.#isChangeDue) return;
+            // All events that came together make one call.
+            this.#isChangeDue = true;
+            queueMicrotask(() => {
+                if (!this.#isChangeDue) return;
+                this.#isChangeDue = false;
+                onChange(this);
+            });
+        });
+    }
+
+    close() {
+        this.#stream.close();
+        this.isLive = this.#isChangeDue = false;
+    }
+
+    /**
+     * @param {string} name
+     * @param {any} data
+     */
+    #apply(name, data) {
+        if (name === "created" || name === "updated") this.#copy.set(data.record.id, data.record);
+        if (name === "deleted" || name === "left") this.#copy.delete(data.record.id);
+        if (name === "reset") [this.#copy, this.isLive] = [new Map(), false];
+        if (name === "ready") [this.records, this.isLive, this.error] = [this.#copy, true, undefined];
+        if (name === "error") [this.isLive, this.error] = [false, data];
+    }
+}
+
+/**
+ * The cursor of the next page of a list; `null` at its end.
+ * @param {Headers} headers
+ */
+export function nextCursor(headers) {
+    return new URLSearchParams(/\?([^>]*)>; *rel="next"/.exec(headers.get("Link") ?? "")?.[1]).get("cursor");
+}
+
+/** What all attempts of a request share. */
+class PreparedRequest {
+    /** An attempt of this write may have taken place. */
+    isUnconfirmed = false;
+    /**
+     * The last event of a stream, and the token that it was read with.
+     * @type {{ id: string, token?: string } | undefined}
+     */
+    resumption;
+
+    /**
+     * @param {string} method
+     * @param {string} path
+     * @param {RequestOptions} options
+     */
+    constructor(method, path, options) {
+        const query = new URLSearchParams(Object.entries(options.query ?? {}).flatMap(([name, values]) =>
+            [values].flat().filter((value) => value !== undefined).map((value) => [name, String(value)]))).toString();
+        this.method = method.toUpperCase();
+        this.target = query ? `${path}${path.includes("?") ? "&" : "?"}${query}` : path;
+        this.options = options;
+        this.body = JSON.stringify(options.body);
+        this.headers = new Headers({ ...(this.body && { "Content-Type": "application/json" }), ...options.headers });
+        this.isRead = ["GET", "HEAD"].includes(this.method);
+        // A second attempt would count an increment again, and would fail a condition that the first has met.
+        this.isRepeatable = this.isRead || (["PUT", "PATCH", "DELETE"].includes(this.method)
+            && !this.body?.includes('"$add":') && !this.headers.has("If-Match") && !this.headers.has("If-None-Match"));
+    }
+}
+
+/** One request to one node. It fails when the node is silent for too long. */
+class Connection {
+    #control = new AbortController();
+    #signal;
+    #timeout;
+    /** @type {ReadableStreamDefaultReader<Uint8Array> | undefined} */
+    #reader;
+    /** A table of CSV needs its byte order mark. */
+    #decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+    /**
+     * @param {string} url
+     * @param {string | undefined} token
+     * @param {AbortSignal | undefined} signal
+     * @param {number} timeout
+     */
+    constructor(url, token, signal, timeout) {
+        this.url = url;
+        this.token = token;
+        this.#signal = signal;
+        this.#timeout = timeout;
+    }
+
+    close = () => {
+        this.#signal?.removeEventListener("abort", this.close);
+        this.#control.abort();
+    };
+
+    /**
+     * @param {PreparedRequest} request
+     * @param {string | undefined} syncToken
+     */
+    async open({ method, target, body, options, resumption, headers: own }, syncToken) {
+        const headers = new Headers(own);
+        if (this.token && !headers.has("Authorization")) headers.set("Authorization", `Bearer ${this.token}`);
+        if (syncToken) headers.set("Sync-Token", syncToken);
+        // Another token may open other records, so its stream begins anew.
+        if (resumption && resumption.token === this.token) headers.set("Last-Event-ID", resumption.id);
+        if (this.#signal?.aborted) throw this.#signal.reason;
+        this.#signal?.addEventListener("abort", this.close);
+        const response = await this.#watched(fetch(this.url + target, {
+            method, headers, body, cache: "no-store", keepalive: options.keepalive, signal: this.#control.signal,
+        }));
+        this.#reader = response.body?.getReader();
+        return response;
+    }
+
+    async text() {
+        let text = "";
+        for (let piece; (piece = await this.#read()) !== undefined;) text += piece;
+        this.#signal?.removeEventListener("abort", this.close);
+        return text;
+    }
+
+    /** @param {(event: Record<string, string>) => void} receive */
+    async readEvents(receive) {
+        this.#timeout = streamSilenceMilliseconds;
+        for (let rest = "", piece; (piece = await this.#read()) !== undefined;) {
+            const blocks = (rest + piece).split("\n\n");
+            rest = blocks.pop() ?? "";
+            for (const block of blocks) {
+                const event = Object.fromEntries(block.split("\n").map((line) => line.split(/: ?(.*)/s)));
+                if (event.data !== undefined) receive(event);
+            }
+        }
+    }
+
+    async #read() {
+        const bytes = this.#reader && (await this.#watched(this.#reader.read())).value;
+        return bytes && this.#decoder.decode(bytes, { stream: true });
+    }
+
+    /**
+     * @template R
+     * @param {Promise<R>} step
+     */
+    async #watched(step) {
+        const timer = setTimeout(this.close, this.#timeout);
+        try {
+            return await step;
+        } catch (cause) {
+            this.close();
+            throw this.#signal?.aborted ? this.#signal.reason : new ClientError(undefined, undefined, cause);
+        } finally {
+            clearTimeout(timer);
+        }
+    }
+}
+
+/**
+ * A proxy may answer with any text.
+ * @param {string} text
+ * @returns {Problem | undefined}
+ */
+function problemOf(text) {
+    try {
+        return JSON.parse(text) ?? undefined;
+    } catch {
+        return undefined;
+    }
+}
+
+/**
+ * A node judges the sync token before it writes anything.
+ * @param {ClientError} error
+ */
+function isAboutSyncToken({ status, problem }) {
+    if (status === 422) return problem?.errors?.[0]?.location === "header.Sync-Token";
+    return (status === 410 || status === 503) && /\bthe Sync-Token\b/.test(problem?.detail ?? "");
+}

@@ -1,0 +1,90 @@
+// What the reader asks of a table: the search, a filter above each column, and the order. The URL keeps all of it.
+
+import { button, byID, make } from "../frame/page.js";
+
+const signs = { "<=": "lte", ">=": "gte", "!=": "ne", "<": "lt", ">": "gt", "=": "eq" };
+const textTypes = ["string", "json"];
+/** Each change costs the node a scan and a new stream, so it waits for a pause in the typing. */
+const typingMilliseconds = 150;
+
+/**
+ * The parameter for what the reader has typed above a column: a value, a comparison such as `>= 5`, or `null`. Above a
+ * set, it is an element.
+ */
+function condition({ name, value, dataset: { type } }) {
+    if (name === "_q") return value.trim() ? [name, value.trim()] : undefined;
+    if (type === "set") return value.trim() ? [`${name}:has`, value.trim()] : undefined;
+    // A text may begin with `<`, so a comparison of texts needs a blank after its sign.
+    const pattern = textTypes.includes(type) ? /^(?:(<=|>=|!=|<|>|=)\s+)?(.*)$/s : /^(<=|>=|!=|<|>|=)?\s*(.*)$/s;
+    const [, sign, rest] = pattern.exec(value.trim());
+    if (rest === "") return undefined;
+    if (rest === "null" && (!sign || sign === "!=")) return [`${name}:null`, !sign];
+    return [`${name}:${signs[sign] ?? (textTypes.includes(type) ? "contains" : "eq")}`, rest];
+}
+
+export class RecordFilters {
+    /** The parameters for a list and for its live query. */
+    conditions = {};
+    sort = "";
+    #name;
+    #typingTimer;
+
+    constructor(onChange) {
+        this.onChange = onChange;
+        byID("records").addEventListener("input", () => {
+            clearTimeout(this.#typingTimer);
+            this.#typingTimer = setTimeout(() => this.#change(), typingMilliseconds);
+        });
+    }
+
+    /** Makes the head of the table. */
+    showColumns(name, columns) {
+        this.#name = name;
+        const controls = (name, type) => [
+            button(name, () => this.#toggleSort(name), { class: "quiet", title: `${name}: ${type}` }),
+            make("input", {
+                type: "search", name, "data-type": type, "aria-label": `Filter by ${name}`, autocomplete: "off",
+                placeholder: type === "set" ? "has" : textTypes.includes(type) ? "text" : "= < >",
+            }),
+        ];
+        byID("grid-head").replaceChildren(...columns.map(({ name, type, isFixed }) => make("div",
+            { role: "columnheader", class: type }, isFixed ? make("span", {}, name) : controls(name, type))));
+    }
+
+    /** Takes the query of the URL. Returns whether the table asks for other records afterwards. */
+    take(query) {
+        const before = JSON.stringify([this.conditions, this.sort]);
+        for (const input of this.#inputs) input.value = query.get(input.name) ?? "";
+        const sort = query.get("_sort") ?? "";
+        this.sort = this.#inputs.slice(1).some(({ name }) => [name, `-${name}`].includes(sort)) ? sort : "";
+        this.#read();
+        return JSON.stringify([this.conditions, this.sort]) !== before;
+    }
+
+    /** The search comes first. */
+    get #inputs() {
+        return [...byID("records").querySelectorAll("input")];
+    }
+
+    #toggleSort(name) {
+        this.sort = this.sort === name ? `-${name}` : this.sort === `-${name}` ? "" : name;
+        this.#change();
+    }
+
+    #change() {
+        // The reader may have left the tab meanwhile.
+        if (location.hash.split("?")[0] !== `#/${this.#name}`) return;
+        const typed = [...this.#inputs.map(({ name, value }) => [name, value]), ["_sort", this.sort]];
+        const query = `${new URLSearchParams(typed.filter(([, value]) => value))}`;
+        history.replaceState(null, "", `#/${this.#name}${query && "?"}${query}`);
+        this.#read();
+        this.onChange();
+    }
+
+    #read() {
+        for (const { name, parentElement } of this.#inputs.slice(1)) {
+            parentElement.ariaSort = this.sort === name ? "ascending" : this.sort === `-${name}` ? "descending" : null;
+        }
+        this.conditions = Object.fromEntries(this.#inputs.map(condition).filter(Boolean));
+    }
+}

@@ -1,0 +1,205 @@
+// The JavaScript client against servers that fail on purpose. Run by PageScriptTests, or: node client-test.mjs
+// scripts/walk-page and scripts/test-proxy run it against real nodes.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { test } from "node:test";
+
+// Node.js takes a file in `.js` for a module only beside a package.json.
+const source = readFileSync(new URL("../../Sources/CShims/CPages/client/client.js", import.meta.url));
+const { Client } = await import(`data:text/javascript;base64,${source.toString("base64")}`);
+
+const json = (status, value, headers = {}) => (response) => {
+    response.writeHead(status, { "Content-Type": "application/json", ...headers }).end(JSON.stringify(value));
+};
+const ok = json(200, { id: "a" });
+const broken = (response) => response.destroy();
+const silent = () => {};
+const badGateway = (response) => response.writeHead(502).end("<h1>Bad Gateway</h1>");
+const behind = json(503, { detail: "this node does not have the writes of the Sync-Token yet" });
+const event = (name, value, id) => `${id ? `id: ${id}\n` : ""}event: ${name}\ndata: ${JSON.stringify(value ?? {})}\n\n`;
+const snapshot = (...ids) => event("reset", {}, "snapshot")
+    + ids.map((id) => event("created", { record: { id } })).join("");
+
+/** A node that passes every probe. It gives the `answers` in turn, and repeats the last one. */
+async function node(context, ...answers) {
+    const requests = [];
+    const server = createServer((request, response) => {
+        if (request.url === "/health/ready") return ok(response);
+        request.resume().on("end", () => {
+            requests.push({ line: `${request.method} ${request.url}`, ...request.headers, response });
+            answers[Math.min(requests.length, answers.length) - 1](response);
+        });
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const kill = () => server.close().closeAllConnections();
+    context.after(kill);
+    return { url: `http://127.0.0.1:${server.address().port}`, requests, kill };
+}
+
+const stream = (text) => (response) => response.writeHead(200, { "Content-Type": "text/event-stream" }).write(text);
+const clientOf = (nodes, options) => new Client(nodes.map(({ url }) => url), options);
+const sent = ({ requests }, header) => requests.map((request) => request[header]);
+
+async function until(holds) {
+    for (const end = Date.now() + 20_000; !holds(); await new Promise((resolve) => setTimeout(resolve, 5))) {
+        assert.ok(Date.now() < end, `never true: ${holds}`);
+    }
+}
+
+/** A live list, and the ids that it had at each call of `onChange`. */
+function follow(context, client) {
+    const shown = [];
+    const list = client.collection("c").live({}, ({ records }) => shown.push([...records.keys()].join("")));
+    context.after(() => list.close());
+    return { list, shown };
+}
+
+test("ids and parameters stay text, and a page has its cursor and its count", async (context) => {
+    const page = json(200, [], { "Link": '</api/c?limit=1&cursor=a%2Bb>; rel="next"', "X-Total-Count": "0" });
+    const one = await node(context, page, ok);
+    const records = new Client(`${one.url}/`).collection("c");
+    assert.deepEqual(await records.page({ kind: ["a&b", "c"], none: undefined, limit: 1 }),
+        { records: [], next: "a+b", total: 0 });
+    await records.get("a/b?c");
+    for (const id of ["", ".", "..", undefined]) await assert.rejects(records.delete(id), TypeError);
+    assert.deepEqual(sent(one, "line"), ["GET /api/c?kind=a%26b&kind=c&limit=1", "GET /api/c/a%2Fb%3Fc"]);
+});
+
+test("a read moves on after any failure, and the client stays at the node that answers", async (context) => {
+    const half = (response) => response.writeHead(200).write("[", () => response.destroy());
+    const nodes = await Promise.all([broken, half, badGateway, silent, ok].map((answer) => node(context, answer)));
+    const client = clientOf(nodes, { timeout: 1500 });
+    for (const _ of [1, 2]) assert.deepEqual(await client.collection("c").get("a"), { id: "a" });
+    assert.deepEqual(nodes.map(({ requests }) => requests.length), [1, 1, 1, 1, 2]);
+});
+
+test("a refusal is final, and names its fault", async (context) => {
+    const errors = [{ location: "body.price", message: "expected integer" }];
+    const nodes = [await node(context, json(422, { errors })), await node(context, ok)];
+    await assert.rejects(clientOf(nodes).collection("c").put("a", {}),
+        { status: 422, message: "body.price: expected integer", isUnconfirmed: false });
+    assert.equal(nodes[1].requests.length, 0);
+});
+
+test("a write that may have arrived is repeated only if that changes nothing", async (context) => {
+    const writes = [
+        [1, (client) => client.collection("c").put("a", { stock: 1 })],
+        [1, (client) => client.collection("c").patch("a", { name: '"$add":' })],
+        [1, (client) => client.collection("c").delete("a")],
+        [0, (client) => client.collection("c").patch("a", { stock: { $add: 1 } })],
+        [0, (client) => client.request("patch", "/api/c/a", { body: { stock: { $add: 1 } } })],
+        [0, (client) => client.collection("c").put("a", {}, { headers: { "if-match": '"1"' } })],
+        [0, (client) => client.collection("c").create({ id: "a" })],
+        [0, (client) => client.batch([])],
+    ];
+    for (const failure of [broken, badGateway, json(503, { detail: "the node cannot read or write its disk" })]) {
+        for (const [repeats, write] of writes) {
+            const nodes = [await node(context, failure), await node(context, ok)];
+            if (repeats) await write(clientOf(nodes));
+            else await assert.rejects(write(clientOf(nodes)), { isUnconfirmed: true });
+            assert.deepEqual(nodes.map(({ requests }) => requests.length), [1, repeats], String(write));
+        }
+    }
+});
+
+test("an increment goes around a dead node, and the next one around a full disk", async (context) => {
+    const nodes = [await node(context, ok), await node(context, json(507, {})), await node(context, ok)];
+    nodes[0].kill();
+    const records = clientOf(nodes).collection("c");
+    await assert.rejects(records.patch("a", { stock: { $add: 1 } }), { status: 507 });
+    await records.patch("a", { stock: { $add: 1 } });
+    assert.deepEqual(nodes.map(({ requests }) => requests.length), [0, 1, 1]);
+});
+
+test("a 404 is a success only for a repeated delete", async (context) => {
+    const records = clientOf([await node(context, broken), await node(context, json(404, {}))]).collection("c");
+    await records.delete("a");
+    await assert.rejects(records.delete("a"), { status: 404, isUnconfirmed: false });
+});
+
+test("an abort ends a request, and tries no other node", async (context) => {
+    const control = new AbortController();
+    const nodes = [await node(context, () => control.abort()), await node(context, ok)];
+    await assert.rejects(clientOf(nodes).collection("c").get("a", { signal: control.signal }), { name: "AbortError" });
+    assert.equal(nodes[1].requests.length, 0);
+});
+
+test("the sync token leads to a node that has the write", async (context) => {
+    const written = json(200, {}, { "Sync-Token": "t" });
+    const nodes = [await node(context, written, broken), await node(context, behind), await node(context, ok)];
+    const records = clientOf(nodes).collection("c");
+    await records.put("a", {});
+    await records.get("a");
+    assert.deepEqual(nodes.map((one) => sent(one, "sync-token")), [[undefined, "t"], ["t"], ["t"]]);
+});
+
+test("a sync token that no node can meet is dropped, also for an increment", async (context) => {
+    const gone = json(410, { detail: "the Sync-Token names a node that has left" });
+    for (const refusal of [behind, gone, json(422, { errors: [{ location: "header.Sync-Token" }] })]) {
+        const one = await node(context, refusal, ok);
+        const client = Object.assign(clientOf([one]), { syncToken: "t" });
+        await client.collection("c").patch("a", { stock: { $add: 1 } });
+        assert.deepEqual([sent(one, "sync-token"), client.syncToken], [["t", undefined], undefined]);
+    }
+});
+
+test("a refused token is renewed once", async (context) => {
+    const one = await node(context, json(401, {}), ok, ok, json(401, {}));
+    let count = 0;
+    const records = clientOf([one], { token: async () => `t${++count}` }).collection("c");
+    await records.create({});
+    await records.get("a");
+    await assert.rejects(records.get("a"), { status: 401 });
+    await assert.rejects(clientOf([one], { token: "fixed" }).collection("c").get("a"), { status: 401 });
+    assert.deepEqual(sent(one, "authorization"),
+        ["t1", "t2", "t2", "t2", "t3", "fixed"].map((token) => `Bearer ${token}`));
+});
+
+test("a live list resumes, and never shows half a snapshot", async (context) => {
+    const first = await node(context, stream(snapshot("a", "b") + event("ready", {}, "1")), stream(snapshot("x")));
+    const second = await node(context, badGateway, stream(snapshot("c") + event("ready", {}, "7")));
+    const { list, shown } = follow(context, clientOf([first, second]));
+    await until(() => list.isLive);
+    const bytes = Buffer.from(`:\n\n${event("left", { record: { id: "a" } }, "2")}`
+        + event("created", { record: { id: "日" } }, "3"));
+    const [{ response }, within] = [first.requests[0], bytes.indexOf("日") + 1];
+    response.write(bytes.subarray(0, within));
+    await until(() => !list.records.has("a"));
+    response.end(bytes.subarray(within));
+    await until(() => first.requests.length === 2);
+    first.kill();
+    await until(() => list.isLive && list.records.has("c"));
+    assert.deepEqual([...new Set(shown)], ["ab", "b", "b日", "c"]);
+    assert.deepEqual(sent(first, "last-event-id"), [undefined, "3"]);
+});
+
+test("a live list outlasts its token and a failed login, and begins anew with the next token", async (context) => {
+    const ready = event("ready", {}, "1");
+    const one = await node(context, stream(snapshot("a") + ready), json(401, {}), stream(snapshot("b") + ready));
+    const logins = [() => "old", () => Promise.reject(new Error("no login")), () => "new"];
+    const { list } = follow(context, clientOf([one], { token: () => logins.shift()() }));
+    await until(() => list.isLive);
+    one.requests[0].response.end();
+    await until(() => list.error?.message === "no login");
+    await until(() => list.isLive);
+    assert.deepEqual([[...list.records.keys()], list.error], [["b"], undefined]);
+    assert.deepEqual(one.requests.map((request) => [request.authorization, request["last-event-id"]]),
+        [["Bearer old", undefined], ["Bearer old", "1"], ["Bearer new", undefined]]);
+});
+
+test("a live list follows the writes to another node, and ends at its close", async (context) => {
+    const ready = event("ready", {}, "1");
+    const first = await node(context, stream(snapshot() + ready), json(507, {}));
+    const second = await node(context, json(200, {}, { "Sync-Token": "t" }), stream(snapshot("a") + ready));
+    const client = clientOf([first, second]);
+    const { list } = follow(context, client);
+    await until(() => list.isLive);
+    await client.collection("c").put("a", {});
+    await until(() => list.records.has("a"));
+    assert.equal(second.requests[1]["sync-token"], "t");
+    list.close();
+    await once(second.requests[1].response, "close");
+});

@@ -1,0 +1,86 @@
+"""The search, the widths, the download and the views of the live page."""
+import csv
+import io
+import json
+import pathlib
+import signal
+from typing import Any
+
+from .checks import check, expect
+from .live_history import glance
+from .live_page import DESK, TELEPHONE, LivePage
+from .live_records import IDS, declared
+
+CITIES = {
+    "1": {"name": "São Paulo", "country": "Brazil", "people": 11_451_999},
+    "2": {"name": "São Luís do Maranhão", "country": "Brazil", "people": 1_037_775},
+    "3": {"name": "Lyon", "country": "France", "people": 520_774},
+}
+COLLECTIONS = {"cities": {"fields": {"name": "string", "country": "string", "people": "integer"}}}
+VIEWS = {"by_country": {"sql": "SELECT country AS id, sum(people) AS people FROM cities GROUP BY country"}}
+ROWS = "#page-grid-rows [role=row]"
+
+
+def lists(walk: Any) -> None:
+    with declared(walk, COLLECTIONS) as node:
+        for key, city in CITIES.items():
+            node.ask("PUT", f"/api/cities/{key}", city)
+        page = LivePage(walk.stage, node, tab="#/cities?country=Bra&_sort=people")
+        expect("a link has its filter and its order", lambda: page.shown(IDS), ["2", "1"])
+        widths(page)
+        search(page, node)
+        download(page, pathlib.Path(walk.stage.directory))
+        views(page, node)
+        page.check_quiet()
+        page.close()
+
+
+def widths(page: Any) -> None:
+    cells = f"[...document.querySelectorAll('{ROWS} > *')]"
+    for device, size in [("telephone", TELEPHONE), ("desk", DESK)]:
+        page.size(*size)
+        cut = page.run(f"{cells}.filter(cell => cell.scrollWidth > cell.clientWidth).map(cell => cell.textContent)")
+        check(f"{device}: no value is cut", cut == [], cut)
+        key, name = page.run(f"{cells}.slice(0, 2).map(cell => cell.offsetWidth)")
+        check(f"{device}: a short id leaves the room to a long name", 2 * key < name, (key, name))
+
+
+def search(page: Any, node: Any) -> None:
+    page.fill('[aria-label="Filter by country"]', "")
+    page.run("document.activeElement.blur()")
+    page.press("/")
+    page.type("SAO brazil")
+    expect("the URL has the search", lambda: page.run("location.hash"), "#/cities?_q=SAO+brazil&_sort=people")
+    node.ask("PUT", "/api/cities/4", {"name": "São Gonçalo", "country": "Brazil", "people": 896_744})
+    expect("it finds words in any field, also in new records", lambda: page.shown(IDS), ["4", "2", "1"])
+    page.expect_live()
+    page.click('#page-tabs [href="#/"]')
+    page.run("history.back()")
+    expect("the way back keeps the search", lambda: (page.shown(IDS), page.value("#page-search")),
+           (["4", "2", "1"], "SAO brazil"))
+
+
+def download(page: Any, directory: pathlib.Path) -> None:
+    page.browser.call("Browser.setDownloadBehavior", {"behavior": "allow", "downloadPath": str(directory)})
+    page.click("#page-csv")
+    file = directory / "cities.csv"
+
+    def names() -> list[str]:
+        text = file.read_text("utf-8-sig") if file.exists() else ""
+        return [row["name"] for row in csv.DictReader(io.StringIO(text))]
+
+    expect("the CSV has the table's records", names, ["São Gonçalo", "São Luís do Maranhão", "São Paulo"])
+
+
+def views(page: Any, node: Any) -> None:
+    node.configuration.write_text(json.dumps(json.loads(node.configuration.read_text()) | {"views": VIEWS}))
+    node.process.send_signal(signal.SIGHUP)
+    expect("a new view gets a tab", lambda: page.shown("#page-tabs a"), ["cities", "by_country", "Cluster and todos"])
+    page.click('#page-tabs [href="#/by_country"]')
+    page.click('[title="people: integer"]')
+    expect("its rows are sorted", lambda: page.shown(ROWS), ["France 520774", "Brazil 13386518"])
+    page.click(ROWS)
+    check("they cannot be edited", page.shown("dialog, #page-record-new") == [])
+    node.ask("PATCH", "/api/cities/3", {"people": 1})
+    expect("they follow the records", lambda: page.shown(ROWS), ["France 1", "Brazil 13386518"])
+    glance(page, "view")
