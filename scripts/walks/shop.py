@@ -1,13 +1,15 @@
 """The example Examples/shop: its script, and clicks on its page between the script's steps."""
+import functools
 import json
 import os
 import subprocess
+import urllib.error
 from typing import Any
 
 from .browser import PATIENCE_SECONDS, Tab
 from .checks import MARKUP, check, check_looks, expect
 from .live_page import DESK
-from .nodes import ROOT, Client, executable, free_port
+from .nodes import OPENER, ROOT, Client, executable, free_port
 
 SCREENS = ["till-1", "till-2", "kitchen"]
 
@@ -42,20 +44,42 @@ def shop(walk: Any) -> None:
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment) as script:
         try:
             until_prompt(script)
-            trade(walk, script, port)
+            page = Tab(walk.stage.browser)
+            page.size(*DESK)
+            page.open(f"http://127.0.0.1:{port}/")
+            trade(walk, page, script, port)
+            customers(walk, page, script, port)
+            page.close()
             print(file=script.stdin, flush=True)
             check("the script ends well", script.wait(PATIENCE_SECONDS) == 0)
         finally:
             script.terminate()
 
 
-def trade(walk: Any, script: subprocess.Popen[str], port: int) -> None:
-    page = Tab(walk.stage.browser)
-    page.size(*DESK)
-    page.open(f"http://127.0.0.1:{port}/")
+def texts_of(page: Any, selector: str) -> Any:
+    return page.run(f"[...document.querySelectorAll({json.dumps(selector)})].map(one => one.textContent)")
 
-    def texts(selector: str) -> Any:
-        return page.run(f"[...document.querySelectorAll({json.dumps(selector)})].map(one => one.textContent)")
+
+def log_in(page: Any, name: str) -> None:
+    page.run(f"((choice) => (choice.value = '{name}', choice.onchange()))(document.querySelector('select'))")
+
+
+def client_of(user: str, port: int) -> Client:
+    """A client of the kitchen's node, with a token from the shop's files."""
+    with OPENER.open(f"http://127.0.0.1:{port}/tokens/{user}") as answer:
+        return Client(f"http://127.0.0.1:{port + 3}", "kitchen", answer.read().decode())
+
+
+def status_of(client: Client, method: str, path: str, body: object = None) -> int:
+    try:
+        with client.open(method, path, body) as answer:
+            return int(answer.status)
+    except urllib.error.HTTPError as error:
+        return error.code
+
+
+def trade(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
+    texts = functools.partial(texts_of, page)
 
     def cakes() -> Any:
         return texts(".stock li:has([value=cake]) b")
@@ -73,10 +97,10 @@ def trade(walk: Any, script: subprocess.Popen[str], port: int) -> None:
     page.click("#till-2 .sell")
     expect("a second attempt sells nothing twice", lambda: texts("#till-2 :is(.fault, .stock li:has([value=tea]) b)"),
            ["", "18 left"])
-    expect("an order reaches the kitchen", lambda: texts(".queue span"), ["till-2: 2 Tea"])
+    expect("a sale reaches the kitchen", lambda: texts(".queue span"), ["till-2: 2 Tea"])
     page.click("#kitchen .queue button")
-    expect("a served order leaves its queue", lambda: texts("#kitchen .queue li"), [])
-    expect("and all screens know", lambda: texts(".orders span:last-child"), ["served"] * 3)
+    expect("a served sale leaves its queue", lambda: texts("#kitchen .queue li"), [])
+    expect("and all screens know", lambda: texts(".sales span:last-child"), ["served"] * 3)
 
     next_step(script)
     sell("till-1", "cake", "coffee")
@@ -95,13 +119,13 @@ def trade(walk: Any, script: subprocess.Popen[str], port: int) -> None:
     walk.stage.picture(page, "shop-cut")
 
     report = next_step(script)
-    check("the script reports equal nodes", report.count("orders: 5   stock: cake 7, coffee 18, tea 16") == 3, report)
+    check("the script reports equal nodes", report.count("sales: 5   stock: cake 7, coffee 18, tea 16") == 3, report)
     expect("after the cut, all screens have the same stock", lambda: texts(".stock b"),
            ["7 left", "18 left", "16 left"] * 3)
-    expect("and the same orders", lambda: [texts(f"#{name} .orders li") for name in SCREENS],
+    expect("and the same sales", lambda: [texts(f"#{name} .sales li") for name in SCREENS],
            lambda lists: len(lists[0]) == 5 and lists == [lists[0]] * 3)
-    expect("and the same takings", lambda: texts(".takings"), ["Orders: 5, takings: 40.00"] * 3)
-    expect("the kitchen has the orders of both sides", lambda: len(texts("#kitchen .queue li")), 4)
+    expect("and the same revenue", lambda: texts(".revenue"), ["Sales today: 5, revenue: 40.00"] * 3)
+    expect("the kitchen has the sales of both sides", lambda: len(texts("#kitchen .queue li")), 4)
     check("the script reports the conflict", "the price of tea is 290, but till-1 had set 270" in report, report)
     expect("all screens show it", lambda: texts(".conflicts span"), ["Tea costs 2.90, but till-1 had set 2.70."] * 3)
     walk.stage.picture(page, "shop-healed")
@@ -110,8 +134,47 @@ def trade(walk: Any, script: subprocess.Popen[str], port: int) -> None:
     expect("one screen takes the lost price for all",
            lambda: texts(".conflicts li, .stock li:has([value=tea]) span"), ["Tea 2.70"] * 3)
 
-    Client(f"http://127.0.0.1:{port + 1}", "till-1").ask("PATCH", "/api/products/tea", {"name": MARKUP[:30]})
-    expect("markup stays text", lambda: sum(MARKUP[:30] in text for text in texts(".stock span")), 3)
+    client_of("staff", port).ask("PATCH", "/api/products/cake", {"name": MARKUP[:30]})
+    expect("markup stays text", lambda: sum(MARKUP[:30] in text for text in texts("li span")), lambda count: count >= 4)
     faults = page.events_named("Runtime.exceptionThrown") + page.events_named("Log.entryAdded")
     check("no script failed, and the console is empty", faults == [], faults)
-    page.close()
+
+
+def customers(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
+    texts = functools.partial(texts_of, page)
+
+    def orders() -> Any:
+        return texts("#customer .orders span")
+
+    page.fill("#customer input", "CREME cafe")
+    expect("a search ignores case and accents", lambda: texts(".offers span"), ["Café crème 3.00"])
+    page.click(".offers [value=coffee]")
+    expect("a customer sees her order", orders, ["coffee", "waiting"])
+    page.fill("#customer input", "")
+    log_in(page, "ben")
+    page.click(".offers [value=tea]")
+    expect("the kitchen sees all orders", lambda: texts(".waiting span"), ["anna: 1 Café crème", "ben: 1 Tea"])
+    expect("another customer sees only his", orders, ["tea", "waiting"])
+    page.click(".waiting button")
+    expect("an accepted order counts", lambda: texts(".revenue"), ["Sales today: 6, revenue: 43.00"] * 3)
+    ben, hers = client_of("ben", port), client_of("staff", port).ask("GET", "/api/orders?customer=anna")[0]["id"]
+    statuses = [status_of(ben, "GET", f"/api/orders/{hers}"), status_of(ben, "GET", f"/api/sales/{hers}"),
+                status_of(ben, "DELETE", f"/api/orders/{hers}"),
+                status_of(ben, "PATCH", "/api/products/tea", {"price": 1})]
+    check("the node keeps him from her records, and from the prices", statuses == [404, 404, 404, 403], statuses)
+
+    log_in(page, "anna")
+    expect("her order is accepted", orders, ["coffee", "accepted, 3.00"])
+    expect("her screen is on the first node", lambda: page.text("#customer .link"), "on till-1")
+    next_step(script)
+    page.click(".offers [value=tea]")
+    expect("after that node's kill, her next order arrives", orders, ["tea", "waiting", "coffee", "accepted, 3.00"])
+    expect("on the next node", lambda: texts(".link"), ["on till-2", "Connecting…", "Live", "Live"])
+    check("without an error", page.text("#customer .fault") == "", page.text("#customer .fault"))
+    expect("the kitchen has it once", lambda: texts(".waiting span"), ["ben: 1 Tea", "anna: 1 Tea"])
+    page.click(".queue li:last-child button")
+    expect("her lists stay live", orders, ["tea", "waiting", "coffee", "served, 3.00"])
+    walk.stage.picture(page, "shop-killed")
+    check("no script failed", page.events_named("Runtime.exceptionThrown") == [])
+    page.open(f"http://127.0.0.1:{port}/?screen=customer")
+    expect("the page also loads without that node", orders, ["tea", "waiting", "coffee", "served, 3.00"])
