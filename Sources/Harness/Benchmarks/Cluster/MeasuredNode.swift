@@ -15,6 +15,10 @@ final class MeasuredNode {
         var logLevel = "warn"
         /// The value of `collections`, as one line of YAML; empty for none.
         var collections = ""
+        /// The same for `views`.
+        var views: String = ""
+        /// Further members of `node.http`, as YAML with commas; empty for none.
+        var access: String = ""
         /// The value of `node.http.limits.connections`; `nil`: the default.
         var connectionLimit: Int?
     }
@@ -198,7 +202,7 @@ final class MeasuredNode {
             log_level: \(options.logLevel)
             node:
               name: \(name)
-              http: { host: 127.0.0.1, port: \(httpPort)\(limits) }
+              http: { host: 127.0.0.1, port: \(httpPort)\(limits)\(options.access.isEmpty ? "" : ", " + options.access) }
               database: { path: "\(databasePath)", synchronous: full }
 
             """
@@ -209,6 +213,7 @@ final class MeasuredNode {
             if !options.key.isEmpty { text += "  encrypt_key: \"\(options.key)\"\n" }
         }
         if !options.collections.isEmpty { text += "collections: \(options.collections)\n" }
+        if !options.views.isEmpty { text += "views: \(options.views)\n" }
         return text
     }
 }
