@@ -181,6 +181,7 @@ public final class Node: Sendable {
             ClusterPlace(name: $0.name, leads: $0.seeds.map(\.description).sorted().joined(separator: " "))
         }
         configuration.collections = settings.database.collections
+        configuration.expectsCollections = !self.configuration.declarationFiles.isEmpty
         if !standsAlone {
             configuration.commonVersion = { [commonVersion] in commonVersion.value }
             configuration.isProved = { [weak self] in self?.parts.load()?.member?.gate.isProved.isSet == true }

@@ -4,8 +4,11 @@ internal import ACSRuntime
 /// Declarations that change while the store is open.
 extension Store {
     /// Makes the tables those of these collections. A new or changed table is filled in short transactions, and only its
-    /// queries fail meanwhile. Calls must not overlap. Throws only if nothing has changed.
-    package func declare(_ layouts: [CollectionLayout]) async throws(StoreError) {
+    /// queries fail meanwhile. Calls must not overlap. Throws only if nothing has changed. `onFailure` learns of the first
+    /// failure of a fill, which is tried again.
+    package func declare(_ layouts: [CollectionLayout], onFailure: (StoreError) -> Void = { _ in })
+        async throws(StoreError)
+    {
         let (old, new) = (listedFields.value, layouts.fieldsByName)
         listedFields.value = old.filter { new[$0.key] == $0.value }
         do throws(StoreError) {
@@ -14,6 +17,7 @@ extension Store {
             listedFields.value = old
             throw error
         }
+        var hasFailed: Bool = false
         for layout in layouts {
             while true {
                 do throws(StoreError) {
@@ -22,9 +26,11 @@ extension Store {
                     // Other writes get a third of the writer's time.
                     try? await Task.sleep(for: (.now - began) / 2)
                 } catch {
+                    if error == .closed { return }
+                    if !hasFailed { onFailure(error) }
+                    hasFailed = true
                     // A full disk may get room.
                     try? await Task.sleep(for: .seconds(1))
-                    if error == .closed { return }
                 }
                 // The next start fills the table.
                 if Task.isCancelled { return }

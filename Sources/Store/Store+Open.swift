@@ -10,7 +10,8 @@ extension Store {
     package static func open(_ configuration: StoreConfiguration) throws(StoreError) -> Store {
         // A query of records may take seconds, and walks must not wait for it.
         let opened = try OpenedStore(
-            configuration, readerCount: readerCount + (configuration.collections.isEmpty ? 0 : 1))
+            configuration,
+            readerCount: readerCount + (configuration.collections.isEmpty && !configuration.expectsCollections ? 0 : 1))
         let (writer, pool): (Writer, ReaderPool)
         do throws(SystemThread.Refused) {
             pool = try ReaderPool(opened.readers.map { Handover($0) }, maxJobs: configuration.maxWaitingRequests)

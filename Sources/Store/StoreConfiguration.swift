@@ -20,6 +20,8 @@ package struct StoreConfiguration: Sendable {
     package var place: ClusterPlace?
     /// The collections that get a table. Records of all others are stored too.
     package var collections: [CollectionLayout] = []
+    /// Whether `Store.declare` may add the first ones.
+    package var expectsCollections: Bool = false
     /// A version of replication that all replicas speak. Records are written in no later form than this one, or than one
     /// that the file has held. Must return at once.
     package var commonVersion: @Sendable () -> UInt8 = { ReplicationMessage.versions.upperBound }

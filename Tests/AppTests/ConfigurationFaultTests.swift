@@ -42,7 +42,7 @@ struct ConfigurationFaultTests {
                 "cluster.seeds[1] (line 8): expected host:port or [address]:port with a port from 1 to 65535, found \"a:0\"",
                 "cluster.join_timeout (line 9): expected a duration above 0 and up to 1h, "
                     + "in seconds or with a unit (ms, s, m, h, d, w), found \"-1\"",
-                "extra (line 10): unknown key; expected one of log_level, collections_file, node, cluster, collections",
+                "extra (line 10): unknown key; expected one of log_level, collections_file, node, cluster, collections, views",
             ])
     }
 
@@ -212,7 +212,9 @@ struct ConfigurationFaultTests {
         #expect(duration < .seconds(30))
         let path = temporaryPath()
         try Data(repeating: UInt8(ascii: "#"), count: ConfigurationFile.maximumBytes).write(to: URL(filePath: path))
-        #expect(try Settings.resolve(flagValues(config: path), hostName: "m") == Settings(nodeName: "m"))
+        var defaults = Settings(nodeName: "m")
+        defaults.declarationFiles = [path]
+        #expect(try Settings.resolve(flagValues(config: path), hostName: "m") == defaults)
         try Data(repeating: UInt8(ascii: "#"), count: ConfigurationFile.maximumBytes + 1).write(to: URL(filePath: path))
         #expect(throws: ConfigurationError.self) { try Settings.resolve(flagValues(config: path)) }
     }

@@ -109,7 +109,9 @@ struct ShippedConfigurationTests {
     @Test("The reference file says what the defaults are")
     func referenceFile() throws {
         let path = configs.appending(path: "reference.yaml").path
-        #expect(try Settings.resolve(flagValues(config: path), hostName: "m") == Settings(nodeName: "m"))
+        var defaults = Settings(nodeName: "m")
+        defaults.declarationFiles = [path]
+        #expect(try Settings.resolve(flagValues(config: path), hostName: "m") == defaults)
         var cluster = NodeSettings.Cluster(transport: .udp)
         cluster.bindAddress = HostAndPort(host: "127.0.0.1", port: 7946)
         #expect(try Settings.resolve(flagValues(config: path, bindAddr: "127.0.0.1:7946")).cluster == cluster)

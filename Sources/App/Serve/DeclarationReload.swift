@@ -2,8 +2,6 @@ internal import ACSNodeConfiguration
 internal import ACSREST
 internal import ACSRuntime
 internal import AutoClusterSyncNode
-internal import CNIOLinux
-internal import Glibc
 internal import Logging
 
 /// Gives a running node the collections, views and roles that its files have now. A fault changes nothing.
@@ -46,18 +44,14 @@ final class DeclarationReload: Sendable {
     /// `nil` if nothing has changed, or if a file was a pipe. Blocks.
     private func changes() throws -> (Settings, @Sendable () -> Void)? {
         let files: [String] = node.configuration.declarationFiles
-        guard !files.isEmpty, !files.contains(where: Self.isPipe) else { return nil }
+        guard !files.isEmpty, !files.contains(where: ConfigurationFile.isPipe) else { return nil }
         let settings: Settings = try read()
-        // The new `access` was checked against the new keys, and could mean something else under the old ones.
-        guard settings.http.jwt == node.configuration.http.jwt else {
-            throw StartError("node.http.jwt has changed, which needs a restart")
+        // The new `access` was written for the new guards, and could mean something else under the old ones.
+        let old: Settings.HTTP = node.configuration.http
+        guard settings.http.jwt == old.jwt, (settings.http.tokens == nil) == (old.tokens == nil) else {
+            throw StartError("node.http.jwt has changed, or whether there is a node.http.token; that needs a restart")
         }
         guard Declarations(settings) != node.declarations || settings.http.roles != roles.value else { return nil }
         return (settings, try tokens.prepare(roles: settings.http.roles))
-    }
-
-    private static func isPipe(_ path: String) -> Bool {
-        var status: stat = stat()
-        return stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFREG
     }
 }

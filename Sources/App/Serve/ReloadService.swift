@@ -18,11 +18,14 @@ struct ReloadService: Service {
                     try await Task.sleep(for: .seconds(60))
                 }
             }
+            // Filling a table may take long, and the withdrawal of a token must not wait for that.
+            let (requests, request) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+            group.addTask { for await _ in requests { await declarations.run() } }
             defer { group.cancelAll() }
             for await _ in signals.cancelOnGracefulShutdown() {
                 do {
                     try await Blocking.run { credentials.reload() }
-                    await cancelWhenGracefulShutdown { await declarations.run() }
+                    request.yield()
                 } catch {
                     // The system has no thread left. The next signal tries again.
                     credentials.noteFailure("\(error)")

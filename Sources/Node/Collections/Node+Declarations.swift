@@ -1,6 +1,7 @@
 package import ACSNodeConfiguration
 internal import ACSRuntime
 internal import ACSStore
+internal import Logging
 
 /// The collections and views of a node at one moment.
 package struct Declarations: Sendable, Equatable {
@@ -28,7 +29,11 @@ extension Node {
         while store == nil {
             guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { throw .cancelled }
         }
-        do { try await store?.declare(new.collections.map(\.layout)) } catch { throw NodeError(error) }
+        do {
+            try await store?.declare(new.collections.map(\.layout)) {
+                logger.log(.error, "Could not fill the table of a changed collection: trying on", [.reason: "\($0)"])
+            }
+        } catch { throw NodeError(error) }
         declared.value = new
     }
 }

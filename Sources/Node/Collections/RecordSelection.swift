@@ -23,7 +23,7 @@ package struct RecordSelection: Sendable {
     /// SQLite takes 32,766 parameters, and a search needs up to 2,048.
     private static let maximumValueCount: Int = 30_000
     private static let maximumSortKeyCount = 8
-    private static let maximumWordCount: Int = 16
+    private static let wordLimits: (count: Int, bytes: Int) = (16, 128)
     private static let maximumTermCount: Int = 32
     private static let maximumCursorBytes = 1_500
     private static let comparisons: [String: RecordQuery.Comparison] = [
@@ -38,6 +38,8 @@ package struct RecordSelection: Sendable {
     private(set) var cursorRecord: (id: String, hash: String)?
     let layout: CollectionLayout
     private let columns: [Column]
+    /// See `require`.
+    private var required: (column: Column, value: FieldValue)?
     private var faults: RequestFaults = RequestFaults()
 
     /// All records, by id.
@@ -69,12 +71,17 @@ package struct RecordSelection: Sendable {
     /// Keeps the records that have each word of the text in some string field.
     package mutating func search(for text: String) {
         query.words += SearchWord.words(in: text)
-        if query.words.count > Self.maximumWordCount { refuse("q", "expected at most \(Self.maximumWordCount) words") }
+        guard
+            query.words.count > Self.wordLimits.count
+                || query.words.contains(where: { $0.text.utf8.count > Self.wordLimits.bytes })
+        else { return }
+        refuse("q", "expected at most \(Self.wordLimits.count) words of up to \(Self.wordLimits.bytes) bytes")
     }
 
-    /// Keeps the records whose column has exactly this text.
+    /// Keeps the records whose column has exactly this text. No cursor can tell of another record then.
     package mutating func require(_ column: CollectionLayout.Column, toBe text: String) {
         query.conditions.append((column, .compare(.equal, .string(text))))
+        required = (column, FieldValue(.string(text)))
     }
 
     /// Gives a row for each group in place of the records. `groups` has `field` or `field:period`, and `totals` has `count`
@@ -229,7 +236,8 @@ package struct RecordSelection: Sendable {
 
     /// Takes the values of a long cursor from the record that `cursorRecord` names; `nil`: there is none.
     mutating func completeCursor(from record: UserRecord?) throws(NodeError) {
-        let values = record.map { record in query.sortKeys.map { record.content(of: $0.column) } }
+        let isShown: Bool = required.map { record?[$0.column.storedName] == $0.value } ?? true
+        let values = (isShown ? record : nil).map { record in query.sortKeys.map { record.content(of: $0.column) } }
         guard let values, Self.hash(of: values) == cursorRecord?.hash else {
             faults.add("the last record of the page before has changed; begin again", at: "query.cursor", nil)
             throw NodeError(faults: faults.list)

@@ -15,18 +15,14 @@ package struct ConflictPages: Sendable {
     /// Those that are not read to their end, in the order of their conflicts' ids.
     private var layouts: ArraySlice<CollectionLayout>
     private let recordID: ByteString?
-    /// The collection and the name of each field that no client writes.
-    private let automatic: Set<[String]>
-    private let isShown: @Sendable (RowKey) async throws(NodeError) -> Bool
+    private let isShown: @Sendable (Conflict) async throws(NodeError) -> Bool
 
-    /// `id`: only the conflicts of the records with this id. `isShown` chooses among the records.
+    /// `id`: only the conflicts of the records with this id. `isShown` chooses among them.
     package init(
         of declarations: [CollectionDeclaration], id: String? = nil, after cursor: String? = nil,
-        isShown: @escaping @Sendable (RowKey) async throws(NodeError) -> Bool = { _ in true }
+        isShown: @escaping @Sendable (Conflict) async throws(NodeError) -> Bool = { _ in true }
     ) {
         (place, self.isShown) = (cursor ?? "", isShown)
-        automatic = Set(
-            declarations.flatMap { each in each.fields.filter(\.isAutomatic).map { [each.name, $0.name] } })
         layouts = ArraySlice(
             declarations.map(\.layout).sorted { Conflict.idPrefix(of: $0.name) < Conflict.idPrefix(of: $1.name) })
         (self.cursor, recordID) = (cursor ?? "", id.map { ByteString($0) })
@@ -49,7 +45,7 @@ package struct ConflictPages: Sendable {
                 if let conflict = item.record.flatMap(Conflict.init),
                     recordID.map({ $0 == ByteString(conflict.key.id) }) != false,
                     let column = layout.fields.first(where: { $0.storedName == conflict.field }),
-                    !automatic.contains([layout.name, column.name]), try await isShown(conflict.key)
+                    !layout.automatic.contains(conflict.field), try await isShown(conflict)
                 {
                     guard page.count < limit, bytes < RecordSelection.maximumPageBytes else { return page }
                     page.append((conflict, column))

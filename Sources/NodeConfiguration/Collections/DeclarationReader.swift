@@ -94,6 +94,7 @@ struct DeclarationReader {
         guard faults.count == faultCount, var layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
         else { return nil }
         layout.history = history
+        layout.automatic = Set(fields.filter(\.isAutomatic).map(\.column.storedName))
         var declaration = CollectionDeclaration(
             layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern, owner: owner?.column)
         if let rights { (declaration.readers, declaration.writers) = rights }

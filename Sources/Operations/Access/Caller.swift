@@ -42,6 +42,7 @@ package struct Caller: Sendable {
         }
         if api.identify != nil { fault = AccessTokens.refusal(of: request) { _ in false } }
         switch identity {
+        case .success(let found)? where !found.isKeyValid(): identityFault = .invalid("its key was withdrawn")
         case .success(let found)? where found.expiry ?? .infinity > Double(WallClock.milliseconds()) / 1_000:
             (fault, subject, roles) = (nil, found.subject, found.roles)
             roles.insert(Access.authenticated)

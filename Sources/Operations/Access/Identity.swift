@@ -6,6 +6,8 @@ package struct Identity: Sendable {
     package let roles: Set<String>
     /// The claim `exp`, in seconds since 1970.
     package let expiry: Double?
+    /// Whether the key that has signed the token is still accepted.
+    package var isKeyValid: @Sendable () -> Bool = { true }
 
     /// See the properties.
     package init(subject: String?, roles: Set<String>, expiry: Double?) {

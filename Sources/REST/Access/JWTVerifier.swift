@@ -47,9 +47,12 @@ final class JWTVerifier: Sendable {
         guard !fitting.isEmpty else { return .failure(.invalid("no key has its kid and its algorithm")) }
         for key in fitting {
             guard await key.hasSigned(token) else { continue }
-            let result: Result<Identity, Identity.Fault> = identity(in: parts[1])
-            if case .success(let identity) = result { remember(identity, of: token, keys) }
-            return result
+            return identity(in: parts[1]).map { found in
+                var identity: Identity = found
+                identity.isKeyValid = { [weak self] in self?.keys.contains(key) == true }
+                remember(identity, of: token, keys)
+                return identity
+            }
         }
         return .failure(.invalid("its signature is wrong"))
     }

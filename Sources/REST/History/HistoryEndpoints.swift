@@ -2,6 +2,7 @@ internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSReplication
+internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
@@ -48,7 +49,7 @@ struct HistoryEndpoints: Sendable {
     private func admit(_ caller: Caller, to key: RowKey, of resource: RecordResource) async throws -> Owner? {
         if let problem = refusal(of: caller, by: resource) { throw problem }
         guard let owner = owner(caller, of: resource) else { return nil }
-        guard try await owner.hasOwned(key, resource.declaration, on: node) else { throw Problem.noSuchRecord }
+        guard try await owner.ownedSince(key, resource.declaration, on: node) != nil else { throw Problem.noSuchRecord }
         return owner
     }
 
@@ -124,9 +125,15 @@ struct HistoryEndpoints: Sendable {
         }
         var pages: ConflictPages = ConflictPages(
             of: chosen.map(\.declaration), id: arguments.text("id"), after: arguments.text("cursor")
-        ) { [chosen, caller = arguments.caller] (key) throws(NodeError) in
+        ) { [chosen, caller = arguments.caller, known = LockedBox<[RowKey: Int64]>([:])] (conflict) throws(NodeError) in
+            let key: RowKey = conflict.key
             guard let resource = chosen.first(where: { $0.declaration.name == key.collection }) else { return false }
-            return try await owner(caller, of: resource)?.hasOwned(key, resource.declaration, on: node) != false
+            guard let owner = owner(caller, of: resource) else { return true }
+            if known.value[key] == nil {
+                let since: Int64? = try await owner.ownedSince(key, resource.declaration, on: node)
+                known.update { $0[key] = since ?? .max }
+            }
+            return conflict.stamp.time.milliseconds >= known.value[key] ?? .max
         }
         let limit: Int? = arguments.integer("limit").map(Int.init)
         let body: ResponseBody = try await lists.body(for: arguments.client) {
@@ -161,7 +168,8 @@ struct HistoryEndpoints: Sendable {
         let resource: RecordResource = try resource(named: arguments.body.string("collection"), for: arguments.caller)
         let rules: RecordRules = resource.rules
         if let owner = owner(arguments.caller, of: resource),
-            try await !owner.hasOwned(rules.key(arguments.body.string("id") ?? ""), resource.declaration, on: node)
+            try await owner.ownedSince(rules.key(arguments.body.string("id") ?? ""), resource.declaration, on: node)
+                == nil
         {
             throw Problem.noSuchRecord
         }

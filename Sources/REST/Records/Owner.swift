@@ -60,16 +60,20 @@ struct Owner: Sendable {
         return miss
     }
 
-    /// The same for a record that may be deleted, by its last version. The collection keeps history.
-    func hasOwned(_ key: RowKey, _ declaration: CollectionDeclaration, on node: Node) async throws(NodeError) -> Bool {
-        do throws(NodeError) {
-            let versions: [RecordVersion] = try await node.versions(of: key, in: declaration, before: nil, limit: 2)
-                .versions
-            return versions.compactMap(\.record).first.map(owns) ?? false
-        } catch {
+    /// The time since which a record has been the owner's; `nil`: it is not, or was not before its delete. The collection keeps
+    /// history.
+    func ownedSince(_ key: RowKey, _ declaration: CollectionDeclaration, on node: Node) async throws(NodeError)
+        -> Int64?
+    {
+        guard try await node.row(key)?.record.map(owns) != false else { return nil }
+        let page: (versions: [RecordVersion], next: Int64?)
+        do { page = try await node.versions(of: key, in: declaration, before: nil, limit: 1_000) } catch {
             guard error.code == .notFound else { throw error }
-            return false
+            return nil
         }
+        let own: [RecordVersion] = page.versions.prefix { $0.record.map(owns) != false }
+        guard let first = own.last(where: { $0.record != nil }) else { return nil }
+        return own.count == page.versions.count && page.next == nil ? .min : first.milliseconds
     }
 
     fileprivate static let idRule: String = "SUB:NAME, with the sub of the token and no colon in NAME"

@@ -77,6 +77,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package let indexes: [[Column]]
     /// `nil`: the collection keeps no history.
     package var history: HistoryLimits?
+    /// The stored names of the fields that each write sets. They have no conflicts.
+    package var automatic: Set<ArraySlice<UInt8>> = []
     /// For a view, which has no table. Its `fields` are all of its columns.
     package private(set) var view: ViewQuery?
 

@@ -47,7 +47,11 @@ extension RecordQuery {
         var filter: [SQLText] = conditions.map { $0.test.sql(on: qualified($0.column)) } + search
         var later: [SQLText] = []
         if !ranges.contains(where: \.isEmpty) {
-            let each: [SQLText] = ranges.map { SQLText("(", $0.map { $0.test.sql(on: term($0.column)) }, " AND ", ")") }
+            // A column of a view may mix texts and numbers. Without its affinity, a cursor compares as the rows sort.
+            let sign: String = layout.view == nil ? "" : "+"
+            let each: [SQLText] = ranges.map {
+                SQLText("(", $0.map { $0.test.sql(on: sign + term($0.column)) }, " AND ", ")")
+            }
             later = [each.isEmpty ? SQLText("0") : SQLText("(", each, " OR ", ")")]
         }
         if totals == nil { filter += later }

@@ -20,7 +20,7 @@ package struct SearchWord: Hashable, Sendable {
     }
 
     /// Folded, and not empty.
-    let text: String
+    package let text: String
 
     /// The different words between the blanks of a text.
     package static func words(in text: String) -> [SearchWord] {

@@ -29,7 +29,8 @@ extension RowWriter {
         guard let life = layout == nil ? Conflict.defaultLifeMilliseconds : layout?.history?.milliseconds else {
             return
         }
-        for conflict in conflicts where try row(conflict.ownKey) == nil {
+        for conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
+            guard try row(conflict.ownKey) == nil else { continue }
             guard try table.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
                 changes.conflictCount += 1
                 continue

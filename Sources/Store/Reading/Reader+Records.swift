@@ -67,7 +67,7 @@ extension Reader {
     }
 
     /// Hands over all records of one snapshot, in at least one part. Throws `cancelled` when a part takes longer than
-    /// `timeLimit`, or when `goesOn` is false, which is asked often.
+    /// `timeLimit`, when a view or totals take five times that in all, or when `goesOn` is false, which is asked often.
     func eachPart(
         of query: RecordQuery, timeLimit: Duration, goesOn: @escaping @Sendable () -> Bool,
         _ take: (RecordQuery.Page) throws(StoreError) -> Void
@@ -75,7 +75,11 @@ extension Reader {
         throws(StoreError)
     {
         let deadline: LockedBox<ContinuousClock.Instant> = LockedBox(.now + timeLimit)
-        let isOver: @Sendable () -> Bool = { ContinuousClock.now > deadline.value || !goesOn() }
+        // A table has an end. A view that has lost the condition of a join hardly has one.
+        let end: ContinuousClock.Instant? = query.isComputed ? .now + timeLimit * 5 : nil
+        let isOver: @Sendable () -> Bool = {
+            ContinuousClock.now > min(deadline.value, end ?? deadline.value) || !goesOn()
+        }
         try limited(query, until: isOver) { () throws(StoreError) in
             let rows: PreparedQuery = try prepare(query.select(query.columns, in: query.ranges, limit: -1))
             defer { rows.statement.reset() }
