@@ -256,7 +256,7 @@ extension World {
         case .corrupt, .notADatabase, .foreign, .newerVersion, .invalidRow, .failed, .cannotOpen, .rowChanged:
             if !node.disk.isDamaged, !node.isCopy { violate(.store, words) }
             replaceSoon(index)
-        case .inUse, .busy, .stampsUsedUp, .tooLarge, .closed, .cancelled, .nameTaken, .beyondHistory:
+        case .inUse, .busy, .stampsUsedUp, .tooLarge, .closed, .cancelled, .nameTaken, .tableChanges, .beyondHistory:
             violate(.store, words)
         // An old node has appeared while the write waited.
         case .recordsNotAdmitted: if !hasHadOldNodes { violate(.store, words) }
