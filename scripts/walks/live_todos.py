@@ -52,11 +52,19 @@ def writes(walk):
     page.click(row("Call the plumber", ".remove"))
     page.expect("a delete offers an undo", row("Call the plumber", ".remove"), "Undo")
     page.click(row("Call the plumber", ".remove"))
+    # The remark lasts a few seconds, and the audit may take longer.
+    other.run("""{
+        const count = document.getElementById("page-count");
+        window.counts = [];
+        new MutationObserver(() => window.counts.push(count.textContent))
+            .observe(count, { childList: true, characterData: true, subtree: true });
+    }""")
     page.click(row("Buy oat milk", ".remove"))
     page.audit("deleting")
     # The undone delete was due before the other one.
     expect("a delete reaches the other page, and an undone one does not", other.todos, everything[1:])
-    other.expect("the other page tells of the delete", "#page-count", f"{page.node.name} deleted “Buy oat milk”")
+    expect("the other page tells of the delete", lambda: other.run("window.counts"),
+           lambda texts: any(f"{page.node.name} deleted “Buy oat milk”" in text for text in texts))
 
 
 def passage(sender, receiver, text):
