@@ -42,12 +42,15 @@ struct ServedCollection {
     let unsent: SharedRoom
     private let responder: Responder
 
-    static func with(_ kind: CollectionKind, _ body: (Self) async throws -> Void) async throws {
+    static func with(
+        _ kind: CollectionKind,
+        declaring yaml: String = "collections: {notes: {fields: {todo: string, completed: boolean}}}",
+        _ body: (Self) async throws -> Void
+    ) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("served-\(UUID())").path
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(atPath: folder) }
-        var configuration = Node.Configuration(
-            yaml: "collections: {notes: {fields: {todo: string, completed: boolean}}}")
+        var configuration = Node.Configuration(yaml: yaml)
         configuration.databasePath = "\(folder)/node.db"
         let node = try Node(configuration, logger: .silent)
         let tokens = try HTTPTokens(node.configuration.http, files: CredentialFiles(), logger: .silent)
