@@ -54,3 +54,16 @@ extension [ViewSource] {
         return views
     }
 }
+
+extension CollectionDeclaration {
+    /// For a view whose time grows with the product of two tables.
+    var slownessWarning: ConfigurationFault? {
+        layout.view?.nestedScans.first.map { table in
+            ConfigurationFault(
+                location: "views.\(name).sql",
+                message:
+                    "SQLite reads all of \(ConfigurationFault.quoted(table)) for each row of another table; check the "
+                    + "join, and compare an id with a text, such as CAST(number AS TEXT)")
+        }
+    }
+}

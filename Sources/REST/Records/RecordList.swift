@@ -41,7 +41,7 @@ struct RecordList: Sendable {
         wantsCSV = arguments.headers[.accept].map(Self.prefersCSV) ?? false
         var options: [Option: String] = [:]
         var conditions: [(name: String, texts: [String])] = []
-        for (name, value) in arguments.query where !isLive || name != "snapshot" {
+        for (name, value) in Self.translated(arguments.query) where !isLive || name != "snapshot" {
             let option: Option? = Option(name, in: declaration.layout)
             if option != .cursor, option != .offset { items.append((name, value)) }
             if let option {
@@ -63,6 +63,22 @@ struct RecordList: Sendable {
         if let text = options[.q] { selection.search(for: text) }
         if !isLive { read(options) }
         try selection.finish(cursor: isLive ? nil : options[.cursor], isLive: isLive)
+    }
+
+    /// `_start`, `_end` and `_order` are the words of json-server, which front ends such as react-admin send.
+    private static func translated(_ query: [(name: String, value: String)]) -> [(name: String, value: String)] {
+        guard query.contains(where: { $0.name == "_end" || $0.name == "_order" }) else { return query }
+        let start: Int = query.first { $0.name == "_start" }.flatMap { Int($0.value) } ?? 0
+        let order: String? = query.first { $0.name == "_order" }?.value.lowercased()
+        return query.flatMap { name, value -> [(name: String, value: String)] in
+            switch name {
+            case "_start": [("_offset", value)]
+            case "_end": [("_limit", String((Int(value) ?? 0) &- start)), ("_count", "true")]
+            case "_order" where order == "asc" || order == "desc": []
+            case "_sort" where order == "desc": [(name, "-" + value)]
+            default: [(name, value)]
+            }
+        }
     }
 
     private mutating func read(_ options: [Option: String]) {

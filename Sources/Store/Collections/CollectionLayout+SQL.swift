@@ -102,7 +102,7 @@ extension CollectionLayout.Column {
 }
 
 extension FieldType {
-    fileprivate var sqlType: String {
+    var sqlType: String {
         switch self {
         case .boolean: "BOOLEAN"
         case .integer: "INTEGER"

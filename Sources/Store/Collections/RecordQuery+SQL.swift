@@ -59,10 +59,11 @@ extension RecordQuery {
         if let view = layout.view {
             source = "(\(view.sql)\n) AS \(layout.quoted)"
             shown = view.tables.compactMap { table in
-                unexpired(in: table).map {
-                    SQLText(
-                        "\(table.quoted) AS NOT MATERIALIZED (SELECT * FROM main.\(table.quoted) WHERE ", [$0], "", ")")
-                }
+                let (filter, isCopied): (SQLText?, Bool) = (unexpired(in: table), view.copied.contains(table.name))
+                guard filter != nil || isCopied else { return nil }
+                let start: String =
+                    "\(table.quoted) AS \(isCopied ? "" : "NOT ")MATERIALIZED (SELECT * FROM main.\(table.quoted)"
+                return SQLText(start + " WHERE ", [filter ?? SQLText("1")], "", ")")
             }
         } else if let unexpired = unexpired(in: layout) {
             filter.append(unexpired)

@@ -201,7 +201,9 @@ export class Client {
                 } catch (error) {
                     if (!(error instanceof ClientError)) throw error;
                     errors.push(error);
-                    const isRefusal = error.status !== undefined && error.status < 500;
+                    // A query that is too slow would hold up the lists of each node in turn.
+                    const isRefusal = error.status !== undefined && error.status < 500
+                        || /^the query took too long/.test(error.problem?.detail ?? "");
                     if (!isRefusal && !isAboutSyncToken(error)) request.isUnconfirmed = !request.isRead;
                     error.isUnconfirmed = request.isUnconfirmed;
                     if (isAboutSyncToken(error)) continue;

@@ -1,0 +1,165 @@
+internal import ACSReplication
+internal import CACSSQLite
+
+/// Prepares the SQL of one view, under SQLite's authorizer, and finds what it reads.
+final class ViewCompiler {
+    private typealias Column = CollectionLayout.Column
+
+    private static let volatileFunctions: Set<String> = [
+        "date", "time", "datetime", "julianday", "unixepoch", "strftime", "current_date", "current_time",
+        "current_timestamp", "random", "randomblob",
+    ]
+
+    /// The names of the collections that the SQL reads.
+    private(set) var tables: Set<String> = []
+    private(set) var isVolatile: Bool = false
+    /// See `ViewQuery`.
+    private(set) var plan: (copied: Set<String>, nestedScans: [String]) = ([], [])
+    /// The first thing that the authorizer has denied.
+    private var denied: String?
+    private let connection: Connection
+    private let collections: [CollectionLayout]
+
+    init(_ collections: [CollectionLayout]) throws(StoreError) {
+        connection = try Connection(path: ":memory:", mode: .readWrite)
+        self.collections = collections
+        for layout in collections {
+            // SQLite reports the declared type of each column that the SQL passes on.
+            let columns: [String] = layout.columns.map {
+                "\($0.quoted) \($0.type.sqlType)_\($0.kind.rawValue)_\($0.type)"
+            }
+            try connection.execute(
+                "CREATE TABLE \(layout.quoted) (\(columns.joined(separator: ", ")), PRIMARY KEY (id)) WITHOUT ROWID")
+            for index in layout.createIndexes.sorted(by: <) { try connection.execute(index.value) }
+        }
+        // The first use of these makes their tables, which the authorizer would take for a write.
+        try connection.execute("SELECT 1 FROM json_each('[]'), json_tree('[]')")
+        acs_refuse_double_quoted_strings(connection.handle)
+    }
+
+    /// Returns the statement without what follows it, and its columns.
+    func compile(_ sql: String) throws(ViewQuery.Fault) -> (String, [CollectionLayout.Column]) {
+        sqlite3_set_authorizer(
+            connection.handle,
+            { context, action, first, second, database, _ in
+                guard let context else { return SQLITE_DENY }
+                let names: [String] = [first, second, database].map {
+                    $0.map { String(cString: $0).lowercased() } ?? ""
+                }
+                let compiler: ViewCompiler = Unmanaged<ViewCompiler>.fromOpaque(context).takeUnretainedValue()
+                return compiler.allows(action, names) ? SQLITE_OK : SQLITE_DENY
+            }, Unmanaged.passUnretained(self).toOpaque())
+        var (text, columns): (Substring.UTF8View, [Column]) = try prepare(sql)
+        guard try prepare(String(Substring(sql.utf8[text.endIndex...]))).columns.isEmpty, !columns.isEmpty else {
+            throw ViewQuery.Fault(message: "expected one SELECT")
+        }
+        if text.last == UInt8(ascii: ";") { text = text.dropLast() }
+        sqlite3_set_authorizer(connection.handle, nil, nil)
+        try findTables(of: String(Substring(text)))
+        choosePlan(for: String(Substring(text)))
+        return (String(Substring(text)), columns)
+    }
+
+    /// A query hides expired records behind tables of a WITH clause, which a name such as `main.orders` would pass by. And
+    /// the authorizer is not asked about a table that only `USING` reads. So the SQL has to compile with such tables alone.
+    private func findTables(of sql: String) throws(ViewQuery.Fault) {
+        try? connection.execute("BEGIN")
+        defer { connection.rollBack() }
+        for layout in collections { try? connection.execute("DROP TABLE \(layout.quoted)") }
+        while true {
+            let hiding: [String] = collections.filter { tables.contains($0.name) }.map { layout in
+                "\(layout.quoted) AS (SELECT \(layout.columns.map { "NULL AS \($0.quoted)" }.joined(separator: ", ")))"
+            }
+            let with: String = hiding.isEmpty ? "" : "WITH \(hiding.joined(separator: ", ")) "
+            do { return _ = try prepare("\(with)SELECT * FROM (\(sql)\n)") } catch {
+                let message: String = error.message.lowercased()
+                guard let missing = collections.first(where: { message.hasPrefix("no such table: \($0.name);") }),
+                    tables.insert(missing.name).inserted
+                else { throw error }
+            }
+        }
+    }
+
+    /// Copies one table after another, as long as that saves a nested scan. An `integer` that is joined with an `id` causes
+    /// one, since no index of texts finds a number.
+    private func choosePlan(for sql: String) {
+        plan.nestedScans = nestedScans(of: sql, copying: [])
+        while !plan.nestedScans.isEmpty {
+            let choices: [Set<String>] =
+                tables.subtracting(plan.copied).sorted().map { plan.copied.union([$0]) } + [tables]
+            let better: (Set<String>, [String])? = choices.lazy.map { ($0, self.nestedScans(of: sql, copying: $0)) }
+                .first { $0.1.count < plan.nestedScans.count }
+            guard let better else { return }
+            plan = better
+        }
+    }
+
+    private func nestedScans(of sql: String, copying copied: Set<String>) -> [String] {
+        let copies: [String] = copied.sorted().map { "\"\($0)\" AS MATERIALIZED (SELECT * FROM main.\"\($0)\")" }
+        let with: String = copies.isEmpty ? "" : "WITH \(copies.joined(separator: ", ")) "
+        guard
+            let steps = try? Statement("EXPLAIN QUERY PLAN \(with)SELECT * FROM (\(sql)\n) ORDER BY id", on: connection)
+        else { return [] }
+        // The steps whose further children run once for each row.
+        var (repeated, scans): (Set<Int64>, [String]) = ([], [])
+        while (try? steps.step()) == true {
+            let words: [Substring] = steps.text(3).split(separator: " ")
+            if words.first == "CORRELATED" { repeated.insert(steps.integer(0)) }
+            guard words.count > 1, words[0] == "SCAN" || words[0] == "SEARCH" else { continue }
+            if !repeated.insert(steps.integer(1)).inserted, words[0] == "SCAN", !words.contains("VIRTUAL"),
+                words[1] != "CONSTANT"
+            {
+                scans.append(String(words[1]))
+            }
+        }
+        return scans
+    }
+
+    /// `names`: those of the table or the function, as the action has them, and that of the database.
+    private func allows(_ action: Int32, _ names: [String]) -> Bool {
+        switch action {
+        case SQLITE_SELECT, SQLITE_RECURSIVE: return true
+        case SQLITE_FUNCTION:
+            isVolatile = isVolatile || Self.volatileFunctions.contains(names[1])
+            guard ["load_extension", "fts3_tokenizer"].contains(names[1]) || names[1].hasPrefix("acs_") else {
+                return true
+            }
+            denied = denied ?? "a view cannot call \(names[1])"
+        case SQLITE_READ:
+            // SQLite also asks for a table of a WITH clause, if no column of it is read.
+            let isOfSQLite: Bool = ["sqlite_", "pragma_", "dbstat"].contains { names[0].hasPrefix($0) }
+            let isOwn: Bool = names[2].isEmpty && !isOfSQLite || ["json_each", "json_tree"].contains(names[0])
+            if isOwn || collections.contains(where: { $0.name == names[0] }) { return true }
+            denied = denied ?? "a view can read only declared collections, and not \(names[0])"
+        default: denied = denied ?? "expected a SELECT that reads only declared collections"
+        }
+        return false
+    }
+
+    /// The first statement of `sql`. It has no columns if there is none.
+    private func prepare(_ sql: String) throws(ViewQuery.Fault) -> (text: Substring.UTF8View, columns: [Column]) {
+        var statement: OpaquePointer?
+        defer { sqlite3_finalize(statement) }
+        let (code, length): (Int32, Int) = sql.withCString { start in
+            var tail: UnsafePointer<CChar>?
+            return (sqlite3_prepare_v2(connection.handle, start, -1, &statement, &tail), (tail ?? start) - start)
+        }
+        guard code == SQLITE_OK else {
+            let message: String = String(cString: sqlite3_errmsg(connection.handle))
+            let hint: String =
+                message.hasPrefix("no such table") ? "; name a declared collection, by its name alone" : ""
+            throw ViewQuery.Fault(message: denied ?? message + hint)
+        }
+        guard statement == nil || sqlite3_stmt_readonly(statement) != 0 && sqlite3_column_count(statement) > 0,
+            sqlite3_bind_parameter_count(statement) == 0
+        else { throw ViewQuery.Fault(message: "expected a SELECT without parameters") }
+        let columns: [Column] = (0..<sqlite3_column_count(statement)).map { index in
+            let declared: [Substring] =
+                sqlite3_column_decltype(statement, index).map { String(cString: $0).split(separator: "_") } ?? []
+            return Column(
+                result: sqlite3_column_name(statement, index).map { String(cString: $0) } ?? "",
+                FieldType.allCases.first { declared.last == "\($0)" }, kind: declared.contains("set") ? .set : .plain)
+        }
+        return (sql[...].utf8.prefix(length), columns)
+    }
+}
