@@ -71,12 +71,24 @@ final class ViewCompiler {
                 "\(layout.quoted) AS (SELECT \(layout.columns.map { "NULL AS \($0.quoted)" }.joined(separator: ", ")))"
             }
             let with: String = hiding.isEmpty ? "" : "WITH \(hiding.joined(separator: ", ")) "
-            do { return _ = try prepare("\(with)SELECT * FROM (\(sql)\n)") } catch {
+            let whole: String = "\(with)SELECT * FROM (\(sql)\n)"
+            do { _ = try prepare(whole) } catch {
                 let message: String = error.message.lowercased()
                 guard let missing = collections.first(where: { message.hasPrefix("no such table: \($0.name);") }),
                     tables.insert(missing.name).inserted
                 else { throw error }
+                continue
             }
+            return try refuseOtherTables(in: whole)
+        }
+    }
+
+    /// No collection is left in the database, so a table that the statement opens is SQLite's own.
+    private func refuseOtherTables(in sql: String) throws(ViewQuery.Fault) {
+        guard let program = try? Statement("EXPLAIN " + sql, on: connection) else { return }
+        while (try? program.step()) == true {
+            guard program.text(1) == "OpenRead" else { continue }
+            throw ViewQuery.Fault(message: "a view can read only declared collections, and not the schema")
         }
     }
 

@@ -133,7 +133,7 @@ extension Reader {
         _ query: RecordQuery, until isOver: @escaping @Sendable () -> Bool, _ body: () throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
         // One step of a search or of a view may work on a long text.
-        let cancellation: Cancellation = Cancellation(everySteps: 2_000, isOver)
+        let cancellation: Cancellation = Cancellation(everySteps: query.layout.view == nil ? 2_000 : 250, isOver)
         let maxBytes: Int32 = query.layout.view == nil ? -1 : ViewQuery.maxValueBytes
         return try snapshot { () throws(StoreError) in
             cancellation.watch(connection)
