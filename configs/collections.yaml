@@ -1,4 +1,4 @@
-# The collections of the local clusters. After a change, restart the nodes. docs/collections.md has all types and rules.
+# The collections of the local clusters. After a change, send the nodes SIGHUP. docs/collections.md has all types and rules.
 
 collections:
   products:

@@ -6,7 +6,8 @@
 # How much is logged: debug, info, warn or error.
 log_level: info
 
-# A file with the one key collections, which all nodes can share. That key may also stand in this file.
+# A file with the keys collections and views, which all nodes can share. These may also stand in this file. SIGHUP
+# applies changes.
 collections_file:
 
 node:
@@ -88,6 +89,22 @@ node:
     admin_token: null
     # A file like tokens_file, in place of admin_token.
     admin_tokens_file: null
+    # JSON Web Tokens of a login service, for collections and views whose access names owner or authenticated.
+    jwt:
+      # A JSON Web Key Set with the public keys of the login service. SIGHUP makes the node read the file again.
+      jwks_file: null
+      # The URL of such a set, in place of jwks_file. The node keeps a copy beside its database, and goes on with that
+      # while the URL does not answer.
+      jwks_url: null
+      # A file with the secret of HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count.
+      secret_file: null
+      # The claim iss that a token must have. null: any.
+      issuer: null
+      # What the claim aud of a token must name. null: a token with that claim is refused.
+      audience: null
+      # The claim with the roles of a token: a list, or names between blanks. Dots lead into objects:
+      # realm_access.roles.
+      roles_claim: null
     # The most that one client may take. Sizes may have a unit: 64KiB.
     limits:
       # All header fields of a request together: 1024 to 1048576 bytes.

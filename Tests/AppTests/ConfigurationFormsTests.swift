@@ -173,7 +173,11 @@ struct ConfigurationFormsTests {
                 let draft = try read(file(setting.key, "${SECRET}"))
                 #expect(!setting.rule.isSecretsPath && draft.settings.warnings.isEmpty, "\(setting.key)")
             } catch {
-                #expect(error.description.contains("${SECRET}") && !error.description.contains("hush"), "\(error)")
+                // Any text is a valid claim, but needs keys beside it.
+                let cause =
+                    setting.key.hasPrefix("node.http.jwt.") && setting.rule.read("hush") != nil
+                        && !setting.rule.isSecretsPath ? "exactly one of" : "${SECRET}"
+                #expect(error.description.contains(cause) && !error.description.contains("hush"), "\(error)")
             }
         }
     }

@@ -19,7 +19,7 @@ package enum ConfigurationFile {
     /// Whether there is something at this path that is no regular file, and so cannot be read twice.
     package static func isPipe(_ path: String) -> Bool {
         var status: stat = stat()
-        return stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFREG
+        return path == "-" || stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFREG
     }
 
     /// The host name of this machine, cut to the length of a node name; `node` if the machine has no usable name.

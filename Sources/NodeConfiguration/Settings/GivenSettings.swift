@@ -11,7 +11,7 @@ package struct GivenSettings: Sendable {
     /// Declarations by name, with the keys that a file has. Each replaces one of its name in the file, but keeps that
     /// one's `access` unless it has its own.
     package var collections: [String: JSONValue] = [:]
-    /// Views by name, with the keys that a file has. Each replaces one of its name in the file.
+    /// The same for views.
     package var views: [String: JSONValue] = [:]
 
     /// Gives nothing.
@@ -53,7 +53,13 @@ package struct GivenSettings: Sendable {
         var reader: DeclarationReader = DeclarationReader()
         reader.read(views: YAMLNode(.object(JSONObject(views.sorted { $0.key < $1.key }.map { ($0, $1) }))) { $0 })
         guard reader.faults.isEmpty else { throw ConfigurationError(faults: reader.faults) }
-        return others.filter { views[$0.name] == nil } + reader.views
+        let given: [ViewSource] = reader.views.map { view in
+            guard view.readers == nil, let replaced = others.first(where: { $0.name == view.name }) else { return view }
+            return ViewSource(
+                name: view.name, sql: view.sql, line: view.line, readers: replaced.readers,
+                owner: view.owner ?? replaced.owner)
+        }
+        return others.filter { views[$0.name] == nil } + given
     }
 
     private static func put(_ value: YAMLNode, at path: ArraySlice<String>, into node: YAMLNode?) -> YAMLNode {

@@ -21,6 +21,16 @@ extension SettingsTable {
 }
 
 extension Settings {
+    /// For each `owner` that confines nobody.
+    var ownerWarnings: [ConfigurationFault] {
+        (collections + views).filter { $0.owner != nil && !$0.readers.union($0.writers).roles.contains(Access.owner) }
+            .map {
+                ConfigurationFault(
+                    location: "\($0.layout.view == nil ? "collections" : "views").\($0.name).owner",
+                    message: "has no effect unless access names owner, as in {read: [owner]}")
+            }
+    }
+
     /// The faults of each `access` that names a role which no token can have, or an owner without a field.
     var roleFaults: [ConfigurationFault] {
         let ofJWT: Set<String> = http.jwt == nil ? [] : [Access.owner, Access.authenticated]
