@@ -76,7 +76,9 @@ extension RecordRules {
     fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord) -> Bool {
         func values(_ record: UserRecord) -> [RecordWrite.Value] {
             record.values.filter { name, value in
-                !declaration.layout.fields.contains { $0.storedName == name && FieldValue($0.content(of: .null)) == value }
+                !declaration.layout.fields.contains {
+                    $0.storedName == name && FieldValue($0.content(of: .null)) == value
+                }
             }
         }
         return left.createdAtMilliseconds == right.createdAtMilliseconds
