@@ -25,28 +25,30 @@ package struct JSONSyntaxError: Error, Equatable, CustomStringConvertible {
 /// - a number beyond the range of a double
 /// - nesting deeper than `maximumDepth`, and more than `maximumValueCount` values
 package struct JSONParser {
-    static let maximumDepth = 64
+    /// The default bound on the levels of one text.
+    package static let maximumDepth = 64
     /// The default bound on the values of one text.
     package static let maximumValueCount = 10_000
 
     private let bytes: UnsafeBufferPointer<UInt8>
     private let valueLimit: Int
+    private let depthLimit: Int
     private var position = 0
     private var valueCount = 0
 
-    /// Reads a whole text, with at most so many values.
-    package static func parse(_ bytes: some Collection<UInt8>, maximumValueCount: Int = maximumValueCount)
-        throws(JSONSyntaxError) -> JSONValue
-    {
+    /// Reads a whole text, with at most so many values and levels.
+    package static func parse(
+        _ bytes: some Collection<UInt8>, maximumValueCount: Int = maximumValueCount, maximumDepth: Int = maximumDepth
+    ) throws(JSONSyntaxError) -> JSONValue {
         func read(_ buffer: UnsafeBufferPointer<UInt8>) -> Result<JSONValue, JSONSyntaxError> {
-            var parser = JSONParser(bytes: buffer, valueLimit: maximumValueCount)
+            var parser = JSONParser(bytes: buffer, valueLimit: maximumValueCount, depthLimit: maximumDepth)
             return Result { () throws(JSONSyntaxError) in try parser.document() }
         }
         return try (bytes.withContiguousStorageIfAvailable(read) ?? Array(bytes).withUnsafeBufferPointer(read)).get()
     }
 
-    private init(bytes: UnsafeBufferPointer<UInt8>, valueLimit: Int) {
-        (self.bytes, self.valueLimit) = (bytes, valueLimit)
+    private init(bytes: UnsafeBufferPointer<UInt8>, valueLimit: Int, depthLimit: Int) {
+        (self.bytes, self.valueLimit, self.depthLimit) = (bytes, valueLimit, depthLimit)
     }
 
     private mutating func document() throws(JSONSyntaxError) -> JSONValue {
@@ -74,7 +76,7 @@ package struct JSONParser {
     }
 
     private mutating func object(depth: Int) throws(JSONSyntaxError) -> JSONObject {
-        guard depth <= Self.maximumDepth else { throw error("nested deeper than \(Self.maximumDepth)") }
+        guard depth <= depthLimit else { throw error("nested deeper than \(depthLimit)") }
         var object = JSONObject()
         var names = NameSet()
         position += 1
@@ -99,7 +101,7 @@ package struct JSONParser {
     }
 
     private mutating func array(depth: Int) throws(JSONSyntaxError) -> [JSONValue] {
-        guard depth <= Self.maximumDepth else { throw error("nested deeper than \(Self.maximumDepth)") }
+        guard depth <= depthLimit else { throw error("nested deeper than \(depthLimit)") }
         var values: [JSONValue] = []
         position += 1
         skipSpace()

@@ -14,6 +14,9 @@ package final class RecordRules: Sendable {
     package static let timeToLiveAdvice: String =
         "the collection declares no ttl; declare `ttl: never` to give one to single records"
 
+    /// The milliseconds and the counter in the last new id.
+    private static let lastTick: LockedBox<UInt64> = LockedBox(0)
+
     /// The collection.
     package let declaration: CollectionDeclaration
     /// The body of a create.
@@ -242,9 +245,15 @@ package final class RecordRules: Sendable {
         }
     }
 
-    /// A UUID of version 7 (RFC 9562): it begins with the time, so new records are neighbours in the file.
-    private static func newID() -> String {
-        let time = UInt64(Date().timeIntervalSince1970 * 1_000) << 16 | 0x7000 | .random(in: 0..<0x1000)
+    /// A UUID of version 7 (RFC 9562): it begins with the time, so new records are neighbours in the file. A counter follows
+    /// the time (§6.2, method 1), so the ids of one process ascend.
+    package static func newID() -> String {
+        let now: UInt64 = UInt64(Date().timeIntervalSince1970 * 1_000) << 12
+        let tick: UInt64 = lastTick.update { last in
+            last = max(last + 1, now)
+            return last
+        }
+        let time: UInt64 = (tick >> 12) << 16 | 0x7000 | tick & 0xfff
         let number = UInt128(time) << 64 | UInt128(UInt64.random(in: 2 << 62..<3 << 62))
         return withUnsafeBytes(of: number.bigEndian) { UUID(uuid: $0.load(as: uuid_t.self)) }.uuidString.lowercased()
     }

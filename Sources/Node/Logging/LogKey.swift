@@ -20,6 +20,10 @@ package enum LogKey: String {
     case cause
     case count
     case collection
+    case created = "import.created"
+    case updated = "import.updated"
+    case deleted = "import.deleted"
+    case skipped = "import.skipped"
     case since
     case repeats
     case path

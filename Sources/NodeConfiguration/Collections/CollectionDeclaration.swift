@@ -7,7 +7,9 @@ internal import Transport
 /// A collection or a view as the configuration declares it. Its rules judge the writes of clients, and never a merge.
 package struct CollectionDeclaration: Sendable, Equatable {
     /// Most collections of one node.
-    static let maximumCount = 200
+    package static let maximumCount = 200
+    /// Most indexes of one collection, and most fields of one index.
+    package static let indexLimits: (count: Int, columnCount: Int) = (32, 8)
 
     /// The table of the collection.
     package let layout: CollectionLayout

@@ -6,7 +6,7 @@ internal import ACSStore
 struct DeclarationReader {
     private typealias Entry = (name: String, node: YAMLNode, path: String)
 
-    private static let indexLimits = (count: 32, columnCount: 8)
+    private static let indexLimits = CollectionDeclaration.indexLimits
     /// Keys that need a leader, and what works without one.
     private static let refusals = [
         "unique": "two nodes can both take the same value, even as an id; one winner needs one node",
@@ -256,7 +256,9 @@ struct DeclarationReader {
     }
 
     private mutating func value(_ entry: Entry, _ type: FieldType, _ schema: Schema) -> JSONValue? {
-        guard let value = type == .json ? entry.node.json : text(entry).map(type.json(ofText:)) else { return nil }
+        // YAML also has `True` and `TRUE`.
+        func json(_ text: String) -> JSONValue { type.json(ofText: type == .boolean ? text.lowercased() : text) }
+        guard let value = type == .json ? entry.node.json : text(entry).map(json) else { return nil }
         var found = RequestFaults()
         schema.check(value, at: "", &found)
         guard let message = found.list.first?.message else { return value }

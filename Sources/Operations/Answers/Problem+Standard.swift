@@ -36,7 +36,7 @@ extension Problem {
         headers: [.connection: "close"])
     /// The bytes are no HTTP.
     package static let unreadable = Problem(
-        status: .badRequest, detail: "the request is not HTTP, or its header is too long")
+        status: .badRequest, detail: "the request is not HTTP, or its URL or header is too long")
     /// RFC 9112 §3.2.
     package static let unclearHost = Problem(
         status: .badRequest, detail: "the request needs one Host header, and a valid host")

@@ -93,6 +93,8 @@ package struct Operation: Sendable {
     package var freeParameters: @Sendable () -> [Parameter] = { [] }
     /// A limit for the body above that of the server; `nil`: the server's limit counts.
     package var maximumBodyBytes: Int?
+    /// The most levels of JSON in the body.
+    package var maximumDepth: Int = JSONParser.maximumDepth
     /// Whether the endpoint decides on the faults of a request whose only faults are in its body: `Arguments.bodyFaults`.
     package var judgesBodyFaults: Bool = false
     /// Further successful answers, such as that of a `PUT` that has created something.

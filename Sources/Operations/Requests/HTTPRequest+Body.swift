@@ -23,12 +23,15 @@ extension HTTPRequest {
     }
 
     /// Reads the body of this request. A byte order mark is skipped (RFC 8259 §8.1).
-    func json(in body: ByteBuffer, maximumValueCount: Int = JSONParser.maximumValueCount) throws(Problem) -> JSONValue {
+    func json(
+        in body: ByteBuffer, maximumValueCount: Int = JSONParser.maximumValueCount,
+        maximumDepth: Int = JSONParser.maximumDepth
+    ) throws(Problem) -> JSONValue {
         var bytes = body.readableBytesView
         guard let first = bytes.first else { throw .bodyRequired }
         if first == 0xef, bytes.starts(with: [0xef, 0xbb, 0xbf]) { bytes = bytes.dropFirst(3) }
         do throws(JSONSyntaxError) {
-            return try JSONParser.parse(bytes, maximumValueCount: maximumValueCount)
+            return try JSONParser.parse(bytes, maximumValueCount: maximumValueCount, maximumDepth: maximumDepth)
         } catch {
             // JSON begins with an ASCII character, so wider encodings have a zero among their first bytes.
             if bytes.prefix(4).contains(0) {

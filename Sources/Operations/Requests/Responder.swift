@@ -153,17 +153,19 @@ package final class Responder: Sendable {
                 arguments.caller = call.caller
             }
             let valueCount: Int = max(JSONParser.maximumValueCount, (endpoint.operation.maximumBodyBytes ?? 0) / 32)
+            let depth: Int = endpoint.operation.maximumDepth
             let value: JSONValue
             if endpoint.operation.isAdmin, body.readableBytes > limits.maximumBodyBytes {
                 // The other connections of this event loop must not wait for so much JSON.
                 (value, faults) = try await Task.detached { [request = call.request, faults] in
                     var faults: RequestFaults = faults
-                    let value: JSONValue = try request.json(in: body, maximumValueCount: valueCount)
+                    let value: JSONValue = try request.json(
+                        in: body, maximumValueCount: valueCount, maximumDepth: depth)
                     schema.check(value, at: "body", &faults)
                     return (value, faults)
                 }.value
             } else {
-                value = try call.request.json(in: body, maximumValueCount: valueCount)
+                value = try call.request.json(in: body, maximumValueCount: valueCount, maximumDepth: depth)
                 schema.check(value, at: "body", &faults)
             }
             if case .object(let object) = value { arguments.body = object }

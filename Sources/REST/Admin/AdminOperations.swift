@@ -30,13 +30,19 @@ extension Schema {
         }
     ).noted("With `Z` or an offset. The default is the time of the import.").example("2026-01-02T03:04:05.678Z")
 
-    fileprivate static let importRequest = closedObject(named: "Import", [.required("todos", array(of: importedTodo))])
+    fileprivate static let importRequest = closedObject(
+        named: "Import", [.required("todos", array(of: importedTodo)), dryRunOfImport])
+    fileprivate static let dryRunOfImport: Property = .optional(
+        "dry_run", boolean.noted("Write nothing, and tell what the request would do."))
+    fileprivate static let examplesOfImport: [Property] = ["created_ids", "updated_ids", "deleted_ids"].map {
+        .optional($0, array(of: string()).noted("The first ten, after a dry run."))
+    }
     fileprivate static let importResult = object(
         named: "ImportResult",
         [
             .required("created", integer(0...Int64.max).example(1)),
             .required("skipped", integer(0...Int64.max).noted("Todos whose `extern_id` existed.")),
-            nextImportBytes,
+            nextImportBytes, examplesOfImport[0],
         ])
     static let nextImportBytes: Property = .required(
         "max_bytes", integer(0...Int64.max).noted("The next request should have at most this many bytes."))
@@ -96,7 +102,7 @@ extension Operation {
             id: "admin-import", method: .post, path: "/admin/import", tag: AdminEndpoints.tag.name,
             summary: "Import todos",
             note: "Creates the todos in one transaction. A todo whose `extern_id` exists stays as it is.",
-            body: .importRequest,
+            parameters: [.importRun], body: .importRequest,
             answer: Answer(status: .ok, note: "The todos are on the disk.", schema: .importResult),
             isAdmin: true)
         operation.maximumBodyBytes = maximumImportBytes
@@ -106,28 +112,32 @@ extension Operation {
     /// `collection` is a name, or `{collection}` for the description.
     package static func importRecords(into collection: String = "{collection}") -> Self {
         let count = Schema.integer(0...Int64.max)
-        return Operation(
+        var operation: Operation = Operation(
             id: "admin-import-records", method: .post, path: "/admin/import/\(collection)",
             tag: AdminEndpoints.tag.name,
             summary: "Import records",
             note:
                 "A record whose id exists stays as it is; with `update` the named fields that differ are written. "
                 + "An unchanged line of an export becomes the record that it was, whatever the declaration is now.",
-            parameters: [.collection],
+            parameters: [.collection, .importRun],
             body: .closedObject(
                 named: "RecordImport",
                 [
                     .optional("records", .array(of: .object(named: "ImportedRecord", []))),
                     .optional("delete", .array(of: .recordID, upTo: maximumIDCount)),
-                    .optional("update", .boolean),
+                    .optional("update", .boolean), Schema.dryRunOfImport,
                 ]),
             answer: Answer(
                 status: .ok, note: "The writes are on the disk.",
                 schema: .object(
                     named: "RecordImportResult",
-                    ["created", "updated", "deleted"].map { .required($0, count) } + [Schema.nextImportBytes])),
+                    ["created", "updated", "deleted"].map { .required($0, count) } + [Schema.nextImportBytes]
+                        + Schema.examplesOfImport)),
             errors: [.noSuchCollection], isAdmin: true
         ).onRecords()
+        // The request puts two levels around each record.
+        operation.maximumDepth += 2
+        return operation
     }
 
     /// The largest body of an import, unless the node's own limit is higher. Other writes wait for its commit.

@@ -11,24 +11,31 @@ internal import Hummingbird
 
 /// Takes the requests of the command `import`, and tells it how large the next one may be.
 final class ImportEndpoints: Sendable {
-    private typealias Counts = (created: Int, updated: Int, deleted: Int)
+    /// The answer to a dry run names so many ids for each kind of change.
+    private static let exampleCount: Int = 10
 
     private let node: Node
     private let feed: EventFeed
+    private let log: ImportLog
     private let otherWriters: LockedBox<OtherWriters> = LockedBox(OtherWriters())
     /// One request writes while the next one is read. So `otherWriters` can tell whose changes the store has counted.
     private let turns: AsyncSemaphore = AsyncSemaphore(1, maximumWaiting: 1_024)
 
-    init(_ node: Node, feed: EventFeed) { (self.node, self.feed) = (node, feed) }
+    init(_ node: Node, feed: EventFeed) { (self.node, self.feed, log) = (node, feed, ImportLog(node.logger)) }
 
     var ofTodos: Endpoint {
         Endpoint(.importTodos) { [self] arguments in
+            if arguments.body.boolean("dry_run") == true { return try await foresee(arguments.body.objects("todos")) }
             let todos: [TodoWrite] = arguments.body.objects("todos").map(Self.todo)
-            let (counts, size) = try await write { (try await node.write(todos), 0, 0) }
+            let (counts, size) = try await write {
+                let created: Int = try await node.write(todos)
+                return ImportCounts(created: created, skipped: todos.count - created)
+            }
+            log.add(counts, to: "todos", by: arguments)
             return .json(
                 .ok,
                 [
-                    "created": .integer(counts.created), "skipped": .integer(todos.count - counts.created),
+                    "created": .integer(counts.created), "skipped": .integer(counts.skipped),
                     "max_bytes": size,
                 ])
         }
@@ -48,7 +55,9 @@ final class ImportEndpoints: Sendable {
             let writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
                 try Self.writes(body, rules)
             }.value
+            if arguments.body.boolean("dry_run") == true { return try await foresee(writes) }
             let (counts, size) = try await write { try await carryOut(writes, rules) }
+            log.add(counts, to: rules.declaration.name, by: arguments)
             return .json(
                 .ok,
                 [
@@ -60,9 +69,9 @@ final class ImportEndpoints: Sendable {
 
     /// Returns the counts, and the size of the next request. Large commits write far fewer pages. But other writes wait for
     /// them, and they overrun peers and readers of events.
-    private func write(_ body: () async throws -> Counts) async throws -> (Counts, JSONValue) {
+    private func write(_ body: () async throws -> ImportCounts) async throws -> (ImportCounts, JSONValue) {
         try await turns.run {
-            let counts: Counts = try await body()
+            let counts: ImportCounts = try await body()
             let (own, all) = (counts.created + counts.updated + counts.deleted, node.figures?.changedRowCount ?? 0)
             guard !otherWriters.update({ $0.areActive(afterCreating: own, changedRowCount: all, at: .now) }),
                 await feed.figures.readers == 0, await node.look({ core, _ in core.replication.peers.isEmpty }) != false
@@ -71,17 +80,57 @@ final class ImportEndpoints: Sendable {
         }
     }
 
-    private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> Counts {
-        var counts: Counts = (0, 0, 0)
+    private func carryOut(_ writes: [RecordWrite], _ rules: RecordRules) async throws -> ImportCounts {
+        var counts: ImportCounts = ImportCounts()
         for outcome in try await node.write(each: writes, by: rules) {
             switch outcome {
             case .created: counts.created += 1
             case .updated: counts.updated += 1
             case .deleted: counts.deleted += 1
-            case .unchanged, .exists, .missing, .refused, .rejected: break
+            case .unchanged, .exists, .missing, .refused, .rejected: counts.skipped += 1
             }
         }
         return counts
+    }
+
+    /// The answer to a dry run. It only reads, so other writes need not wait for it.
+    private func foresee(_ writes: [RecordWrite]) async throws -> Response {
+        var (created, updated, deleted): ([String], [String], [String]) = ([], [], [])
+        for write in writes {
+            guard let record = try await node.row(write.key)?.record else {
+                if write.action != .delete { created.append(write.key.id) }
+                continue
+            }
+            if write.action == .delete { deleted.append(write.key.id) }
+            guard write.action == .sync else { continue }
+            let values: [RecordWrite.Value] = write.valuesForRecord?(record) ?? write.changes.values
+            if values.contains(where: { record[$0.name] != $0.value }) { updated.append(write.key.id) }
+        }
+        return .json(
+            .ok,
+            [
+                "created": .integer(created.count), "updated": .integer(updated.count),
+                "deleted": .integer(deleted.count), "max_bytes": .integer(Operation.sharedImportBytes),
+                "created_ids": Self.examples(created), "updated_ids": Self.examples(updated),
+                "deleted_ids": Self.examples(deleted),
+            ])
+    }
+
+    private func foresee(_ todos: [JSONObject]) async throws -> Response {
+        var (created, seen): ([String], Set<ByteString>) = ([], [])
+        for id in todos.compactMap({ $0.string("extern_id") }) where seen.insert(ByteString(id)).inserted {
+            if try await node.todo(.externID(id)) == nil { created.append(id) }
+        }
+        return .json(
+            .ok,
+            [
+                "created": .integer(created.count), "skipped": .integer(todos.count - created.count),
+                "max_bytes": .integer(Operation.sharedImportBytes), "created_ids": Self.examples(created),
+            ])
+    }
+
+    private static func examples(_ ids: [String]) -> JSONValue {
+        .array(ids.prefix(exampleCount).map(JSONValue.string))
     }
 
     private static func todo(_ object: JSONObject) -> TodoWrite {

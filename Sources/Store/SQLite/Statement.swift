@@ -73,6 +73,8 @@ struct Statement: ~Copyable {
 
     enum ColumnType { case integer, real, text, null, other }
 
+    var columnCount: Int32 { sqlite3_column_count(handle) }
+
     func type(_ column: Int32) -> ColumnType {
         switch sqlite3_column_type(handle, column) {
         case SQLITE_INTEGER: .integer

@@ -1,0 +1,86 @@
+internal import CACSSQLite
+internal import Glibc
+
+/// One snapshot of the SQLite database of another program. Nothing in the file changes. For one thread at a time.
+package final class ForeignDatabase {
+    /// A value as SQLite stores it.
+    package enum Value {
+        case null
+        case integer(Int64)
+        case real(Double)
+        case text(String)
+        /// Also a text that is not UTF-8.
+        case blob
+
+        /// A text, or else an empty one.
+        package var text: String { if case .text(let text) = self { text } else { "" } }
+        /// An integer, or else 0.
+        package var integer: Int64 { if case .integer(let integer) = self { integer } else { 0 } }
+    }
+
+    /// The result of a query.
+    package final class Rows {
+        private let statement: Statement
+        /// Keeps the snapshot.
+        private let database: ForeignDatabase
+
+        fileprivate init(_ statement: consuming Statement, of database: ForeignDatabase) {
+            self.statement = statement
+            self.database = database
+        }
+
+        /// `nil` at the end; do not read on after that.
+        package func next() throws(StoreError) -> [Value]? {
+            guard try statement.step() else { return nil }
+            var values: [Value] = []
+            for column in 0..<statement.columnCount {
+                switch statement.type(column) {
+                case .null: values.append(.null)
+                case .integer: values.append(.integer(statement.integer(column)))
+                case .real: values.append(.real(sqlite3_value_double(statement.value(column))))
+                case .text: values.append(statement.validText(column).map(Value.text) ?? .blob)
+                case .other: values.append(.blob)
+                }
+            }
+            return values
+        }
+    }
+
+    /// Whether the file is that of a node, or a backup.
+    package let isOfNode: Bool
+    private let connection: Connection
+
+    /// `nil` unless the name is that of a regular file with the header of SQLite.
+    package init?(_ name: String) throws(StoreError) {
+        var status: stat = stat()
+        guard stat(name, &status) == 0, status.st_mode & S_IFMT == S_IFREG, let resolved = realpath(name, nil) else {
+            return nil
+        }
+        let path: String = String(cString: resolved)
+        free(resolved)
+        guard let header = try? SystemFiles().beginning(of: path, count: 20), header.count == 20,
+            header.starts(with: "SQLite format 3\0".utf8)
+        else { return nil }
+        // Byte 18 is 2 in WAL mode. Without a log, no program has such a file open, and a reader would leave one behind.
+        let isImmutable: Bool = header[18] == 2 && access(path + "-wal", F_OK) != 0
+        let connection: Connection = try Connection(path: path, mode: .inspection(isImmutable: isImmutable))
+        try connection.beginSnapshot()
+        isOfNode = try Schema.version(of: connection, path: path) != nil
+        self.connection = connection
+    }
+
+    /// Runs a query whose parameters are these texts.
+    package func rows(_ sql: String, _ parameters: [String] = []) throws(StoreError) -> Rows {
+        let statement: Statement = try Statement(sql, on: connection)
+        try statement.bind(parameters)
+        return Rows(statement, of: self)
+    }
+
+    /// The same for a short result.
+    package func all(_ sql: String, _ parameters: String...) throws(StoreError) -> [[Value]] {
+        let rows: Rows = try rows(sql, parameters)
+        var all: [[Value]] = []
+        while let row = try rows.next() { all.append(row) }
+        return all
+    }
+}
