@@ -12,20 +12,25 @@ struct ExportedLines {
     private static let maxNameCount: Int = 20
     /// JSON may have 64 levels, and a request puts two around each record. A hidden value is a text.
     private static let maxDepth: Int = 62
+    /// So many values fit into a request, even if each of their bytes needs an escape.
+    private static let partValueCount: Int = 16
 
     private let layout: CollectionLayout
     private let schema: Schema
     private let clearsMissingFields: Bool
+    private let declaredKeys: Set<String>
+    private var spellings: [String: (name: String, key: String)] = [:]
     private let now: Int64 = WallClock.milliseconds()
     private var unshown: [String] = []
     private var omitted: [String] = []
     private var expiredCount: Int = 0
 
-    /// See `CollectionFile.clearsMissingFields`.
+    /// See `CollectionFile.Mode.replace`.
     init(into declaration: CollectionDeclaration, clearsMissingFields: Bool) {
         (layout, schema, self.clearsMissingFields) = (
             declaration.layout, RecordRules(declaration).replace, clearsMissingFields
         )
+        declaredKeys = Set(declaration.layout.columns.map { FieldNames.key($0.name) })
     }
 
     /// What a reader of the records would miss, as sentences.
@@ -49,7 +54,8 @@ struct ExportedLines {
         return notes.filter(\.applies).map(\.text)
     }
 
-    /// The record for the node, if the line is unchanged. `takesID`: the line's `id` is that of the record.
+    /// The record for the node, if the line is unchanged; an array of its parts, if it exceeds a request. `takesID`: the line's
+    /// `id` is that of the record.
     mutating func restored(_ record: Record, takesID: Bool) -> JSONValue? {
         guard case .object(let stored) = record[ExportedRecord.member] else { return nil }
         let line: JSONObject = JSONObject(record.fields.map { ($0.name, $0.value) })
@@ -58,34 +64,58 @@ struct ExportedLines {
             return nil
         }
         noteUnshown(exported)
-        if stored["hidden"] == nil, let plain = plain(line, exported) { return plain }
+        if stored["hidden"] == nil, let plain = plain(line, exported), ImportBatch.canSend(plain, from: record) {
+            return plain
+        }
         for field in layout.fields where clearsMissingFields && field != .expiresAt {
             if !exported.values.contains(where: { $0.name == field.storedName }) {
                 exported.values.append((field.storedName, .null))
             }
         }
-        var text: ByteBuffer = ByteBuffer()
-        exported.write(showing: [], to: &text)
-        return try? JSONValue(parsing: text.readableBytesView)
+        func json(_ values: [RecordWrite.Value]) -> JSONValue? {
+            var (part, text): (ExportedRecord, ByteBuffer) = (exported, ByteBuffer())
+            part.values = values
+            part.write(showing: [], to: &text)
+            return try? JSONValue(parsing: text.readableBytesView)
+        }
+        guard let whole = json(exported.values) else { return nil }
+        guard !ImportBatch.canSend(whole, from: record) else { return whole }
+        // A part without the expiry would bring an expired record back.
+        let expiry: [RecordWrite.Value] = exported.values.filter { $0.name == UserRecord.expiryName }
+        let others: [RecordWrite.Value] = exported.values.filter { $0.name != UserRecord.expiryName }
+        return .array(
+            stride(from: 0, to: others.count, by: Self.partValueCount).compactMap {
+                json(others[$0...].prefix(Self.partValueCount) + expiry)
+            })
     }
 
     /// The columns, where one that has the stored name of a renamed field has that field's name. A column with the new name
     /// comes first.
-    func renaming(_ columns: [Record.Field], of record: Record) -> [Record.Field] {
+    mutating func renaming(_ columns: [Record.Field], of record: Record) -> [Record.Field] {
         let names: JSONObject =
             if case .object(let stored) = record[ExportedRecord.member] { stored.object("names") } else { JSONObject() }
-        var columns: [Record.Field] = columns
+        var (columns, plain): ([Record.Field], [(name: String, key: String)]) = (columns, [])
         for field in layout.fields where field != .expiresAt {
             guard !names.members.isEmpty || !field.storedName.elementsEqual(field.name.utf8) else { continue }
-            let keys: [String] = columns.map { FieldNames.key(ColumnNames.field(for: $0.name)) }
-            guard !keys.contains(FieldNames.key(field.name)),
-                let index = columns.firstIndex(where: {
-                    (names.string($0.name) ?? ColumnNames.field(for: $0.name)).utf8.elementsEqual(field.storedName)
-                }), !layout.columns.contains(where: { FieldNames.key($0.name) == keys[index] })
+            if plain.isEmpty { plain = columns.map { spelling(of: $0.name) } }
+            let key: String = spelling(of: field.name).key
+            guard !plain.contains(where: { $0.key == key }),
+                let index = columns.indices.first(where: {
+                    (names.string(columns[$0].name) ?? plain[$0].name).utf8.elementsEqual(field.storedName)
+                }), !declaredKeys.contains(plain[index].key)
             else { continue }
-            columns[index].name = field.name
+            (columns[index].name, plain[index]) = (field.name, (field.name, key))
         }
         return columns
+    }
+
+    /// The heading as a valid name, and its `FieldNames.key`. Both are slow to make.
+    private mutating func spelling(of heading: String) -> (name: String, key: String) {
+        if let known = spellings[heading] { return known }
+        if spellings.count > 10_000 { spellings = [:] }
+        let name: String = ColumnNames.field(for: heading)
+        spellings[heading] = (name, FieldNames.key(name))
+        return (name, FieldNames.key(name))
     }
 
     /// The line as new input, if that makes the same record. This is the usual case, and nodes of 0.3.0 take it too.

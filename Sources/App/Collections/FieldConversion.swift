@@ -6,17 +6,25 @@ internal import ACSStore
 /// Turns the values of a file into those of typed fields, for todos and records alike.
 struct FieldConversion {
     /// `nil`: a point, unless the file leaves a doubt.
-    var decimalMark: DecimalMark?
-
+    private let decimalMark: DecimalMark?
     private let dateOrder: FieldTime.DateOrder?
     private let isTable: Bool
-    private let hasSemicolons: Bool
+    private let isJSON: Bool
+    private let suggestsDecimalComma: Bool
     /// Whether a number has shown that its point separates no thousands.
     private var hasDecimalPoint: Bool = false
     private var hasTimesWithoutOffset: Bool = false
 
-    init(for reader: RecordReader, dateOrder: FieldTime.DateOrder?) {
-        (self.dateOrder, isTable, hasSemicolons) = (dateOrder, reader.isTable, reader.hasSemicolons)
+    init(for reader: RecordReader, dateOrder: FieldTime.DateOrder?, decimalMark: DecimalMark? = nil) {
+        (self.dateOrder, self.decimalMark) = (dateOrder, decimalMark)
+        (isTable, isJSON, suggestsDecimalComma) = (reader.isTable, reader.isJSON, reader.suggestsDecimalComma)
+    }
+
+    /// Whether programs write this text for a missing value. It is null in any field but one of strings or JSON.
+    static func isNull(_ text: String) -> Bool {
+        guard text.utf8.count <= 4, text.utf8.first?.isDecimalDigit != true else { return false }
+        return ["", "na", "n/a", "#n/a", "<na>", "nan", "nat", "null", "none", "nil", #"\n"#].contains(
+            text.lowercased())
     }
 
     /// What was assumed so far, as sentences.
@@ -26,6 +34,13 @@ struct FieldConversion {
     mutating func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault) -> JSONValue
     {
         func fault(_ expected: String) -> RecordFault { RecordFault(record, column, expected: expected) }
+        func advice(for text: String) -> String {
+            let marks: [DecimalMark] = DecimalMark.all(reading: text).filter {
+                $0 != decimalMark && (type == .number || Int64($0.plain(text)) != nil)
+            }
+            guard marks.isEmpty else { return ", or --decimal-mark \(marks.map(\.rawValue).joined(separator: " or "))" }
+            return text.utf8.contains(where: \.isDecimalDigit) ? "" : ", or --null for a text that means no value"
+        }
         switch (type, column.value) {
         case (.string, .number(let text)): return .string(text)
         case (_, .null): return .null
@@ -36,28 +51,28 @@ struct FieldConversion {
             // A column of integers with an empty cell is one of floats for many programs.
             let plain = isTable ? decimalMark?.plain(text) ?? text : text
             guard let integer = Int64(plain.hasSuffix(".0") ? plain.dropLast(2) : plain[...]) else {
-                throw fault("an integer")
+                throw fault("an integer" + (isTable ? advice(for: text) : ""))
             }
             return .integer(integer)
         case (.number, .string(let written)):
-            if decimalMark == nil, hasSemicolons, !hasDecimalPoint, written.contains(".") {
+            if decimalMark == nil, suggestsDecimalComma, !hasDecimalPoint, written.contains(".") {
                 guard !DecimalMark.comma.separatesThousands(in: written) else {
                     throw fault("--decimal-mark point or comma for a number that can be read in two ways")
                 }
                 hasDecimalPoint = true
             }
-            let text = decimalMark?.plain(written) ?? written
-            guard text.utf8.allSatisfy("0123456789+-.eE".utf8.contains), let number = Double(text), number.isFinite
-            else {
-                throw fault("a number such as -1234.5, or --decimal-mark for other forms")
+            guard let number = DecimalMark.value(of: decimalMark?.plain(written) ?? written) else {
+                throw fault("a number such as -1234.5" + advice(for: written))
             }
             return .number("\(number)")
         case (.timestamp, _): return .string(try time(column, in: record))
-        case (.json, .string(let text)) where isTable:
-            guard let value = try? JSONValue(parsing: text.utf8, maximumValueCount: FieldValue.maxBytes) else {
-                throw fault("JSON")
-            }
-            return value
+        case (.json, .string(let text)) where !isJSON:
+            // A database has texts beside texts of JSON.
+            guard isTable || text.hasPrefix("{") || text.hasPrefix("[") else { return column.value }
+            let value: JSONValue? = try? JSONParser.parse(
+                text.utf8, maximumValueCount: FieldValue.maxBytes, maximumDepth: JSONParser.maximumDepth - 1)
+            guard value != nil || !isTable else { throw fault("JSON") }
+            return value ?? column.value
         default: return column.value
         }
     }
@@ -86,15 +101,18 @@ struct FieldConversion {
 extension RecordFault {
     /// A value of the wrong kind.
     init(_ record: Record, _ column: Record.Field, expected: String) {
-        let found: String =
-            switch column.value {
-            case .string(let text), .number(let text): Self.quote(text)
-            case .boolean(let truth): "\(truth)"
-            case .null: "null"
-            case .array: "an array"
-            case .object: "an object"
-            }
-        self.init(record, field: column.name, "expected \(expected), found \(found)")
+        self.init(record, field: column.name, "expected \(expected), found \(Self.describe(column.value))")
+    }
+
+    /// A value for a message.
+    static func describe(_ value: JSONValue) -> String {
+        switch value {
+        case .string(let text), .number(let text): quote(text)
+        case .boolean(let truth): "\(truth)"
+        case .null: "null"
+        case .array: "an array"
+        case .object(let object): "an object" + (object.members.first.map { " with \(quote($0.name))" } ?? "")
+        }
     }
 }
 
@@ -105,6 +123,7 @@ extension Schema {
         check(row, at: "", &faults)
         guard let fault = faults.list.first else { return }
         throw RecordFault(
-            record, field: fault.location.isEmpty ? nil : String(fault.location.dropFirst()), fault.message)
+            record, field: fault.location.isEmpty ? nil : String(fault.location.dropFirst()),
+            fault.value == .null ? "the value is empty, but the field is required" : fault.message)
     }
 }

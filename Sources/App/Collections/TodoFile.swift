@@ -34,7 +34,7 @@ struct TodoFile {
 
     /// What was left out or assumed so far, as sentences.
     var notes: [String] {
-        var notes = reader.titleNotes
+        var notes = reader.notes
         if !ignored.isEmpty {
             notes.append(
                 "Ignored what a todo does not have: \(ignored.map(RecordFault.quote).joined(separator: ", ")).")

@@ -5,18 +5,30 @@ internal import ACSOperations
 /// object; the API's strict parser reads it.
 struct JSONReader {
     private static let wrapperHint = "If it holds the records in an array, pick that with jq '.NAME'"
-    private static let maxListCount = 20
+    private static let oneRecordNote: String = "Read the whole file as one record. \(wrapperHint)."
 
     private let input: TextInput
     private let names: FieldNames
     /// The brackets that must still come, the last one first, and the line of the array that they close.
     private var closers: [UInt8] = []
     private var arrayLine = 0
-    /// The names of the arrays so far in an object that has several, and whether the present one is passed over.
-    private var lists: [String] = []
-    private var isSkipping = false
+    private let isJSONLines: Bool
+    /// For a collection: what the object around the present records is like, and the offset of its end.
+    private var wrapper: (isKeyed: Bool, end: Int)?
+    /// Whether the next object outside of any array may hold records.
+    private var expectsWrapper: Bool
+    private var hasRecords: Bool = false
+    /// Whether the only record so far is in an array, and has an array of objects itself.
+    private var seemsWrapped: Bool = false
 
-    init(_ input: TextInput, names: FieldNames) { (self.input, self.names) = (input, names) }
+    /// What was left out or guessed so far, as sentences.
+    private(set) var notes: [String] = []
+
+    init(_ input: TextInput, names: FieldNames, dialect: Dialect) {
+        (self.input, self.names, isJSONLines, expectsWrapper) = (
+            input, names, dialect.isJSONLines, names.isOfCollection
+        )
+    }
 
     /// Whether a file that begins with `text` is JSON. The title of a table may begin with `[Draft]`.
     static func recognizes(_ text: ArraySlice<UInt8>) -> Bool {
@@ -29,6 +41,7 @@ struct JSONReader {
         while true {
             let window = try input.window()
             guard let first = window.first else {
+                if seemsWrapped { notes = [Self.oneRecordNote] }
                 guard !closers.isEmpty else { return nil }
                 throw RecordFault(
                     line: input.line, "the file is cut off: the array that begins in line \(arrayLine) has no end")
@@ -38,23 +51,19 @@ struct JSONReader {
             } else if first == closers.last {
                 closers.removeLast()
                 input.advance(to: window.startIndex + 1)
-                if closers.isEmpty, !lists.isEmpty { try endLists() }
+                if let end = wrapper.take()?.end { try input.skip(to: end) }
             } else if closers.isEmpty, let (end, brackets) = opening(window) {
                 (closers, arrayLine) = (Array(brackets.utf8), input.line)
                 input.advance(to: end)
-            } else if closers.isEmpty, beginsLists(window) {
-                (closers, arrayLine) = ([UInt8(ascii: "}")], input.line)
-                input.advance(to: window.startIndex + 1)
-            } else if closers.last == UInt8(ascii: "}"), names.choosesList, let (name, end) = Self.list(window) {
-                if lists.count < Self.maxListCount || isChosen(name) { lists.append(name) }
-                (closers, arrayLine, isSkipping) = (Array("}]".utf8), input.line, !isChosen(name))
-                input.advance(to: end)
+            } else if closers.isEmpty, expectsWrapper, first == UInt8(ascii: "{") {
+                expectsWrapper = try enterWrapper()
+            } else if wrapper?.isKeyed == true {
+                return try keyedRecord()
             } else if closers.last == UInt8(ascii: "}") {
                 throw RecordFault(
                     line: input.line, "expected '}' after the array, found \(RecordFault.quote(lineOf: window))")
             } else if first == UInt8(ascii: "{") {
-                let record = try record(window)
-                if !isSkipping { return record }
+                return try record()
             } else {
                 throw RecordFault(
                     line: input.line, "expected a JSON object, found \(RecordFault.quote(lineOf: window))")
@@ -65,7 +74,7 @@ struct JSONReader {
     /// The end of `[` or of `{"todos": [`, and the brackets that close it.
     private func opening(_ text: ArraySlice<UInt8>) -> (end: Int, closers: String)? {
         if text.first == UInt8(ascii: "[") { return (text.startIndex + 1, "]") }
-        guard let list = names.list, !names.choosesList else { return nil }
+        guard let list = names.list, !names.isOfCollection else { return nil }
         var rest = text
         for token in ["{", "\"", list, "\"", ":", "["] {
             rest = rest.drop { $0.isBlank || $0.isLineBreak }
@@ -75,49 +84,63 @@ struct JSONReader {
         return (rest.startIndex, "}]")
     }
 
-    /// Whether `text` begins with an object of arrays of records, such as `{"albums": [{...}], "tracks": [{...}]}`.
-    private func beginsLists(_ text: ArraySlice<UInt8>) -> Bool {
-        guard names.choosesList, text.first == UInt8(ascii: "{"), let (name, _) = Self.list(text.dropFirst()) else {
+    /// Looks ahead through the object in the window, and moves to the records in it. `false`: it is a record itself.
+    private mutating func enterWrapper() throws -> Bool {
+        let ahead: TextInput = TextInput(aheadOf: input)
+        guard let outline = try JSONOutline(ahead, names: names) else { return false }
+        let end: Int = ahead.offset
+        let isAlone: Bool = try !hasRecords && !isJSONLines && ahead.skipJSONFiller() == nil
+        guard let place = isAlone ? try outline.records(for: names) : outline.page(for: names, isJSONLines: isJSONLines)
+        else {
+            if isAlone, !outline.isOfExport { notes = [Self.oneRecordNote] }
             return false
         }
-        // An object that is longer than a record cannot be one.
-        guard let end = Self.endOfObject(text) else { return input.hasMore || isChosen(name) }
-        guard case .object(let object)? = try? JSONValue(parsing: text[..<end], maximumValueCount: .max) else {
-            return isChosen(name)
+        let isKeyed: Bool = place.outline.kind == .object
+        let others: [String] = outline.members.map(\.name).filter { $0 != place.path.first ?? $0 }
+        if notes.isEmpty,
+            isKeyed || !others.isEmpty || !isAlone || place.path.count > 1 || !names.isList(place.outline.name)
+        {
+            let name: String = place.path.isEmpty ? "the object" : RecordFault.quote(place.path.joined(separator: "."))
+            notes = [
+                (isKeyed
+                    ? "Read each member of \(name) as a record, with its name as the id"
+                    : "Read the records in \(name)")
+                    + (others.isEmpty ? "." : ", and ignored \(RecordFault.quoteEach(others)).")
+            ]
         }
-        return object.pairs.allSatisfy { name, value in
-            if case .array(let all) = value { all.count == object.objects(name).count } else { false }
-        }
+        try input.skip(to: place.outline.start)
+        (closers, arrayLine) = ([UInt8(ascii: isKeyed ? "}" : "]")], input.line)
+        (wrapper, hasRecords) = ((isKeyed, end), true)
+        return true
     }
 
-    /// The name in `"name": [`, and the end of the bracket.
-    private static func list(_ text: ArraySlice<UInt8>) -> (name: String, end: Int)? {
-        var rest = text.drop { $0.isBlank || $0.isLineBreak }
-        guard rest.popFirst() == .quote else { return nil }
-        let name = rest.prefix { $0 != .quote }
-        rest = rest.dropFirst(name.count + 1)
-        for token in ":[".utf8 {
-            rest = rest.drop { $0.isBlank || $0.isLineBreak }
-            guard rest.popFirst() == token else { return nil }
+    /// The member's name is the id. In a record with another id, it becomes the field `key`.
+    private mutating func keyedRecord() throws -> Record {
+        guard let name = try input.takeJSONName(), try input.skipJSONFiller() == UInt8(ascii: "{") else {
+            throw RecordFault(line: input.line, "expected a name and a JSON object")
         }
-        return (String(decoding: name, as: UTF8.self), rest.startIndex)
+        var record: Record = try record()
+        var heading: String = "id"
+        if let id = record.fields.first(where: { ["id", "_id"].contains($0.name.lowercased()) }) {
+            if id.value == .string(name) || id.value == .number(name) { return record }
+            heading = "key"
+            while record.fields.contains(where: { $0.name == heading }) { heading += "_" }
+        }
+        record.fields.insert(Record.Field(name: heading, value: .string(name)), at: 0)
+        return record
     }
 
-    private func isChosen(_ name: String) -> Bool { FieldNames.key(name) == names.list.map(FieldNames.key) }
-
-    private mutating func endLists() throws(RecordFault) {
-        defer { (lists, isSkipping) = ([], false) }
-        guard !lists.contains(where: isChosen) else { return }
-        throw RecordFault(
-            "the file has the arrays \(lists.map(RecordFault.quote).joined(separator: ", ")). Name the collection like "
-                + "one of them, or pick one with jq '.NAME'")
-    }
-
-    private func record(_ window: ArraySlice<UInt8>) throws(RecordFault) -> Record {
-        let (line, end) = (input.line, Self.endOfObject(window))
+    private mutating func record() throws -> Record {
+        var window: ArraySlice<UInt8> = try input.window()
+        var end: Int? = Self.endOfObject(window)
+        while end == nil, input.widen() {
+            window = try input.window()
+            end = Self.endOfObject(window)
+        }
+        let line: Int = input.line
         let text = window[..<(end ?? window.endIndex)]
         let value: JSONValue
-        let maximumValueCount = input.size > RecordReader.maxRecordBytes ? input.size / 32 : nil
+        let maximumValueCount = input.maxSize > RecordReader.maxRecordBytes ? input.maxSize / 32 : nil
         do { value = try JSONValue(parsing: text, maximumValueCount: maximumValueCount) } catch {
             guard let error = error as? JSONSyntaxError else { throw RecordFault(line: line, "\(error)") }
             throw try fault(error, in: text, isWhole: end != nil)
@@ -128,7 +151,11 @@ struct JSONReader {
             throw RecordFault(line: line, "the object has two spellings of \(RecordFault.quote(name))")
         }
         input.advance(to: text.endIndex)
-        return Record(fields: fields, line: line)
+        seemsWrapped =
+            !hasRecords && !closers.isEmpty && names.isOfCollection
+            && fields.contains { !object.objects($0.name).isEmpty }
+        hasRecords = true
+        return Record(fields: fields, line: line, size: text.count)
     }
 
     private func fault(_ error: JSONSyntaxError, in text: ArraySlice<UInt8>, isWhole: Bool) throws(RecordFault)
@@ -136,7 +163,8 @@ struct JSONReader {
     {
         let index = min(text.startIndex + error.offset, text.endIndex)
         // The parser's offset is that of the token, which may begin a few bytes before the end.
-        if !isWhole, text.endIndex - index < "false".utf8.count {
+        let isFull: Bool = error.message.hasPrefix("more than")
+        if !isWhole, text.endIndex - index < "false".utf8.count || isFull && !input.hasMore {
             return RecordFault(
                 line: input.line,
                 input.hasMore
@@ -144,7 +172,7 @@ struct JSONReader {
                     : "the file is cut off: the object that begins here has no end")
         }
         if isWhole { try input.checkEncoding(upTo: text.endIndex) }
-        guard !error.message.hasPrefix("more than") else {
+        guard !isFull else {
             return RecordFault(line: input.line, "the object has \(error.message). \(Self.wrapperHint)")
         }
         let line = input.line(at: index)
@@ -175,7 +203,7 @@ struct JSONReader {
         return nil
     }
 
-    private static func skipFiller(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    fileprivate static func skipFiller(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         var rest = text
         while let end = endOfFiller(rest) { rest = rest[end...] }
         return rest
@@ -193,5 +221,32 @@ struct JSONReader {
             return nil
         }
         return text.prefix { !$0.isLineBreak }.endIndex
+    }
+}
+
+extension TextInput {
+    /// Moves past what may stand between JSON values, and returns the next byte; `nil` at the end.
+    func skipJSONFiller() throws -> UInt8? {
+        while case let window = try window(), !window.isEmpty {
+            let rest: ArraySlice<UInt8> = JSONReader.skipFiller(window)
+            guard rest.startIndex > window.startIndex else { return rest.first }
+            advance(to: rest.startIndex)
+        }
+        return nil
+    }
+
+    /// Moves past the name of a member and its colon; `nil`: the window begins with something else.
+    func takeJSONName() throws -> String? {
+        let window: ArraySlice<UInt8> = try window()
+        guard window.first == .quote else { return nil }
+        var end: Int = window.startIndex + 1
+        while end < window.endIndex, window[end] != .quote { end += window[end] == UInt8(ascii: "\\") ? 2 : 1 }
+        guard end < window.endIndex, case .string(let name)? = try? JSONValue(parsing: window[...end]) else {
+            return nil
+        }
+        let rest: ArraySlice<UInt8> = window[(end + 1)...].drop { $0.isBlank || $0.isLineBreak }
+        guard rest.first == UInt8(ascii: ":") else { return nil }
+        advance(to: rest.startIndex + 1)
+        return name
     }
 }

@@ -17,9 +17,13 @@ struct Record: Sendable, Equatable {
     var line: Int
     /// The number of the record in the file, from 1, if the record before it begins in the same line.
     var number: Int?
+    /// Whether `line` counts the rows of a database's table.
+    var isRow: Bool = false
+    /// About the bytes that the file has for the record.
+    var size: Int = 0
 
     /// Where a person finds the record: `line 3`, or `line 1, record 900`.
-    var place: String { "line \(line)" + (number.map { ", record \($0)" } ?? "") }
+    var place: String { (isRow ? "row \(line)" : "line \(line)") + (number.map { ", record \($0)" } ?? "") }
 
     /// `null` for a missing field.
     subscript(name: String) -> JSONValue { fields.first { $0.name == name }?.value ?? .null }

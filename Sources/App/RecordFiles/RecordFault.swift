@@ -10,19 +10,34 @@ struct RecordFault: Error, Equatable, CustomStringConvertible {
 
     /// A fault of a record that its user has found, in the field `field` if that is given.
     init(_ record: Record, field: String? = nil, _ cause: String) {
-        description = record.place + (field.map { ", \($0)" } ?? "") + ": " + cause
+        description =
+            record.place + (field.map { ", \(Self.escape($0.unicodeScalars.prefix(80)))" } ?? "") + ": " + cause
     }
 
     /// Text of a file for a message: in quotes, cut to 80 characters, and with escapes for what is invisible or what a
     /// terminal obeys.
     static func quote(_ text: String) -> String {
-        let shown = text.unicodeScalars.prefix(80).map { scalar in
+        "'" + escape(text.unicodeScalars.prefix(80)) + (text.unicodeScalars.dropFirst(80).isEmpty ? "'" : "…'")
+    }
+
+    /// The same for a heading. Long ones often differ only at their ends.
+    static func quoteHeading(_ heading: String) -> String {
+        let all: Substring.UnicodeScalarView = heading[...].unicodeScalars
+        return "'" + (all.count <= 200 ? escape(all) : escape(all.prefix(100)) + "…" + escape(all.suffix(100))) + "'"
+    }
+
+    /// The same for the first ten texts.
+    static func quoteEach(_ texts: [String]) -> String {
+        texts.prefix(10).map(quote).joined(separator: ", ") + (texts.count > 10 ? ", …" : "")
+    }
+
+    private static func escape(_ scalars: some Sequence<Unicode.Scalar>) -> String {
+        scalars.map { scalar -> String in
             switch scalar.properties.generalCategory {
-            case .control, .format, .lineSeparator, .paragraphSeparator: scalar.escaped(asASCII: true)
+            case .control, .format, .lineSeparator, .paragraphSeparator, .unassigned: scalar.escaped(asASCII: true)
             default: String(scalar)
             }
-        }
-        return "'" + shown.joined() + (text.unicodeScalars.dropFirst(80).isEmpty ? "'" : "…'")
+        }.joined()
     }
 
     /// The same for the first line of `bytes`.

@@ -1,6 +1,8 @@
+internal import ACSAPIValues
 internal import ACSNodeConfiguration
 
-/// Reads the records of a CSV, TSV, JSON or JSON Lines file as a stream. The content decides the format.
+/// Reads the records of a CSV, TSV, JSON or JSON Lines file as a stream. The content decides the format. A table of a
+/// database comes through the same type.
 struct RecordReader {
     /// The longest record by default, in bytes of UTF-8. The reader holds about twice as much of a file.
     static let maxRecordBytes = 1 << 20
@@ -8,10 +10,11 @@ struct RecordReader {
     private enum Format {
         case table(TableReader)
         case json(JSONReader)
+        case database(DatabaseRows)
     }
 
-    private let input: TextInput
     private var format: Format
+    private let nulls: Set<String>
     private var count = 0
     private var lastLine = 0
 
@@ -19,60 +22,80 @@ struct RecordReader {
     ///
     /// - Parameters:
     ///   - encoding: of a file that shows no signs of Unicode.
-    ///   - source: returns the next piece of the file, of any size, and `nil` at the end.
+    ///   - fork: see `TextInput`. Only a large object that holds the records of a collection needs it.
     init(
-        names: FieldNames, encoding: TextEncoding = .utf8, maxBytes: Int = maxRecordBytes,
-        source: @escaping () throws -> [UInt8]?
+        names: FieldNames, encoding: TextEncoding = .utf8, maxBytes: Int = maxRecordBytes, dialect: Dialect = Dialect(),
+        source: @escaping TextInput.Source, fork: (() throws -> TextInput.Source)? = nil
     ) throws {
-        input = try TextInput(encoding: encoding, size: maxBytes, source: source)
+        let input: TextInput = try TextInput(encoding: encoding, maxSize: maxBytes, fork: fork, source: source)
         format =
             JSONReader.recognizes(try input.window())
-            ? .json(JSONReader(input, names: names)) : .table(try TableReader(input, names: names))
+            ? .json(JSONReader(input, names: names, dialect: dialect))
+            : .table(try TableReader(input, names: names, dialect: dialect))
+        nulls = dialect.nulls
     }
+
+    init(_ rows: DatabaseRows, dialect: Dialect) { (format, nulls) = (.database(rows), dialect.nulls) }
 
     /// Whether the file is CSV or TSV, whose values have no types.
     var isTable: Bool { if case .table = format { true } else { false } }
 
+    /// Whether each record has its own names.
+    var isJSON: Bool { if case .json = format { true } else { false } }
+
     /// The names in the header of a table; empty for JSON.
-    var columns: [String] { if case .table(let table) = format { table.columns } else { [] } }
-
-    /// The number of lines with text above the header of a table. They yield no records.
-    var titleLineCount: Int { if case .table(let table) = format { table.titleLineCount } else { 0 } }
-
-    /// A sentence on these lines, if there are any.
-    var titleNotes: [String] {
-        titleLineCount > 0 ? ["Ignored \(titleLineCount.counted("line")) above the header."] : []
+    var columns: [String] {
+        switch format {
+        case .table(let table): table.columns
+        case .json: []
+        case .database(let rows): rows.columns
+        }
     }
 
-    /// Whether semicolons separate the cells, as in the countries that write 1.250,5.
-    var hasSemicolons: Bool {
-        if case .table(let table) = format { table.separator == UInt8(ascii: ";") } else { false }
+    /// Whether the file looks like those of the countries that write 1.250,5.
+    var suggestsDecimalComma: Bool { if case .table(let table) = format { table.suggestsDecimalComma } else { false } }
+
+    /// Sentences on where the records were found.
+    var notes: [String] {
+        switch format {
+        case .table(let table): table.headerNotes
+        case .json(let json): json.notes
+        case .database: []
+        }
     }
 
-    /// Sentences on rows of a table that are valid, but may come from a missing quote.
+    /// Sentences on the rows so far.
     var doubts: [String] {
-        guard case .table(let table) = format else { return [] }
-        return [
-            table.firstShortRow.map { "Some rows have fewer fields than the header, the first in line \($0)." },
-            table.firstMultilineRow.map { "Some quoted texts span several lines, the first from line \($0)." },
-        ].compactMap { $0 }
+        switch format {
+        case .table(let table): table.doubts
+        case .json: []
+        case .database(let rows): rows.notes
+        }
     }
 
     /// `nil` at the end. Throws a `RecordFault`, or the error of the source; do not read on after that.
     mutating func next() throws -> Record? {
-        var record: Record?
+        let next: Record?
         switch format {
         case .table(var table):
-            record = try table.next()
+            next = try table.next()
             format = .table(table)
         case .json(var json):
-            record = try json.next()
-            format = .json(json)
+            defer { format = .json(json) }
+            next = try json.next()
+        case .database(let rows): next = try rows.next()
         }
-        guard let line = record?.line else { return nil }
+        guard var record = next else { return nil }
         count += 1
-        if line == lastLine { record?.number = count }
-        lastLine = line
+        if record.line == lastLine { record.number = count }
+        lastLine = record.line
+        guard !nulls.isEmpty else { return record }
+        for (index, field) in record.fields.enumerated() {
+            switch field.value {
+            case .string(let text), .number(let text): if nulls.contains(text) { record.fields[index].value = .null }
+            case .null, .boolean, .array, .object: break
+            }
+        }
         return record
     }
 }

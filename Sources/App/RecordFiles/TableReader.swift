@@ -4,18 +4,38 @@ internal import ACSREST
 
 /// Reads the rows of CSV or TSV as records.
 struct TableReader {
-    let titleLineCount: Int
+    private enum Oddity: CaseIterable {
+        case repeatedHeading, short, multiline, comment, repeatedHeader, newHeader, likeHeader
+
+        func note(line: Int) -> String {
+            switch self {
+            case .repeatedHeading: "Numbered the headings that occur twice in line \(line)."
+            case .short: "Some rows have fewer fields than the header, the first in line \(line)."
+            case .multiline: "Some quoted texts span several lines, the first from line \(line)."
+            case .comment: "Ignored the comments between the rows, the first in line \(line)."
+            case .repeatedHeader:
+                "Ignored the rows that repeat the header, the first in line \(line). With --header they are records."
+            case .newHeader:
+                "Read line \(line) as a new header, which changes the order of the columns. With --header it is a record."
+            case .likeHeader: "Read line \(line) as a record, though it has the words of the header."
+            }
+        }
+    }
+
+    let separator: UInt8
+    /// Whether `1.250` may be a whole number.
+    let suggestsDecimalComma: Bool
+    /// What was left out or guessed above the first row, as sentences.
+    let headerNotes: [String]
+    /// Each name occurs once in the table of a collection.
+    private(set) var columns: [String] = []
     private let input: TextInput
     private let names: FieldNames
-    let separator: UInt8
-    private(set) var columns: [String] = []
-    /// The cells of the header as they are written.
-    private var headings: Set<String> = []
+    /// The cells of the header as they are written. Empty where the user has ruled out a second header.
+    private var headings: ArraySlice<String> = []
     private var isBelowHeader = true
-    /// The line of the first row with fewer cells than the header.
-    private(set) var firstShortRow: Int?
-    /// The line of the first row that spans several lines.
-    private(set) var firstMultilineRow: Int?
+    /// The first line of each kind of row that is valid, but may be meant otherwise.
+    private var oddRows: [Oddity: Int] = [:]
     /// The number of cells in the last row, empty ones included; `nil` below a header.
     private var lastWidth: Int?
     /// Whether the file is as `CSVForm` has written it, so that `""` is an empty text.
@@ -23,29 +43,53 @@ struct TableReader {
     /// The same, also after a spreadsheet has saved it. Texts that look like formulas have an apostrophe before them.
     private var hasApostrophes: Bool = false
 
-    init(_ input: TextInput, names: FieldNames) throws {
-        let header = try TableHeader(in: try input.window(), names: names)
-        (self.input, self.names) = (input, names)
+    init(_ input: TextInput, names: FieldNames, dialect: Dialect) throws {
+        try input.skip(toLine: dialect.headerLine ?? 0)
+        let header: TableHeader? =
+            names.isOfCollection
+            ? try TableHeader(sampling: input, names: names, dialect: dialect)
+            : try TableHeader(in: try input.window(), names: names)
+        (self.input, self.names, headerNotes) = (input, names, header?.notes ?? [])
         separator = header?.separator ?? UInt8(ascii: ",")
-        titleLineCount = header?.titleLineCount ?? 0
-        guard let header else { return }
+        suggestsDecimalComma = separator == UInt8(ascii: ";") || header?.hasDecimalCommas == true
+        guard let header else {
+            if let line = dialect.headerLine, line > 1 { throw RecordFault("the input ends before line \(line)") }
+            return
+        }
         input.advance(to: header.start)
+        if let count = header.unnamedColumnCount {
+            columns = (1...count).map { "column \($0)" }
+            return
+        }
         try input.checkEncoding(upTo: header.row.end)
         try adopt(header.row.filled, line: input.line)
+        if dialect.headerLine != nil { headings = [] }
         isExport = header.row.quoted == [0] && ["id", "extern_id"].contains(header.row.cells[0])
         hasApostrophes = isExport || header.row.cells.starts(with: ["id", "created_at"])
         input.advance(to: header.row.end)
     }
 
+    /// Sentences on the rows so far.
+    var doubts: [String] { Oddity.allCases.compactMap { kind in oddRows[kind].map(kind.note) } }
+
     mutating func next() throws -> Record? {
-        while let (row, line) = try nextRow() {
+        while let (row, line, size) = try nextRow() {
             let cells = row.filled
             guard !cells.isEmpty, !isDecoration(cells) else { continue }
-            // Files that were joined repeat their header.
-            if isHeader(cells) {
-                try adopt(cells, line: line)
+            if names.isOfCollection, row.cells.count < columns.count, row.quoted.first != 0, cells[0].hasPrefix("# ") {
+                note(.comment, line)
                 continue
             }
+            // Files that were joined repeat their header. Few such files begin with a part that has no rows.
+            if isHeader(cells) {
+                let kind: Oddity = cells == headings ? .repeatedHeader : isBelowHeader ? .likeHeader : .newHeader
+                if names.isOfCollection { note(kind, line) }
+                if kind != .likeHeader || !names.isOfCollection {
+                    try adopt(cells, line: line)
+                    continue
+                }
+            }
+            let mayBeHeader: Bool = isBelowHeader && names.isOfCollection
             isBelowHeader = false
             // A separator within a text may push its rest into an empty last column, which nothing checks.
             let isShifted =
@@ -57,23 +101,26 @@ struct TableReader {
                 throw RecordFault(
                     line: line,
                     "the row has \(count) fields, but the header has \(columns.count). A text that contains "
-                        + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs double quotes around it")
+                        + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs double quotes around it"
+                        + (mayBeHeader ? ". If the header is another line, name that with --header" : ""))
             }
             if row.cells.count < columns.count {
-                guard row.hasLineEnd || firstShortRow != nil else {
+                guard row.hasLineEnd || oddRows[.short] != nil else {
                     throw RecordFault(
                         line: line,
                         "the file seems cut off: its last row has \(row.cells.count) of \(columns.count) fields and no "
                             + "line end. If the row is whole, add a line end")
                 }
-                firstShortRow = firstShortRow ?? line
+                note(.short, line)
             }
-            if input.line > line + (row.hasLineEnd ? 1 : 0) { firstMultilineRow = firstMultilineRow ?? line }
+            if input.line > line + (row.hasLineEnd ? 1 : 0) { note(.multiline, line) }
             let fields = zip(columns, row.cells.indices).map { Record.Field(name: $0, value: value(at: $1, in: row)) }
-            return Record(fields: fields, line: line)
+            return Record(fields: fields, line: line, size: size)
         }
         return nil
     }
+
+    private mutating func note(_ kind: Oddity, _ line: Int) { oddRows[kind] = oddRows[kind] ?? line }
 
     private func value(at index: Int, in row: TableRow) -> JSONValue {
         let cell: String = row.cells[index]
@@ -87,7 +134,7 @@ struct TableReader {
     /// Whether a row has the present headings, or all required names in any spelling.
     private func isHeader(_ cells: ArraySlice<String>) -> Bool {
         guard cells.count > 1 else { return false }
-        if cells.count == columns.count, headings.contains(cells[0]), Set(cells) == headings { return true }
+        if cells.count == headings.count, headings.contains(cells[0]), Set(cells) == Set(headings) { return true }
         return !names.required.isEmpty
             && names.required.allSatisfy { name in
                 // Few cells pass the first comparison, and the second one is slow.
@@ -96,9 +143,19 @@ struct TableReader {
     }
 
     private mutating func adopt(_ cells: ArraySlice<String>, line: Int) throws(RecordFault) {
-        (headings, lastWidth) = (Set(cells), nil)
+        (headings, lastWidth) = (cells, nil)
         columns = cells.enumerated().map { $1.isEmpty ? "column \($0 + 1)" : names.resolve($1) }
-        if let name = names.duplicate(in: columns) {
+        if names.isOfCollection {
+            var (taken, counts): (Set<String>, [String: Int]) = (Set(columns), [:])
+            for (index, name) in columns.enumerated() {
+                counts[name, default: 0] += 1
+                if counts[name] == 2 { note(.repeatedHeading, line) }
+                while let count = counts[name], count > 1, columns[index] == name {
+                    let numbered: String = "\(name) (\(count))"
+                    if taken.insert(numbered).inserted { columns[index] = numbered } else { counts[name] = count + 1 }
+                }
+            }
+        } else if let name = names.duplicate(in: columns) {
             throw RecordFault(line: line, "the header has the column \(RecordFault.quote(name)) twice")
         }
     }
@@ -110,7 +167,7 @@ struct TableReader {
         return isBelowHeader && cells.allSatisfy { $0.isEmpty || ($0.count >= least && $0.allSatisfy("-:+".contains)) }
     }
 
-    private func nextRow() throws -> (TableRow, line: Int)? {
+    private func nextRow() throws -> (TableRow, line: Int, size: Int)? {
         let window = try input.window()
         guard !window.isEmpty else { return nil }
         let (line, limit) = (input.line, input.sizeText)
@@ -118,6 +175,7 @@ struct TableReader {
         do { row = try TableRow(window, separator: separator) } catch {
             switch error {
             case .unclosedQuote(let index):
+                if input.widen() { return try nextRow() }
                 throw RecordFault(
                     line: input.line(at: index),
                     "a quote opens a field and is not closed "
@@ -129,9 +187,12 @@ struct TableReader {
                         + "Put the whole field in quotes, and write each quote inside it twice")
             }
         }
-        guard row.hasLineEnd || !input.hasMore else { throw RecordFault(line: line, "the row is longer than \(limit)") }
+        guard row.hasLineEnd || !input.hasMore else {
+            if input.widen() { return try nextRow() }
+            throw RecordFault(line: line, "the row is longer than \(limit)")
+        }
         try input.checkEncoding(upTo: row.end)
         input.advance(to: row.end)
-        return (row, line)
+        return (row, line, row.end - window.startIndex)
     }
 }

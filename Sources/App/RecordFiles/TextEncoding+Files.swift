@@ -46,7 +46,11 @@ extension TextEncoding {
         ([0x28, 0xb5, 0x2f, 0xfd], "compressed with zstd. Pipe it through zstdcat"),
         ([0xfd, 0x37, 0x7a, 0x58, 0x5a], "compressed with xz. Pipe it through xzcat"),
         (Array("BZh9".utf8), "compressed with bzip2. Pipe it through bzcat"),
-        (Array("SQLite format 3\0".utf8), "an SQLite database. Pipe it through 'export --from FILE'"),
+        (
+            Array("SQLite format 3\0".utf8),
+            "an SQLite database. Name its file in the command. For a node's file or a backup, use 'export --from FILE'"
+        ),
+        (Array("PAR1\u{15}".utf8), "a Parquet file. Convert it to CSV or JSON"),
         (Array("%PDF-".utf8), "a PDF document, not CSV or JSON"),
     ]
 }

@@ -3,21 +3,32 @@ internal import ACSNodeConfiguration
 /// A window that moves over a file, in UTF-8. It always holds the longest record, or the rest of the file. So the
 /// parsers are plain functions of bytes, and none of them has to stop in the middle of a record.
 final class TextInput {
+    /// Returns the next piece of a file, of any size, and `nil` at the end.
+    typealias Source = () throws -> [UInt8]?
+
+    private static let firstSize: Int = 1 << 20
+
     /// The line in which the window begins, from 1. LF, CRLF and CR each end a line.
     private(set) var line = 1
     /// The longest record, in bytes of UTF-8.
-    let size: Int
+    let maxSize: Int
+    /// That of the window. It grows only for a record that needs it.
+    private var size: Int
     private let encoding: TextEncoding
     /// `nil` after its end.
-    private var source: (() throws -> [UInt8]?)?
+    private var source: Source?
+    private var fork: (() throws -> Source)?
     /// Bytes of the source that are not yet in `text`.
     private var raw: [UInt8] = []
     private var text: [UInt8] = []
     private var position = 0
+    /// The bytes before `text`.
+    private var droppedCount: Int = 0
     private var isAfterReturn = false
 
-    init(encoding: TextEncoding, size: Int, source: @escaping () throws -> [UInt8]?) throws {
-        self.size = size
+    /// `fork` makes a second source of the bytes that `source` has not yet returned.
+    init(encoding: TextEncoding, maxSize: Int, fork: (() throws -> Source)?, source: @escaping Source) throws {
+        (self.maxSize, size, self.fork) = (maxSize, min(maxSize, Self.firstSize), fork)
         var isOver = false
         while !isOver, raw.count < TextEncoding.headBytes {
             if let piece = try source() { raw += piece } else { isOver = true }
@@ -27,12 +38,24 @@ final class TextInput {
         self.encoding.transcode(&raw, into: &text, isLast: isOver)
     }
 
+    /// Reads ahead of `other`, which stays where it is. Do not use it after `other` has read on.
+    init(aheadOf other: TextInput) {
+        (maxSize, size, encoding, line) = (other.maxSize, other.size, other.encoding, other.line)
+        (raw, text, position, droppedCount) = (other.raw, other.text, other.position, other.droppedCount)
+        guard other.source != nil, let fork = other.fork else { return }
+        var own: Source?
+        source = {
+            if own == nil { own = try fork() }
+            return try own?()
+        }
+    }
+
     /// The unread text, up to `size`. Its indices hold until the next call.
     func window() throws -> ArraySlice<UInt8> {
         if source != nil, !hasMore {
             // Filling twice the size moves each byte at most once.
             text.removeFirst(position)
-            position = 0
+            (droppedCount, position) = (droppedCount + position, 0)
             while let source, text.count < 2 * size {
                 if let piece = try source() { raw += piece } else { self.source = nil }
                 encoding.transcode(&raw, into: &text, isLast: self.source == nil)
@@ -44,8 +67,32 @@ final class TextInput {
     /// Whether the file goes on behind the window.
     var hasMore: Bool { text.count - position > size }
 
-    /// `size` for messages.
-    var sizeText: String { "\(size >> 20) MiB" }
+    /// The bytes of UTF-8 before the window.
+    var offset: Int { droppedCount + position }
+
+    /// `maxSize` for messages.
+    var sizeText: String { "\(maxSize >> 20) MiB" }
+
+    /// Makes the next window larger; `false`: it has the rest of the file, or the greatest size.
+    func widen() -> Bool {
+        guard hasMore, size < maxSize else { return false }
+        size = min(2 * size, maxSize)
+        return true
+    }
+
+    /// Moves the start of the window to a later `offset`, or to the end of the file.
+    func skip(to end: Int) throws {
+        while offset < end, case let count = try window().count, count > 0 {
+            advance(to: position + min(count, end - offset))
+        }
+    }
+
+    /// The same for the start of a line.
+    func skip(toLine end: Int) throws {
+        while line < end, case let window = try window(), !window.isEmpty {
+            advance(to: window.firstIndex(where: \.isLineBreak).map { $0 + 1 } ?? window.endIndex)
+        }
+    }
 
     /// Moves the start of the window to `index`.
     func advance(to index: Int) {

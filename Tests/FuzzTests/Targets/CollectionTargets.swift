@@ -36,6 +36,8 @@ extension FuzzTarget {
                     "id,a,b,c\nx,1,0.5,2026-01-02T03:04:05Z\ny,,1e+3,\n",
                     #"[{"id":1,"a":true,"b":[1]},{"id":2,"b":"é"}]"#,
                     #"{"others": [{"id": 1}], "Things": [{"id": "a", "n": 1.5}]}"#,
+                    #"{"n": 2, "data": {"u1": {"a": {"$oid": "5f"}, "created_at": 1}, "u2": {"a": ".5"}}}"#,
+                    "# made, today\nTitle;2026\nid;a;a;b %\n1;3,50;NA;.5\n2;1.250;7;3.10\n",
                 ].map { Array($0.utf8) }
             }, check: checkFile),
     ]
@@ -74,16 +76,22 @@ extension FuzzTarget {
 
     /// The declaration that is proposed for a file takes every value of that file.
     private static func checkFile(_ input: [UInt8]) throws {
-        func reader() throws -> RecordReader {
+        let source: RecordSource = RecordSource(collection: "things", reading: FileReading()) { names, _ in
             var pieces = [input][...]
-            return try RecordReader(names: FieldNames(list: "things")) { pieces.popFirst() }
+            return try RecordReader(names: names) { pieces.popFirst() }
         }
-        guard var first = try? reader(), let proposal = try? ProposedDeclaration(&first) else { return }
-        var file = CollectionFile(try reader(), fields: proposal.fields, idColumn: nil, dateOrder: nil)
-        while case .object(let record)? = try? file.next()?.json {
-            for (name, type) in proposal.fields {
-                try require(type.content(of: record[name] ?? .null) != nil, "\(name) does not fit the type \(type)")
+        guard let proposal = try? ProposedDeclaration(source) else { return }
+        var file: CollectionFile = try CollectionFile(source, into: try proposal.declaration)
+        while case .object(let record)? = try file.next()?.json {
+            for field in proposal.fields {
+                try require(
+                    field.type.content(of: record[field.name] ?? .null) != nil,
+                    "\(field.name) does not fit the type \(field.type)")
             }
         }
+        let shown: String = (proposal.notes + file.notes).joined() + proposal.yaml().replacing("\n", with: "")
+        try require(
+            !shown.unicodeScalars.contains { $0.properties.generalCategory == .control },
+            "a note has a control character")
     }
 }

@@ -1,35 +1,82 @@
 internal import ACSCommands
+internal import ACSNodeConfiguration
 internal import ACSReplication
 internal import ACSStore
 internal import ArgumentParser
-internal import Glibc
-internal import NIOCore
 
-/// Proposes the declaration of a collection from a file.
+/// Proposes the declarations of collections from a file.
 struct DeclareCommand: ParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
-        "declare", "Proposes the declaration of a collection from CSV, TSV, JSON or JSON lines.",
+        "declare", "Proposes collections for CSV, TSV, JSON, JSON lines or an SQLite database.",
         """
         Writes YAML for the configuration, or for its collections_file. Each column gets the narrowest type that changes \
-        none of its values, so 007 stays a string. The columns id and created_at belong to every record, and are left out.
+        none of its values, so 007 stays a string. The columns id and created_at belong to every record, and are left out. \
+        Each table of a database becomes a collection, with its indexes.
+
+        What this command accepts, 'import' takes whole with the same options. Each guess is named on the standard error.
         """, failure: "the file has a fault")
 
     @Argument(help: "The file; - is the standard input.", completion: .file()) var file = "-"
     @Option(
         name: CommandLineNames.both("collection"),
-        help: ArgumentHelp("The collection's name. The default comes from the name of the file.", valueName: "name"))
+        help: ArgumentHelp(
+            "The collection's name. The default comes from the name of the file. Of a database, only this table.",
+            valueName: "name"))
     var collection: String?
-    @Option(name: CommandLineNames.both("id"), help: ArgumentHelp("The column that has the ids.", valueName: "column"))
-    var id: String?
-    @OptionGroup var text: EncodingOption
+    @OptionGroup var options: ReadingOptions
 
-    /// `shop/Runways-2021.csv` gives `runways_2021`.
-    private var name: String {
-        let stem = file.split(separator: "/").last?.prefix { $0 != "." } ?? ""
-        return collection ?? (file == "-" ? "records" : ColumnNames.field(for: String(stem)).lowercased())
+    func validate() throws { if let collection { try Self.check(name: collection) } }
+
+    func run() throws {
+        let (yaml, notes): (String, [String]) = try Self.proposal(
+            for: file, collection: collection, reading: options.reading, options: options.words)
+        notes.forEach(TerminalProgress.warn)
+        try ResultOptions.write(yaml)
     }
 
-    func validate() throws {
+    /// What the command gives without options: a whole document for `collections_file`, and sentences on its guesses.
+    static func proposal(for path: String) throws -> (yaml: String, notes: [String]) {
+        try proposal(for: path, collection: nil, reading: FileReading(), options: [])
+    }
+
+    /// The default name of the collection for a file that is no database. `shop/Runways-2021.csv` gives `runways_2021`.
+    static func collection(for path: String) -> String {
+        let stem = path.split(separator: "/").last?.prefix { $0 != "." } ?? ""
+        return path == "-" ? "records" : ColumnNames.field(for: String(stem)).lowercased()
+    }
+
+    private static func proposal(for path: String, collection: String?, reading: FileReading, options: [String]) throws
+        -> (yaml: String, notes: [String])
+    {
+        let (sources, otherNotes): ([RecordSource], [String])
+        if let database = try RecordSource.tables(in: path, collection: collection, reading: reading) {
+            (sources, otherNotes) = database
+        } else {
+            let name: String = collection ?? Self.collection(for: path)
+            try check(name: name)
+            (sources, otherNotes) = ([try RecordSource(file: path, collection: name, reading: reading)], [])
+        }
+        guard sources.count <= CollectionDeclaration.maximumCount else {
+            throw CommandFailure(
+                "the database has \(sources.count) tables, and a node at most \(CollectionDeclaration.maximumCount) "
+                    + "collections; name each table that you need with --collection")
+        }
+        let progress: TerminalProgress = TerminalProgress()
+        defer { progress.clear() }
+        var (yaml, notes): (String, [String]) = ("collections:\n", [])
+        for source in sources {
+            do {
+                let proposal: ProposedDeclaration = try ProposedDeclaration(source) {
+                    progress.replace(with: source.locate("Read \($0) records"))
+                }
+                yaml += proposal.yaml(options: options)
+                notes += proposal.notes.map(source.locate)
+            } catch { throw CommandFailure(source.locate("\(error)")) }
+        }
+        return (yaml, notes + otherNotes)
+    }
+
+    private static func check(name: String) throws {
         guard RowKey.isCollectionName(name.utf8) else {
             throw ValidationError(
                 "--collection takes at most \(RowKey.maxNameBytes) of a-z, 0-9 and _, with a letter first")
@@ -38,21 +85,5 @@ struct DeclareCommand: ParsableCommand {
             throw ValidationError(
                 "a node needs the name \(name) for a table of its own; choose another with --collection")
         }
-    }
-
-    func run() throws {
-        var reader = try text.reader(of: InputFile(file), names: FieldNames(list: name))
-        let proposal: ProposedDeclaration
-        do {
-            let progress = TerminalProgress()
-            defer { progress.clear() }
-            proposal = try ProposedDeclaration(&reader) { progress.replace(with: "Read \($0) lines") }
-        }
-        if let id, !proposal.has(id) { throw CommandFailure("the file has no column \(RecordFault.quote(id))") }
-        (reader.titleNotes + reader.doubts).forEach(TerminalProgress.warn)
-        if !proposal.has(id ?? "id") {
-            TerminalProgress.warn("The file has no column id. 'import --id' takes the ids from another one.")
-        }
-        try ByteBuffer(string: proposal.yaml(collection: name)).write(to: STDOUT_FILENO, named: "the standard output")
     }
 }

@@ -7,6 +7,11 @@ internal import HTTPTypes
 extension NodeClient {
     /// A collection as the node declares it.
     func declaration(of collection: String) async throws -> CollectionDeclaration {
+        try await declarations(of: [collection])[0]
+    }
+
+    /// The same for several, in their order.
+    func declarations(of collections: [String]) async throws -> [CollectionDeclaration] {
         let all: [JSONObject]
         do {
             all = try await declarations()
@@ -14,6 +19,10 @@ extension NodeClient {
             throw CommandFailure(
                 "\(refusal)\nCollections need a node of version 0.3.0 or later. Is the URL that of one?")
         }
+        return try collections.map { try Self.declaration(of: $0, among: all) }
+    }
+
+    private static func declaration(of collection: String, among all: [JSONObject]) throws -> CollectionDeclaration {
         guard let found = all.first(where: { $0.string("name") == collection }) else {
             let names = all.compactMap { $0.string("name") }.joined(separator: ", ")
             throw CommandFailure(

@@ -1,4 +1,6 @@
 internal import ACSAPIValues
+internal import ACSOperations
+internal import ACSREST
 internal import NIOCore
 
 /// The rows of one request of an import, as JSON. A part of them can be sent alone, if a proxy refuses the whole.
@@ -12,11 +14,21 @@ struct ImportBatch: Sendable {
 
     var indices: Range<Int> { places.indices }
 
+    /// Whether a node takes a request with this row alone. A short line always makes such a row.
+    static func canSend(_ row: JSONValue, from source: Record) -> Bool {
+        guard source.size > 128 << 10 else { return true }
+        var text: ByteBuffer = ByteBuffer()
+        text.writeJSON(row)
+        // The request has a few members around the row.
+        return text.readableBytes + 64 <= Operation.maximumImportBytes
+            && row.valueCount + 4 <= Operation.maximumImportBytes / 32
+    }
+
     mutating func append(_ row: JSONValue, from source: Record) {
         text.writeStaticString(",")
         text.writeJSON(row)
         ends.append((text.writerIndex, ends[places.count].values + row.valueCount))
-        places.append(Record(fields: [], line: source.line, number: source.number))
+        places.append(Record(fields: [], line: source.line, number: source.number, isRow: source.isRow))
     }
 
     func fits(_ range: Range<Int>, _ size: ImportRequestSize) -> Bool {

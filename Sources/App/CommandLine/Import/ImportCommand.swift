@@ -5,16 +5,17 @@ internal import ACSOperations
 internal import ACSReplication
 internal import ACSStore
 internal import ArgumentParser
-internal import AutoClusterSyncNode
+internal import Glibc
 internal import NIOCore
 
 /// Creates records or todos on a running node from a file.
 struct ImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration.ofOperator(
-        "import", "Creates records or todos from CSV, TSV, JSON or JSON lines.",
+        "import", "Creates records or todos from CSV, TSV, JSON, JSON lines or an SQLite database.",
         """
         With --collection, each column goes into the declared field of its name, and an empty cell is null. A record \
-        whose id exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now.
+        whose id exists is skipped. An unchanged line of 'export' comes back as it was, whatever the declaration is now. \
+        An SQLite database needs no --collection: each table goes into the collection that 'declare' has proposed for it.
 
         For todos, each row or object needs extern_id and todo, and may have completed and created_at. A table needs a header \
         with these names. The content decides the format and the separator. The output of 'export', \
@@ -29,102 +30,142 @@ struct ImportCommand: AsyncParsableCommand {
         name: CommandLineNames.both("collection"),
         help: ArgumentHelp("Import records into this declared collection, not todos.", valueName: "name"))
     var collection: String?
-    @Option(
-        name: CommandLineNames.both("id"),
-        help: ArgumentHelp("The column with the records' ids, if not id.", valueName: "column"))
-    var id: String?
     @Flag(name: CommandLineNames.both("update"), help: "Where a record exists, write the fields that differ.")
     var updates = false
     @Flag(name: CommandLineNames.both("replace"), help: "Like --update; then delete the records that the file lacks.")
     var replaces = false
-    @OptionGroup var text: EncodingOption
-    @Option(
-        name: CommandLineNames.both("date-order"),
-        help: ArgumentHelp("dmy or mdy: how to read a date such as 01/02/2026.", valueName: "order"),
-        transform: Self.dateOrder(named:))
-    var dateOrder: FieldTime.DateOrder?
-    @Option(
-        name: CommandLineNames.both("decimal-mark"),
-        help: ArgumentHelp("point or comma: how to read a number such as 1.250 in a table.", valueName: "mark"),
-        transform: Self.decimalMark(named:))
-    var decimalMark: DecimalMark?
+    @Flag(name: CommandLineNames.both("dry-run"), help: "Only tell what would be created, changed and deleted.")
+    var isDryRun: Bool = false
+    @Flag(name: CommandLineNames.both("yes"), help: "Do not ask before --replace deletes most of a collection.")
+    var isConfirmed: Bool = false
+    @OptionGroup var options: ReadingOptions
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
+    private var mode: CollectionFile.Mode { replaces ? .replace : updates ? .update : .skip }
+
     func validate() throws {
-        if collection == nil, id != nil || updates || replaces {
-            throw ValidationError("--id, --update and --replace need --collection")
+        if options.makesNewIDs, mode != .skip {
+            throw ValidationError("--update and --replace need ids, not --new-ids")
         }
     }
 
     func run() async throws {
-        let input = try InputFile(file)
-        try await NodeClient.with(node) { client in
-            let importer: Importer = Importer(client, into: collection, updates: updates || replaces)
-            if let collection {
-                try await importRecords(of: try await client.declaration(of: collection), from: input, importer, client)
-            } else {
-                try await importTodos(from: input, importer)
+        let database: (sources: [RecordSource], notes: [String])? = try RecordSource.tables(
+            in: file, collection: collection, reading: options.reading)
+        let own: RecordSource? =
+            try database == nil
+            ? collection.map { try RecordSource(file: file, collection: $0, reading: options.reading) } : nil
+        guard let sources = database?.sources ?? own.map({ [$0] }) else {
+            guard mode == .skip, !options.needsCollection else {
+                throw ValidationError(
+                    "--id, --new-ids, --header, --separator, --null, --update and --replace need --collection")
             }
-            try result.show(importer.summary, importer.json)
+            let input: InputFile = try InputFile(file)
+            return try await NodeClient.with(node) { try await importTodos(from: input, $0) }
+        }
+        try await NodeClient.with(node) { client in
+            // A missing declaration, or the answer no, stops the command before it has written any table.
+            let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
+            for (source, declaration) in zip(sources, declarations) { try await confirm(source, declaration, client) }
+            for (source, declaration) in zip(sources, declarations) {
+                try await importRecords(from: source, declaration, client)
+            }
         }
     }
 
-    private func importTodos(from input: InputFile, _ importer: Importer) async throws {
+    private func importTodos(from input: InputFile, _ client: NodeClient) async throws {
+        let importer: Importer = Importer(client, into: nil, updates: false, isDryRun: isDryRun)
         var isEmpty: Bool { importer.tally.created + importer.tally.skipped == 0 }
         do {
-            var todos = try TodoFile(encoding: text.encoding ?? .utf8, dateOrder: dateOrder) {
+            var todos = try TodoFile(encoding: options.encoding ?? .utf8, dateOrder: options.dateOrder) {
                 try input.nextPiece().map { Array($0.readableBytesView) }
             }
             defer { todos.notes.forEach(TerminalProgress.warn) }
-            try await importer.run { try todos.next() }
+            // In a dry run, the node does not know the todos of earlier requests.
+            let seen: ScratchSet? = isDryRun ? try ScratchSet() : nil
+            try await importer.run {
+                while let next = try todos.next() {
+                    guard let seen, case .object(let todo) = next.json, try !seen.insert(todo.string("extern_id") ?? "")
+                    else { return next }
+                    importer.countSkipped()
+                }
+                return nil
+            }
         } catch {
+            await importer.finish(after: error)
             let advice: String = error is RecordFault ? "Correct this, and run" : "It is safe to run"
             throw CommandFailure(
-                "\(error)\nThe import is incomplete. \(importer.summary). \(advice) it again: it skips the todos that exist."
+                "\(error)\n\(importer.failureSummary) \(advice) it again: it skips the todos that exist."
                     + (error is RecordFault && isEmpty ? "\nA file of records needs --collection." : ""))
         }
+        await importer.finish()
         if isEmpty { TerminalProgress.warn("The input has no todos.") }
+        try show(importer)
     }
 
-    private func importRecords(
-        of declaration: CollectionDeclaration, from input: InputFile, _ importer: Importer, _ client: NodeClient
-    ) async throws {
-        let (collection, fields) = (declaration.name, declaration.layout.fields.map { ($0.name, $0.type) })
+    private func importRecords(from source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
+        async throws
+    {
+        let importer: Importer = Importer(client, into: declaration.name, updates: mode != .skip, isDryRun: isDryRun)
         do {
-            let stored: [String] = declaration.fields.map { String(decoding: $0.column.storedName, as: UTF8.self) }
-            let names = CollectionFile.names(of: collection, fields: fields.map(\.0) + stored, idColumn: id)
-            var records = CollectionFile(
-                try text.reader(of: input, names: names), fields: fields, idColumn: id, dateOrder: dateOrder)
-            (records.needsIDs, records.clearsMissingFields) = (id != nil || updates || replaces, replaces)
-            (records.collection, records.conversion.decimalMark) = (collection, decimalMark)
-            (records.hasExpiry, records.schema) = (declaration.layout.hasExpiry, RecordRules(declaration).replace)
-            records.exported = ExportedLines(into: declaration, clearsMissingFields: replaces)
-            defer { records.notes.forEach(TerminalProgress.warn) }
+            var records: CollectionFile = try CollectionFile(source, into: declaration, mode: mode)
+            defer { ((source.table?.notes ?? []) + records.notes).map(source.locate).forEach(TerminalProgress.warn) }
             try await importer.run { try records.next() }
-            guard replaces else { return }
-            // A failed command leaves such a file.
-            if records.ids.isEmpty { throw RecordFault("the input has no records, and --replace would delete all") }
-            try await client.eachPageOfIDs(of: collection) { stored in
-                var lacking: ArraySlice<String> = stored.filter { !records.ids.contains(ByteString($0)) }[...]
-                try await importer.run(deletes: true) {
-                    lacking.popFirst().map { (.string($0), Record(fields: [], line: 0)) }
+            if replaces {
+                // A failed command leaves an empty file, but no empty table.
+                guard records.ids.count > 0 || source.table != nil else {
+                    throw RecordFault("the input has no records, and --replace would delete all")
+                }
+                try await client.eachPageOfIDs(of: declaration.name) { stored in
+                    var lacking: ArraySlice<String> = try stored.filter { try !records.ids.contains($0) }[...]
+                    try await importer.run(deletes: true) {
+                        lacking.popFirst().map { (.string($0), Record(fields: [], line: 0)) }
+                    }
                 }
             }
-        } catch { throw CommandFailure("\(error)\nThe import is incomplete. \(importer.summary).") }
+        } catch {
+            await importer.finish(after: error)
+            throw CommandFailure("\(source.locate("\(error)"))\n\(importer.failureSummary)")
+        }
+        await importer.finish()
+        try show(importer, naming: collection == nil ? declaration.name : nil)
     }
 
-    private static func decimalMark(named name: String) throws -> DecimalMark {
-        guard let mark = DecimalMark(rawValue: name.lowercased()) else {
-            throw ValidationError("expected point or comma")
+    /// Asks a person at a terminal before `--replace` deletes more than half of a collection. That takes a reading of its own.
+    private func confirm(_ source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
+        async throws
+    {
+        guard replaces, !isDryRun, !isConfirmed, file != "-", isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1
+        else { return }
+        let ids: ScratchSet
+        do {
+            var records: CollectionFile = try CollectionFile(source, into: declaration, mode: mode, isLast: false)
+            while try records.next() != nil {}
+            ids = records.ids
+        } catch is RecordFault {
+            // The import will stop at the same fault, and delete nothing.
+            return
         }
-        return mark
+        guard ids.count > 0 || source.table != nil else { return }
+        var (count, lackingCount): (Int, Int) = (0, 0)
+        try await client.eachPageOfIDs(of: declaration.name) { stored in
+            count += stored.count
+            lackingCount += try stored.count { try !ids.contains($0) }
+        }
+        guard 2 * lackingCount > count else { return }
+        let question: String =
+            "--replace will delete \(lackingCount) of the \(count.counted("record")) in \(declaration.name). Go on? [y/N] "
+        try ByteBuffer(string: question).write(to: STDERR_FILENO, named: "the standard error")
+        guard ["y", "yes"].contains(FieldNames.key(readLine() ?? "")) else {
+            throw CommandFailure("Nothing is changed.")
+        }
     }
 
-    private static func dateOrder(named name: String) throws -> FieldTime.DateOrder {
-        guard let order = FieldTime.DateOrder(rawValue: name.lowercased()) else {
-            throw ValidationError("expected dmy or mdy")
-        }
-        return order
+    /// `name`: the collection, where the command imports several.
+    private func show(_ importer: Importer, naming name: String? = nil) throws {
+        let summary: String = (name.map { "\($0): " } ?? "") + importer.summary
+        let members: [(String, JSONValue)] = (name.map { [("collection", JSONValue.string($0))] } ?? []) + importer.json
+        try result.show(([summary] + importer.examples).joined(separator: "\n"), .object(JSONObject(members)))
     }
 }

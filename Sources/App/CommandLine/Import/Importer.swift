@@ -15,6 +15,9 @@ final class Importer {
         var deleted: Int = 0
         var skipped: Int = 0
         fileprivate var size: ImportRequestSize
+        /// In a dry run: for each of `changes`, the first ids.
+        fileprivate var ids: [[String]] = [[], [], []]
+        fileprivate var hasAnswer: Bool = false
     }
 
     /// Where the rows go.
@@ -23,33 +26,85 @@ final class Importer {
         /// `nil`: the todos.
         let collection: String?
         let updates: Bool
+        let isDryRun: Bool
         let tally: LockedBox<Tally>
+        /// The node logs the requests of one run in one line.
+        let run: String = String(UInt64.random(in: 0...UInt64.max), radix: 16)
+
+        /// `name`: `nil` for todos or records.
+        func body(_ range: Range<Int>, of batch: ImportBatch, as name: String? = nil, updates: Bool) -> ByteBuffer {
+            let rest: String =
+                (collection == nil ? "" : #","update":\#(updates)"#) + (isDryRun ? #","dry_run":true"# : "")
+            return batch.body(range, as: name ?? (collection == nil ? "todos" : "records"), rest: rest)
+        }
+
+        func call(_ body: ByteBuffer, isLast: Bool = false) async throws -> JSONObject {
+            let answer: JSONObject = try await client.call(
+                collection.map(Operation.importRecords) ?? .importTodos, text: body,
+                headers: [(Operation.Parameter.importRun.name, isLast ? run + " last" : run)])
+            tally.update { $0.hasAnswer = true }
+            return answer
+        }
     }
+
+    /// As the node's answers name them.
+    private static let changes: [String] = ["created", "updated", "deleted"]
 
     private let target: Target
     private let progress: TerminalProgress = TerminalProgress()
     private var requests: [Task<Void, any Error>] = []
 
-    init(_ client: NodeClient, into collection: String?, updates: Bool) {
+    init(_ client: NodeClient, into collection: String?, updates: Bool, isDryRun: Bool) {
         let tally: Tally = Tally(size: ImportRequestSize(forRecords: collection != nil))
-        target = Target(client: client, collection: collection, updates: updates, tally: LockedBox(tally))
+        target = Target(
+            client: client, collection: collection, updates: updates, isDryRun: isDryRun, tally: LockedBox(tally))
     }
 
     var tally: Tally { target.tally.value }
 
     var summary: String {
         let (tally, noun): (Tally, String) = (tally, target.collection == nil ? "todo" : "record")
+        guard !target.isDryRun else {
+            let changes: String = target.updates ? ", update \(tally.updated), delete \(tally.deleted)" : ""
+            return
+                "Would create \(tally.created.counted(noun))\(changes), skip \(tally.skipped) that \(target.updates ? "are equal" : "exist")"
+        }
         let changes: String = target.updates ? ", updated \(tally.updated), deleted \(tally.deleted)" : ""
         return
             "Created \(tally.created.counted(noun))\(changes), skipped \(tally.skipped) that \(target.updates ? "were equal" : "existed")"
     }
 
-    var json: JSONValue {
+    var failureSummary: String { "The import \(target.isDryRun ? "would be" : "is") incomplete. \(summary)." }
+
+    /// In a dry run: a line with the first ids for each kind of change.
+    var examples: [String] {
+        let tally: Tally = tally
+        return zip(["create", "update", "delete"], zip(tally.ids, [tally.created, tally.updated, tally.deleted]))
+            .compactMap { verb, change in
+                let (ids, count): ([String], Int) = change
+                return ids.isEmpty
+                    ? nil : "  \(verb) \(RecordFault.quoteEach(ids))" + (count > ids.count ? ", …" : "")
+            }
+    }
+
+    /// The members of the result for programs.
+    var json: [(String, JSONValue)] {
         let (tally, isTodos): (Tally, Bool) = (tally, target.collection == nil)
-        return .object(ifAny: [
-            "created": .integer(tally.created), "updated": isTodos ? nil : .integer(tally.updated),
-            "deleted": isTodos ? nil : .integer(tally.deleted), "skipped": .integer(tally.skipped),
-        ])
+        let members: [(String, JSONValue?)] = [
+            ("created", .integer(tally.created)), ("updated", isTodos ? nil : .integer(tally.updated)),
+            ("deleted", isTodos ? nil : .integer(tally.deleted)), ("skipped", .integer(tally.skipped)),
+            ("dry_run", target.isDryRun ? .boolean(true) : nil),
+        ]
+        return members.compactMap { name, value in value.map { (name, $0) } }
+    }
+
+    /// Counts a row that the caller has kept back.
+    func countSkipped() { target.tally.update { $0.skipped += 1 } }
+
+    /// Lets the node log the import. After a failure of the node or the network, it does so by itself a little later.
+    func finish(after error: (any Error)? = nil) async {
+        guard !target.isDryRun, tally.hasAnswer, error == nil || error is RecordFault else { return }
+        _ = try? await target.call(target.body(0..<0, of: ImportBatch(), updates: false), isLast: true)
     }
 
     /// Stops at the first fault, after it has sent the rows before. `deletes`: the rows are the ids of records to delete.
@@ -62,6 +117,11 @@ final class Importer {
             return nil
         }
         while let (row, source) = read() {
+            if case .array(let parts) = row {
+                try await finishRequests(leaving: 0)
+                try await send(parts: parts, from: source)
+                continue
+            }
             batch.append(row, from: source)
             guard !batch.fits(batch.indices, size) else { continue }
             try await begin(batch.indices.dropLast(), of: batch, deletes: deletes)
@@ -78,8 +138,27 @@ final class Importer {
 
     /// The ids of a file's records differ, so two requests may overlap. Of todos with one key, the first has to win.
     private func begin(_ range: Range<Int>, of batch: ImportBatch, deletes: Bool) async throws {
-        try await finishRequests(leaving: target.collection == nil ? 0 : 1)
+        try await finishRequests(leaving: target.collection == nil || target.isDryRun ? 0 : 1)
         requests.append(Task { [target] in try await Importer.send(range, of: batch, to: target, deletes: deletes) })
+    }
+
+    /// A record that exceeds a request. The first part creates it, and the others add to it.
+    private func send(parts: [JSONValue], from source: Record) async throws {
+        var (isCreated, isUpdated): (Bool, Bool) = (false, false)
+        for (index, part) in parts.enumerated() where index == 0 || isCreated || target.updates {
+            var batch: ImportBatch = ImportBatch()
+            batch.append(part, from: source)
+            let answer: JSONObject = try await target.call(
+                target.body(batch.indices, of: batch, updates: index > 0 || target.updates))
+            (isCreated, isUpdated) = (
+                isCreated || answer.integer("created") == 1, isUpdated || answer.integer("updated") == 1
+            )
+        }
+        target.tally.update { tally in
+            tally.created += isCreated ? 1 : 0
+            tally.updated += !isCreated && isUpdated ? 1 : 0
+            tally.skipped += isCreated || isUpdated ? 0 : 1
+        }
     }
 
     /// After a failure it waits for all requests, so that the summary is complete.
@@ -100,13 +179,10 @@ final class Importer {
         }
         // The batch was read before the last answer.
         guard batch.fits(range, target.tally.value.size) else { return try await sendHalves() }
-        let body: ByteBuffer =
-            target.collection == nil
-            ? batch.body(range, as: "todos", rest: "")
-            : batch.body(range, as: deletes ? "delete" : "records", rest: #","update":\#(target.updates)"#)
-        let (operation, start) = (target.collection.map(Operation.importRecords) ?? .importTodos, ContinuousClock.now)
+        let body: ByteBuffer = target.body(range, of: batch, as: deletes ? "delete" : nil, updates: target.updates)
+        let start: ContinuousClock.Instant = .now
         let answer: JSONObject
-        do { answer = try await target.client.call(operation, text: body) } catch let refusal as NodeClient.Refusal {
+        do { answer = try await target.call(body) } catch let refusal as NodeClient.Refusal {
             // The limit of a proxy, or of an older node behind a balancer, is lower.
             let isTooLarge: Bool =
                 refusal.status == 413 || refusal.status == 422 && range.count > ImportRequestSize.oldRowCount
@@ -117,7 +193,7 @@ final class Importer {
                 batch.places[range.lowerBound],
                 "this record alone needs a request of \(body.readableBytes) bytes, and \(refusal)")
         }
-        let counts: [Int] = ["created", "updated", "deleted"].map { Int(clamping: answer.integer($0) ?? 0) }
+        let counts: [Int] = changes.map { Int(clamping: answer.integer($0) ?? 0) }
         guard answer.integer("created") != nil, counts.allSatisfy((0...range.count).contains) else {
             throw CommandFailure("the node's answer does not tell how many rows it has written")
         }
@@ -126,6 +202,7 @@ final class Importer {
             tally.updated += counts[1]
             tally.deleted += counts[2]
             tally.skipped += deletes ? 0 : range.count - counts[0] - counts[1]
+            tally.ids = zip(tally.ids, changes).map { Array(($0 + answer.strings($1 + "_ids")).prefix(10)) }
             tally.size.noteAnswer(toBytes: body.readableBytes, after: .now - start, advice: answer.integer("max_bytes"))
         }
     }

@@ -57,8 +57,10 @@ struct NodeClient {
     }
 
     /// The same with the text of the body.
-    func call(_ operation: Operation, text body: ByteBuffer?) async throws -> JSONObject {
-        try await send(operation, body) { response in
+    func call(_ operation: Operation, text body: ByteBuffer?, headers: [(String, String)] = []) async throws
+        -> JSONObject
+    {
+        try await send(operation, body, further: headers) { response in
             guard response.head.status != .noContent else { return JSONObject() }
             guard case .object(let object) = await Self.value(in: &response) else { throw unreadable }
             return object
@@ -96,9 +98,11 @@ struct NodeClient {
 
     /// `read` gets only an answer with the status and the type of the operation.
     private func send<Value>(
-        _ operation: Operation, _ body: ByteBuffer?, _ read: (inout HTTPClient.Response) async throws -> Value
+        _ operation: Operation, _ body: ByteBuffer?, further: [(String, String)] = [],
+        _ read: (inout HTTPClient.Response) async throws -> Value
     ) async throws -> Value {
         var headers: HTTPHeaders = body == nil ? [:] : ["Content-Type": "application/json"]
+        headers.add(contentsOf: further)
         if let token { headers.add(name: "Authorization", value: "Bearer " + token) }
         let method: HTTPMethod = HTTPMethod(rawValue: operation.method.rawValue)
         do {

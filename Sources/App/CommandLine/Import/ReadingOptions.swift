@@ -1,0 +1,107 @@
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ArgumentParser
+
+/// The options of the commands that read a file of records.
+struct ReadingOptions: ParsableArguments {
+    @Option(
+        name: CommandLineNames.both("id"),
+        help: ArgumentHelp("The column with the records' ids, if not id.", valueName: "column"))
+    var id: String?
+    @Flag(name: CommandLineNames.both("new-ids"), help: "Make new ids, and keep the column id as the field id_2.")
+    var makesNewIDs: Bool = false
+    @Option(
+        name: CommandLineNames.both("header"),
+        help: ArgumentHelp("The number of the line with a table's header, or none.", valueName: "line"),
+        transform: Self.headerLine(named:))
+    var headerLine: Int?
+    @Option(
+        name: CommandLineNames.both("separator"),
+        help: ArgumentHelp("The character between a table's cells, or tab.", valueName: "character"),
+        transform: Self.separator(named:))
+    var separator: UInt8?
+    @Option(
+        name: CommandLineNames.both("null"), parsing: .unconditionalSingleValue,
+        help: ArgumentHelp("A text that means no value, such as '?'. May be repeated.", valueName: "text"))
+    var nulls: [String] = []
+    @Option(
+        name: CommandLineNames.both("encoding"),
+        help: ArgumentHelp("utf-8 (the default) or windows-1252. UTF-16 is recognized without it.", valueName: "name"),
+        transform: Self.encoding(named:))
+    var encoding: TextEncoding?
+    @Option(
+        name: CommandLineNames.both("date-order"),
+        help: ArgumentHelp("dmy or mdy: how to read a date such as 01/02/2026.", valueName: "order"),
+        transform: Self.dateOrder(named:))
+    var dateOrder: FieldTime.DateOrder?
+    @Option(
+        name: CommandLineNames.both("decimal-mark"),
+        help: ArgumentHelp("point or comma: how to read a number such as 1.250 in a table.", valueName: "mark"),
+        transform: Self.decimalMark(named:))
+    var decimalMark: DecimalMark?
+
+    func validate() throws {
+        if id != nil, makesNewIDs { throw ValidationError("--id and --new-ids exclude each other") }
+    }
+
+    var reading: FileReading {
+        FileReading(
+            encoding: encoding ?? .utf8,
+            dialect: Dialect(separator: separator, headerLine: headerLine, nulls: Set(nulls)),
+            idColumn: id, makesNewIDs: makesNewIDs, dateOrder: dateOrder, decimalMark: decimalMark)
+    }
+
+    /// Whether an option is given that todos do not have.
+    var needsCollection: Bool { id != nil || makesNewIDs || headerLine != nil || separator != nil || !nulls.isEmpty }
+
+    /// The given options, for people.
+    var words: [String] {
+        let separatorName: String? = separator.map { $0 == 9 ? "tab" : RecordFault.quote(String(Unicode.Scalar($0))) }
+        let words: [String?] = [
+            id.map { "--id \(RecordFault.quote($0))" }, makesNewIDs ? "--new-ids" : nil,
+            headerLine.map { $0 == 0 ? "--header none" : "--header \($0)" }, separatorName.map { "--separator \($0)" },
+            encoding == .windows1252 ? "--encoding windows-1252" : nil, dateOrder.map { "--date-order \($0.rawValue)" },
+            decimalMark.map { "--decimal-mark \($0.rawValue)" },
+        ]
+        return words.compactMap { $0 } + nulls.map { "--null \(RecordFault.quote($0))" }
+    }
+
+    private static func headerLine(named name: String) throws -> Int {
+        guard let line = name.lowercased() == "none" ? 0 : Int(name), line >= 0 else {
+            throw ValidationError("expected the number of a line, or none")
+        }
+        return line
+    }
+
+    private static func separator(named name: String) throws -> UInt8 {
+        let text: String = ["tab", #"\t"#].contains(name.lowercased()) ? "\t" : name
+        guard text.utf8.count == 1, let byte = text.utf8.first, byte != .quote, !byte.isLineBreak else {
+            throw ValidationError("expected one character of ASCII other than a quote, or tab")
+        }
+        return byte
+    }
+
+    private static func encoding(named name: String) throws -> TextEncoding {
+        switch FieldNames.key(name) {
+        case "utf8": return .utf8
+        case "windows1252", "cp1252", "latin1", "iso88591": return .windows1252
+        default:
+            throw ValidationError(
+                "expected utf-8 or windows-1252. UTF-16 needs no option; convert others with 'iconv -f NAME -t utf-8'")
+        }
+    }
+
+    private static func dateOrder(named name: String) throws -> FieldTime.DateOrder {
+        guard let order = FieldTime.DateOrder(rawValue: name.lowercased()) else {
+            throw ValidationError("expected dmy or mdy")
+        }
+        return order
+    }
+
+    private static func decimalMark(named name: String) throws -> DecimalMark {
+        guard let mark = DecimalMark(rawValue: name.lowercased()) else {
+            throw ValidationError("expected point or comma")
+        }
+        return mark
+    }
+}

@@ -1,0 +1,35 @@
+/// What the user and the name of a file say about its form. The content decides the rest.
+struct Dialect: Sendable {
+    var separator: UInt8?
+    /// The line of a table's header, from 1; 0: it has none.
+    var headerLine: Int?
+    /// These texts stand for null.
+    var nulls: Set<String> = []
+    /// In lower case, and without the dot.
+    var fileExtension: String = ""
+
+    /// The separator that the name of the file promises.
+    var usualSeparator: UInt8? { ["tsv", "tab"].contains(fileExtension) ? UInt8(ascii: "\t") : nil }
+
+    /// Whether the name of the file promises a record in each line.
+    var isJSONLines: Bool { ["jsonl", "ndjson"].contains(fileExtension) }
+
+    /// The name of the format, and advice, for a text that would pass for a table and is none.
+    func otherFormat(of text: ArraySlice<UInt8>) -> String? {
+        let start: ArraySlice<UInt8> = text.withoutByteOrderMark.drop { $0.isBlank || $0.isLineBreak }
+        let line: String = String(decoding: start.prefix(400).prefix { !$0.isLineBreak }, as: UTF8.self).lowercased()
+        func begins(_ words: String...) -> Bool { words.contains { line.hasPrefix($0) } }
+        if begins("version https://git-lfs") { return "a pointer of Git LFS. Fetch the file with 'git lfs pull'" }
+        if begins("pragma ", "begin transaction", "create table ", "insert into ", "-- mysql dump", "-- mariadb dump")
+            || fileExtension == "sql"
+        {
+            return "SQL. Load it into SQLite, and name the file of that database"
+        }
+        let advice: String = ". Convert it to CSV or JSON. If it is a table, name the line of its header with --header"
+        // Some tables have headings such as <DATE>.
+        let isTag: Bool = begins("<") && (line.contains("</") || !line.contains { ",;\t|".contains($0) })
+        if begins("<?xml", "<!", "<html") || isTag { return "XML or HTML" + advice }
+        if line == "---" || begins("%yaml") || ["yaml", "yml"].contains(fileExtension) { return "YAML" + advice }
+        return ["toml", "ini"].contains(fileExtension) ? fileExtension.uppercased() + advice : nil
+    }
+}
