@@ -262,6 +262,22 @@ tests:
         eval_time: 6m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
+  - name: BackupOverdue
+    interval: 1m
+    input_series:
+      - { series: 'acs_backup_age_seconds{instance="bad"}', values: 5500+60x20 }
+      - { series: 'acs_backup_age_seconds{instance="never"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf }
+      - { series: 'acs_backup_age_seconds{instance="recent"}', values: 2400+60x20 }
+      - { series: 'acs_backup_age_seconds{instance="off"}', values: 0x20 }
+      - { series: 'acs_backup_interval_seconds{instance="bad"}', values: 3600x20 }
+      - { series: 'acs_backup_interval_seconds{instance="never"}', values: 3600x20 }
+      - { series: 'acs_backup_interval_seconds{instance="recent"}', values: 3600x20 }
+      - { series: 'acs_backup_interval_seconds{instance="off"}', values: 0x20 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="BackupOverdue", alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }, { labels: '{instance="never"}', value: 1 }]
+
   - name: CertificateExpiring
     interval: 1m
     input_series:

@@ -165,6 +165,15 @@ groups:
           summary: "{{ $labels.instance }} has set todos or records aside: {{ $value }}."
           description: Restore or drop them with `auto-cluster-sync rescued`.
 
+      # Both gauges are 0 on a node without a schedule. The age is +Inf until the first good backup.
+      - alert: BackupOverdue
+        expr: acs_backup_age_seconds > 1.5 * acs_backup_interval_seconds
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The age of the last good backup of {{ $labels.instance }} is {{ $value | humanizeDuration }}."
+          description: "`auto-cluster-sync status` tells what holds up the backups."
+
       # The gauge is 0 on a node without TLS.
       - alert: CertificateExpiring
         expr: |

@@ -38,6 +38,8 @@ public final class Node: Sendable {
     let turns: (backups: AsyncSemaphore, keys: AsyncSemaphore) = (
         .init(1, maximumWaiting: 8), .init(1, maximumWaiting: 8)
     )
+    /// `nil`: the node makes no backups by itself.
+    let backupSchedule: BackupSchedule?
     /// See `noteCrowding`.
     let crowdings: LockedBox<RepeatedLog> = LockedBox(RepeatedLog())
     private let settings: NodeSettings
@@ -53,6 +55,7 @@ public final class Node: Sendable {
     package init(settings: Settings, logger: Logger) {
         (configuration, self.settings, self.logger) = (settings, settings.node, logger)
         declared = LockedBox(Declarations(settings))
+        backupSchedule = BackupSchedule(settings)
     }
 
     /// Whether the settings have no cluster.
@@ -119,6 +122,7 @@ public final class Node: Sendable {
         let upkeep = Upkeep(
             store: store, schedule: schedule, standsAlone: standsAlone, passes: scrubPasses, logger: logger)
         async let _ = upkeep.run()
+        async let _ = backupSchedule?.run(for: self)
         if let cluster = settings.cluster, let transport, let keys {
             let member = MemberService(
                 settings, cluster, transport: transport, keys: keys, store: store, clock: clock, hooks: hooks,

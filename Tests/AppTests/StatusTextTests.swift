@@ -65,6 +65,18 @@ struct StatusTextTests {
         #expect(lines.contains("products: 2 values of another type, shown as null"))
     }
 
+    @Test("The age of the last good backup is shown, and what holds up the next")
+    func backups() {
+        func lines(_ backup: JSONValue) -> [String] {
+            StatusText(info: JSONObject([("backup", backup)]), terminal: Terminal()).lines
+        }
+        let held: [String] = lines(["file": "b/a.db", "age": 7_300, "fault": "the disk is full"])
+        #expect(held.contains("Last good backup: 2 hours ago, b/a.db"))
+        #expect(held.contains("Backups are held up: the disk is full"))
+        #expect(lines(["file": "a.db", "age": 119]).contains("Last good backup: 119 seconds ago, a.db"))
+        #expect(lines(.object(JSONObject())).contains("No good backup yet."))
+    }
+
     @Test("Rates follow the time that has really passed, and the history has a bound")
     func rates() {
         var history = RateHistory()

@@ -19,6 +19,14 @@ extension Node {
     /// - Throws: ``NodeError/Code/storage`` if the file exists or cannot be written, or the copy is damaged.
     @discardableResult
     public func backup(to path: String) async throws(NodeError) -> Backup {
+        try await backup(to: path, doubtfulSuffix: "")
+    }
+
+    /// The state of the scheduled backups; `nil`: there is no schedule.
+    package var backupStatus: BackupStatus? { backupSchedule?.status }
+
+    /// A backup with a warning gets `doubtfulSuffix` behind its name.
+    func backup(to path: String, doubtfulSuffix: String) async throws(NodeError) -> Backup {
         _ = try servingStore
         let isCancelled: AtomicFlag = AtomicFlag()
         do {
@@ -35,7 +43,7 @@ extension Node {
                     if isMoved { try file.synchronize() }
                     let faults: String = try FileCheck(target.draftPath).faults.joined(separator: "; ")
                     guard faults.isEmpty else { throw StoreError.corrupt(path: "the backup", reason: faults) }
-                    try target.finish()
+                    try target.finish(suffix: label.doubt == nil ? "" : doubtfulSuffix)
                     return Backup(fingerprint: label.fingerprint, warning: label.doubt)
                 }
             } onCancel: {

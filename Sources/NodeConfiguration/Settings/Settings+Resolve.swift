@@ -47,6 +47,7 @@ extension Settings {
             if isReload { throw ConfigurationError(path: path, faults: [.emptyFile]) }
             settings.warnings.append(ConfigurationFault(location: path, message: "the file is empty; defaults apply"))
         }
+        if let warning = settings.backup.warning { settings.warnings.append(warning) }
         settings.exposedFile = isReadableByAll && draft.isFileSecret ? path : exposedKeyFile
         return settings
     }

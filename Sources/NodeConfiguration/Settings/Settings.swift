@@ -77,6 +77,8 @@ package struct Settings: Sendable, Equatable {
     package var http = HTTP()
     /// The store, without the layouts of the collections.
     package var database = NodeSettings.Database()
+    /// The backups that the node makes by itself.
+    package var backup: Backup = Backup()
     /// `nil`: the node stands alone.
     package var cluster: NodeSettings.Cluster?
     /// `nil`: the program does not serve Serf's RPC. Only a member of a cluster does.

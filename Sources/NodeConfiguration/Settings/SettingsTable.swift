@@ -14,7 +14,7 @@ package struct SettingsTable: Sendable {
         self.transports = transports
         settings =
             Self.general + Self.transport(transports) + Self.rpc + Self.older(transports) + Self.http + Self.database
-            + Self.cluster(transports) + Self.keys
+            + Self.backup + Self.cluster(transports) + Self.keys
     }
 
     /// Explanations of whole sections, for the reference file.

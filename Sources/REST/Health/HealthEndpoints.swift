@@ -117,6 +117,7 @@ extension Schema {
                 .optional(
                     "disk_fault",
                     string().noted("Why the disk takes no writes. Missing while it does.").example("the disk is full")),
+                .optional("backup", BackupStatus.schema),
                 .optional("collection", GCStatus.schema),
             ])
     }

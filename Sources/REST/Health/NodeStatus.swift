@@ -65,6 +65,8 @@ struct NodeStatus: Sendable, Equatable {
     var asideTables: [String] = []
     /// See `OutsideChanges.dropped`.
     var dropped: [String] = []
+    /// `nil`: the node makes no backups by itself.
+    var backup: BackupStatus?
 }
 
 extension NodeStatus {
@@ -90,6 +92,7 @@ extension NodeStatus {
             "fingerprint": fingerprint.map(JSONValue.string),
             "held_back": heldBackCount.map(JSONValue.integer),
             "disk_fault": diskFault.map(JSONValue.string),
+            "backup": backup?.json,
             "collection": gc?.json,
         ])
     }

@@ -45,7 +45,7 @@ struct StatusReporter: Sendable {
             stalls: stalls.map(\.description),
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
             mistypedCounts: figures?.mistypedCounts ?? [:], asideTables: figures?.asideTables ?? [],
-            dropped: figures?.outsideChanges.dropped ?? [])
+            dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus)
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

@@ -15,6 +15,8 @@ struct NodeFigures: Sendable {
     var transportKind: String?
     /// `nil` until the database is read.
     var database: StoreFigures?
+    /// `nil`: the node makes no backups by itself.
+    var backup: BackupStatus?
     var events = EventFigures()
     var isReady = false
     var isSynced = false
@@ -38,6 +40,7 @@ extension NodeFigures {
         (figures.database, figures.scrubPasses) = (database, node.scrubPassCount)
         figures.replication.holdups = database?.holdupsAlone ?? []
         figures.replication.stalls = node.standsAlone ? database?.stallsAlone ?? [] : []
+        figures.backup = node.backupStatus
         figures.isReady = parts.isServing
         figures.isSynced = database?.syncWaitsAlone == []
         if let transport = node.transport {

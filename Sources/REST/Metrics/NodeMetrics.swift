@@ -142,6 +142,16 @@ enum NodeMetrics {
         .gauge("acs_store_log_bytes", "Size of the write-ahead log beside the database file.") {
             Int($0.system.logBytes)
         },
+        .metric(
+            "acs_backup_age_seconds", .gauge,
+            "Age of the last good scheduled backup; +Inf while there is none, and 0 without node.backup.directory."
+        ) { figures in
+            guard let backup = figures.backup else { return [Sample([], 0)] }
+            return [Sample([], backup.last.map { Double($0.ageSeconds) } ?? .infinity)]
+        },
+        .gauge("acs_backup_interval_seconds", "The value of node.backup.interval; 0 without node.backup.directory.") {
+            Int($0.backup?.interval.components.seconds ?? 0)
+        },
     ]
 
     private static let process: [Metric<NodeFigures>] = [

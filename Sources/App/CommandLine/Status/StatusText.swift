@@ -17,7 +17,7 @@ struct StatusText {
         for member in members { table.add(row(member)) }
         let waiting = waiting.map { "  " + terminal.paint($0) }
         return [heading, ""] + table.takeLines(for: terminal) + declarations.map { terminal.paint($0, .warning) }
-            + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
+            + backup + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
     }
 
     /// After a restart, a node knows a member that is down only from its roster.
@@ -78,6 +78,16 @@ struct StatusText {
         return (lines + outside).isEmpty ? [] : [""] + lines + outside
     }
 
+    private var backup: [String] {
+        guard info["backup"] != nil else { return [] }
+        let backup: JSONObject = info.object("backup")
+        let last: String? = backup.number("age").map {
+            "Last good backup: \(Self.age(Int64(exactly: $0) ?? 0)) ago, \(backup.string("file") ?? "")"
+        }
+        let fault: [String] = backup.string("fault").map { [terminal.paint("Backups are held up: \($0)", .bad)] } ?? []
+        return ["", terminal.paint(last ?? "No good backup yet.", last == nil ? .warning : .plain)] + fault
+    }
+
     private var waiting: [String] {
         var lines = info.string("disk_fault").map { ["all writes, for the disk: \($0)"] } ?? []
         lines += info.strings("waits_for").map { "being synced, for \($0)" } + info.strings("stalls")
@@ -109,6 +119,13 @@ struct StatusText {
     static func date(_ timestamp: String) -> String { timestamp.prefix { $0 != "." && $0 != "Z" } + "Z" }
 
     private static func name(_ object: JSONObject) -> String { object.string("name") ?? "" }
+
+    /// In the largest unit that has passed twice.
+    private static func age(_ seconds: Int64) -> String {
+        let units: [(seconds: Int64, noun: String)] = [(86_400, "day"), (3_600, "hour"), (60, "minute")]
+        return units.first { seconds >= 2 * $0.seconds }.map { (seconds / $0.seconds).counted($0.noun) }
+            ?? seconds.counted("second")
+    }
 
     private static func time(_ seconds: Double) -> String {
         abs(seconds) < 1 ? "\((seconds * 1_000).fixed(1))ms" : "\(seconds.fixed(1))s"

@@ -1,0 +1,86 @@
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
+internal import Logging
+
+/// Makes a backup whenever the last good one in the directory is an interval old. No failure ends it, or the node.
+struct BackupSchedule: Sendable {
+    private let directory: BackupDirectory
+    private let interval: Duration
+    private let state: LockedBox<BackupStatus>
+
+    /// `nil` without a directory.
+    init?(_ settings: Settings) {
+        guard let path = settings.backup.directory else { return nil }
+        interval = settings.backup.interval
+        directory = BackupDirectory(
+            path, nodeName: settings.nodeName, interval: interval, keepCount: settings.backup.keepCount)
+        state = LockedBox(BackupStatus(interval: interval))
+    }
+
+    var status: BackupStatus { state.value }
+
+    /// Runs until cancelled.
+    func run(for node: Node) async {
+        // Most starting nodes are synced soon, and a doubtful backup of them would be wasted.
+        let settled: ContinuousClock.Instant = .now + min(interval, .seconds(60))
+        var pause: Duration = .zero
+        while await SecondTick.next(after: pause) {
+            pause = node.isServing ? min(interval / 10, .seconds(10)) : .zero
+            do {
+                try await backUpIfDue(node, isStarting: .now < settled)
+            } catch {
+                guard !Task.isCancelled, !node.life.isStopping else { return }
+                if (error as? NodeError)?.code == .notReady { continue }
+                note("\(error)", node.logger)
+                pause = min(interval, .seconds(300))
+            }
+        }
+    }
+
+    private func backUpIfDue(_ node: Node, isStarting: Bool) async throws {
+        let files: [BackupDirectory.File] = try await list()
+        let (lastGood, now): (BackupDirectory.File?, Int64) = (files.first(where: \.isGood), WallClock.milliseconds())
+        guard !directory.isRecent(lastGood, at: now) else { return note(nil, node.logger) }
+        guard let store = node.store, node.isServing else { return }
+        if let doubt = await node.doubt {
+            guard !isStarting else { return }
+            note(doubt, node.logger)
+            guard !directory.isRecent(files.first, at: now) else { return }
+        }
+        try await Blocking.run {
+            // A node that has lost its database would otherwise replace its backups by empty ones.
+            if store.summary.count == 0, let rows = lastGood.flatMap({ try? FileCheck($0.path) })?.rows,
+                rows.todoCount + rows.recordCount > 0
+            {
+                throw NodeError(.refused, "the database is empty, and the last good backup is not")
+            }
+            // A lower number to keep makes room on a full disk. The second call reports a failure.
+            try? directory.prune(at: now)
+            try directory.prepare(for: store.path)
+        }
+        let path: String = directory.path(at: now)
+        let backup: Node.Backup = try await node.backup(to: path, doubtfulSuffix: BackupDirectory.doubtfulSuffix)
+        try await list()
+        let suffix: String = backup.warning == nil ? "" : BackupDirectory.doubtfulSuffix
+        node.logger.log(.info, "Made a backup", [.path: path + suffix, .fingerprint: backup.fingerprint])
+        note(backup.warning, node.logger)
+        try await Blocking.run { try directory.prune(at: WallClock.milliseconds()) }
+    }
+
+    /// Reads the directory, and updates the status from it.
+    @discardableResult
+    private func list() async throws -> [BackupDirectory.File] {
+        let files: [BackupDirectory.File] = try await Blocking.run { try directory.files(at: WallClock.milliseconds()) }
+        state.update { $0.lastGood = files.first(where: \.isGood) }
+        return files
+    }
+
+    /// Logs a fault once, until it changes.
+    private func note(_ fault: String?, _ logger: Logger) {
+        guard fault != status.fault else { return }
+        state.update { $0.fault = fault }
+        if let fault { logger.log(.warning, "Scheduled backups are held up: the good ones stay", [.reason: fault]) }
+    }
+}
