@@ -24,7 +24,9 @@ struct RootCommand: AsyncParsableCommand {
                 ]),
             CommandGroup(
                 name: "Cluster",
-                subcommands: [ProbeCommand.self, KeysCommand.self, LeaveCommand.self, EvictCommand.self]),
+                subcommands: [
+                    InitCommand.self, ProbeCommand.self, KeysCommand.self, LeaveCommand.self, EvictCommand.self,
+                ]),
             CommandGroup(
                 name: "Repair",
                 subcommands: [

@@ -11,6 +11,11 @@ package struct HostAndPort: Sendable, Hashable, CustomStringConvertible {
     /// Checks nothing.
     package init(host: String, port: UInt16) { (self.host, self.port) = (host, port) }
 
+    /// Whether the text is a host name or an address, without brackets, zone or port.
+    package static func isHost(_ text: String) -> Bool {
+        !text.utf8.contains(UInt8(ascii: "%")) && ValueRule<String>.httpHost.parse(text) == text
+    }
+
     /// `host:port`, with brackets around an IPv6 address.
     package var description: String { host.utf8.contains(UInt8(ascii: ":")) ? "[\(host)]:\(port)" : "\(host):\(port)" }
 

@@ -32,7 +32,7 @@ package struct TransportRegistry: Sendable {
     var options: [TransportOption] { plugins.flatMap(\.options) }
 
     /// The transport with this kind or alias, in any letter case.
-    func plugin(named name: String) -> TransportPlugin? {
+    package func plugin(named name: String) -> TransportPlugin? {
         let name = name.lowercased()
         return plugins.first { $0.kind == name } ?? plugins.first { $0.aliases.contains(name) }
     }

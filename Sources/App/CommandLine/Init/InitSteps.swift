@@ -1,0 +1,70 @@
+internal import ACSNodeConfiguration
+internal import Foundation
+internal import TransportKit
+
+/// What remains after `init`, as a shell script: each line is a command or a comment.
+struct InitSteps {
+    let cluster: ClusterFiles
+    /// The file to import.
+    let source: String?
+    /// The names of the declared collections.
+    let collections: [String]
+    /// Whether `source` is an SQLite database, whose tables name their collections.
+    let isDatabase: Bool
+
+    var lines: [String] { starts + [""] + load + [""] + hints }
+
+    private var starts: [String] {
+        let nodes: [String?] = cluster.hosts.isEmpty ? [nil] : cluster.hosts
+        let wrote: String = "# Wrote the files of \(nodes.count.counted("node")) into \(cluster.directory)."
+        guard !cluster.isLocal else { return [wrote, ""] + nodes.map { Self.word(cluster.folder(of: $0) + "start") } }
+        let (name, port): (String, UInt16) = (cluster.name, ClusterFiles.clusterPort)
+        let ports: String =
+            cluster.publishes
+            ? "TCP ports \(port) and \(ClusterFiles.publishPort)"
+            : "port \(port), over \(cluster.transport.kind.uppercased()) and TCP"
+        return [
+            wrote + " They hold the cluster's key and tokens.",
+            "# Each host needs auto-cluster-sync in its PATH, and must reach the others at \(ports).",
+            "# The API at port \(cluster.port) has no TLS, so tokens travel in clear. Unless you trust the network, first set",
+            "# node.http.tls in each config.yaml, and use https below: see docs/security.md#tls.", "",
+        ]
+            + cluster.hosts.map { host in
+                "tar -cf - -C \(Self.word(cluster.folder(of: host))) . | "
+                    + "ssh \(host) 'mkdir -m 700 \(name) && tar -xof - -C \(name) && \(name)/start'"
+            }
+    }
+
+    private var load: [String] {
+        let wait: String = "until auto-cluster-sync probe --synced \(options("tokens")); do sleep 1; done"
+        guard let source else { return [wait] }
+        let collection: String = isDatabase ? "" : collections.first.map { " --collection \($0)" } ?? ""
+        return [wait, "auto-cluster-sync import \(Self.word(source))\(collection) \(options("admin-tokens"))"]
+    }
+
+    private var hints: [String] {
+        let list: String = Self.quoted(url + (collections.first.map { "/api/\($0)" } ?? "/todos"))
+        return [
+            "# To look at the result:", "#   auto-cluster-sync status \(options("tokens"))",
+            "#   curl --oauth2-bearer \"$(cat \(file("tokens")))\" \(list)",
+            "# No node starts again after a reboot: docs/deploy.md#a-new-cluster shows how to run them under systemd.",
+        ]
+    }
+
+    /// That of the first node.
+    private var url: String { "http://\(HostAndPort(host: cluster.hosts.first ?? "127.0.0.1", port: cluster.port))" }
+
+    private func options(_ tokens: String) -> String { "--url \(Self.quoted(url)) --token-file \(file(tokens))" }
+
+    private func file(_ name: String) -> String { Self.word(cluster.folder(of: cluster.hosts.first) + name) }
+
+    /// A path that no program takes for an option.
+    private static func word(_ path: String) -> String { quoted(path.hasPrefix("-") ? "./" + path : path) }
+
+    private static func quoted(_ text: String) -> String {
+        let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) }
+        guard !isPlain else { return text }
+        // A quote with a combining mark is another character to Swift, but not to a shell.
+        return "'" + text.unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
+    }
+}
