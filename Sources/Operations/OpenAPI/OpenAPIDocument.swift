@@ -2,27 +2,29 @@ internal import ACSAPIValues
 internal import HTTPTypes
 
 /// Describes an API as OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.0). The document is made from the same
-/// descriptions that route and check requests.
-struct OpenAPIDocument {
-    let json: JSONValue
+/// descriptions that route and check requests, part by part: a large one would take gigabytes as one value.
+struct OpenAPIDocument: Sendable {
+    /// A member of the document, or of an object within it.
+    struct Part: Sendable {
+        /// The names of the objects around the member, the outermost first.
+        var place: [String] = []
+        let name: String
+        let value: JSONValue
+    }
+
+    private var writer: Writer
+    /// What is left of the parts before the paths, of the paths, and of the parts after the schemas.
+    private var head: ArraySlice<Part>
+    private var paths: ArraySlice<[Endpoint]> = []
+    private var tail: ArraySlice<Part> = []
+    /// The schemas that were handed out.
+    private var schemaCount: Int = 0
 
     /// - Parameters:
     ///   - limits: the limits of the server.
     ///   - wantsToken: whether the server asks for a token.
     init(_ api: API, limits: HTTPLimits, wantsToken: Bool) {
-        var writer = Writer(api: api, limits: limits, wantsToken: wantsToken)
-        var paths = JSONObject()
-        let shown = api.endpoints.map(\.operation).filter { $0.tag != nil }
-        for operation in shown where paths[operation.path] == nil {
-            let item = shown.filter { $0.path.isSame(as: operation.path) }
-                .map { ($0.method.rawValue.lowercased(), writer.description(of: $0)) }
-            paths.append(operation.path, .object(JSONObject(item)))
-        }
-        var components = JSONObject()
-        components.append("schemas", .object(writer.schemas.components))
-        if wantsToken || api.adminTokens != nil || api.endpoints.contains(where: { $0.operation.access != nil }) {
-            components.append("securitySchemes", [Writer.tokenScheme: ["type": "http", "scheme": "bearer"]])
-        }
+        writer = Writer(api: api, limits: limits, wantsToken: wantsToken)
         var info = JSONObject([("title", .string(api.title)), ("version", .string(api.version))])
         info.append("description", ifAny: api.note)
         if let license = api.license {
@@ -32,12 +34,39 @@ struct OpenAPIDocument {
         if api.endpoints.contains(where: { $0.operation.path == "/" }) {
             info.append("x-home", .string(api.basePath + "/"))
         }
-        json = [
-            "openapi": "3.1.0", "info": .object(info),
-            "servers": [["url": .string(api.basePath.isEmpty ? "/" : api.basePath), "description": "This server."]],
-            "tags": .array(api.tags.map { ["name": .string($0.name), "description": .string($0.note)] }),
-            "paths": .object(paths), "components": .object(components),
+        let server: JSONValue = [
+            "url": .string(api.basePath.isEmpty ? "/" : api.basePath), "description": "This server.",
         ]
+        let tags: [JSONValue] = api.tags.map { ["name": .string($0.name), "description": .string($0.note)] }
+        head = [
+            Part(name: "openapi", value: "3.1.0"), Part(name: "info", value: .object(info)),
+            Part(name: "servers", value: [server]), Part(name: "tags", value: .array(tags)),
+        ]
+        let shown: [Endpoint] = api.endpoints.filter { $0.operation.tag != nil }
+        var byPath: [String: [Endpoint]] = Dictionary(grouping: shown, by: \.operation.path)
+        paths = ArraySlice(shown.compactMap { byPath.removeValue(forKey: $0.operation.path) })
+        if paths.isEmpty { head.append(Part(name: "paths", value: [:])) }
+        if wantsToken || api.adminTokens != nil || api.endpoints.contains(where: { $0.operation.access != nil }) {
+            let schemes: JSONValue = [Writer.tokenScheme: ["type": "http", "scheme": "bearer"]]
+            tail = [Part(place: ["components"], name: "securitySchemes", value: schemes)]
+        }
+    }
+
+    /// The parts in the order of the text; `nil` at the end.
+    mutating func next() -> Part? {
+        if let part = head.popFirst() { return part }
+        if let endpoints = paths.popFirst() {
+            let item: [(String, JSONValue)] = endpoints.map {
+                ($0.operation.method.rawValue.lowercased(), writer.description(of: $0.operation))
+            }
+            return Part(place: ["paths"], name: endpoints[0].operation.path, value: .object(JSONObject(item)))
+        }
+        guard schemaCount < writer.schemas.named.count else { return tail.popFirst() }
+        let schema: Schema = writer.schemas.named[schemaCount]
+        schemaCount += 1
+        return Part(
+            place: ["components", "schemas"], name: schema.name ?? "",
+            value: .object(writer.schemas.description(of: schema)))
     }
 
     /// Writes operations, and collects the schemas that they use.

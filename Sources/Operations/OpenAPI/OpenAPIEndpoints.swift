@@ -1,8 +1,6 @@
-internal import ACSAPIValues
 internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
-internal import Yams
 
 extension Operation {
     static let openAPIJSON = openAPI(id: "openapi-json", path: "/openapi.json")
@@ -15,59 +13,67 @@ extension Operation {
     }
 }
 
-/// Serves the OpenAPI document and its page. Each text is made once, at its first request: together they would take a
-/// quarter of a server's start.
+/// Serves the OpenAPI document and its page. Each text is made at its first request: together they would take a quarter of
+/// a server's start. A short text is kept. A long one is made anew for each request, while it is sent.
 actor OpenAPIEndpoints {
+    private static let maxKeptBytes: Int = 4 << 20
+    private static let pieceBytes: Int = 64 << 10
+
     private let describe: @Sendable () -> OpenAPIDocument
-    private lazy var document = describe().json
-    private lazy var page = DocsEndpoint(openAPI: json)
-    private var madeYAML: ByteBuffer?
-    private lazy var json: ByteBuffer = {
-        var json = document.text
-        json.writeStaticString("\n")
-        return json
-    }()
+    /// `nil` for a long text.
+    private var kept: [OpenAPIText.Form: ByteBuffer?] = [:]
+    private var keptPage: DocsEndpoint?
 
     init(_ describe: @escaping @Sendable () -> OpenAPIDocument) { self.describe = describe }
 
     nonisolated var all: [Endpoint] {
         [
-            Endpoint(.openAPIJSON) { _ in Self.answer(await self.json, type: "application/openapi+json") },
+            Endpoint(.openAPIJSON) { _ in try await self.answer(.json, type: "application/openapi+json") },
             // The media type of RFC 9512.
-            Endpoint(.openAPIYAML) { _ in Self.answer(try await self.yaml(), type: "application/openapi+yaml") },
-            Endpoint(.docs) { try await self.page.endpoint.run($0) },
+            Endpoint(.openAPIYAML) { _ in try await self.answer(.yaml, type: "application/openapi+yaml") },
+            Endpoint(.docs) { try await self.page($0) },
         ]
     }
 
-    private func yaml() throws -> ByteBuffer {
-        let text =
-            try madeYAML ?? ByteBuffer(string: Yams.serialize(node: Node(document), width: -1, allowUnicode: true))
-        madeYAML = text
-        return text
+    private func answer(_ form: OpenAPIText.Form, type: String) throws -> Response {
+        let body: ResponseBody = try whole(form).map { ResponseBody(byteBuffer: $0) } ?? pieces(form)
+        return Response(status: .ok, headers: [.contentType: type], body: body)
     }
 
-    private static func answer(_ text: ByteBuffer, type: String) -> Response {
-        Response(status: .ok, headers: [.contentType: type], body: ResponseBody(byteBuffer: text))
+    private func page(_ arguments: Arguments) async throws -> Response {
+        if keptPage == nil { keptPage = try whole(.json).map(DocsEndpoint.init) }
+        if let keptPage { return try await keptPage.endpoint.run(arguments) }
+        return Response(status: .ok, headers: DocsEndpoint.page.headers, body: pieces(.json, in: DocsEndpoint.page))
     }
-}
 
-extension Node {
-    /// Strings are quoted, so a YAML reader takes none for a number or a date.
-    fileprivate init(_ value: JSONValue) {
-        switch value {
-        case .null: self = Node("null")
-        case .boolean(let value): self = Node(value ? "true" : "false")
-        case .number(let text): self = Node(text)
-        case .string(let text): self = Node(text, Tag(.str), .doubleQuoted)
-        case .array(let values): self = .sequence(.init(values.map { Node($0) }))
-        case .object(let object):
-            self = .mapping(.init(object.members.map { (Node(key: $0.name), Node($0.value)) }))
+    /// `nil` for a long text.
+    private func whole(_ form: OpenAPIText.Form) throws -> ByteBuffer? {
+        if let known = kept[form] { return known }
+        var text: OpenAPIText = OpenAPIText(describe(), form)
+        let start: ByteBuffer = try text.next(bytes: Self.maxKeptBytes)
+        kept.updateValue(text.isAtEnd ? start : nil, forKey: form)
+        return text.isAtEnd ? start : nil
+    }
+
+    private func pieces(_ form: OpenAPIText.Form, in page: HTMLPage? = nil) -> ResponseBody {
+        ResponseBody { [start = OpenAPIText(describe(), form)] writer in
+            var (text, isFirst): (OpenAPIText, Bool) = (start, true)
+            while !text.isAtEnd {
+                let piece: ByteBuffer
+                // The event loop has other connections to serve.
+                (piece, text) = try await withTaskExecutorPreference(globalConcurrentExecutor) { [text] in
+                    try await self.next(of: text)
+                }
+                try await writer.write(page?.content(document: piece, isFirst: isFirst, isLast: text.isAtEnd) ?? piece)
+                isFirst = false
+            }
+            try await writer.finish(nil)
         }
     }
 
-    /// A key is quoted only where a YAML reader could misread it.
-    private init(key: String) {
-        let isPlain = key.utf8.first.map { Character(Unicode.Scalar($0)).isLetter } ?? false
-        self = Node(key, Tag(.str), isPlain && key != "null" ? .plain : .doubleQuoted)
+    /// On this actor, so that all requests together take one processor.
+    private func next(of text: OpenAPIText) throws -> (piece: ByteBuffer, rest: OpenAPIText) {
+        var rest: OpenAPIText = text
+        return (try rest.next(bytes: Self.pieceBytes), rest)
     }
 }

@@ -3,23 +3,23 @@ internal import ACSAPIValues
 /// Writes schemas as JSON Schema 2020-12, which OpenAPI 3.1 uses. A schema with a name is written once, and other
 /// places refer to it.
 struct SchemaCatalog {
-    /// Schemas by name, in the order of their first use.
-    private(set) var components = JSONObject()
+    /// The schemas that have a name, in the order of their first use.
+    private(set) var named: [Schema] = []
+    private var names: Set<String> = []
 
     /// The JSON for a place that uses the schema: a reference if the schema has a name, otherwise the schema itself.
     mutating func reference(to schema: Schema) -> JSONValue {
         guard let name = schema.name else { return .object(description(of: schema)) }
-        if components[name] == nil {
-            components.append(name, .null)
-            let object = description(of: schema)
-            components.members = components.members.map { member in
-                member.name.isSame(as: name) ? .init(name: name, value: .object(object)) : member
-            }
+        if names.insert(name).inserted {
+            named.append(schema)
+            // This finds the named schemas within it.
+            _ = description(of: schema)
         }
         return ["$ref": "#/components/schemas/\(name)"]
     }
 
-    private mutating func description(of schema: Schema, isNullable: Bool = false) -> JSONObject {
+    /// The schema itself, also if it has a name.
+    mutating func description(of schema: Schema, isNullable: Bool = false) -> JSONObject {
         var object = JSONObject()
         func type(_ name: String) -> JSONValue {
             isNullable || schema.isNullable ? [.string(name), "null"] : .string(name)

@@ -47,9 +47,10 @@ package struct HTMLPage: Sendable {
         self.headers = headers
     }
 
-    /// The whole page. `document` is JSON, and may contain the texts of strangers.
-    package func content(document: ByteBuffer) -> ByteBuffer {
-        ByteBuffer(bytes: beforeDocument + Self.escaped(document) + afterDocument)
+    /// The whole page, or a piece of it for a piece of the document. `document` is JSON, and may contain the texts of
+    /// strangers.
+    package func content(document: ByteBuffer, isFirst: Bool = true, isLast: Bool = true) -> ByteBuffer {
+        ByteBuffer(bytes: (isFirst ? beforeDocument : []) + Self.escaped(document) + (isLast ? afterDocument : []))
     }
 
     private static func joined(_ modules: [[UInt8]]) -> [UInt8] {

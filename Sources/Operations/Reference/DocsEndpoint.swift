@@ -11,16 +11,17 @@ extension Operation {
 
 /// Serves the reference page.
 struct DocsEndpoint: Sendable {
+    static let page: HTMLPage = HTMLPage(title: "API reference", files: acs_docs_page)
+
     let content: ByteBuffer
     let headers: HTTPFields
     private let entityTag: EntityTag
 
     /// - Parameter openAPI: the OpenAPI document as JSON.
     init(openAPI: ByteBuffer) {
-        let page = HTMLPage(title: "API reference", files: acs_docs_page)
-        content = page.content(document: openAPI)
+        content = Self.page.content(document: openAPI)
         entityTag = EntityTag(of: content)
-        var headers = page.headers
+        var headers = Self.page.headers
         // The browser asks each time whether the page is current. The tag spares sending the same page again.
         headers[.cacheControl] = "no-cache"
         headers[.eTag] = "\(entityTag)"
