@@ -65,7 +65,8 @@ package struct NodeAPI: Sendable {
             api.endpoints +=
                 records.all(consistency, imports)
                 + records.resources.map { consistency.around(feed.endpoint(of: $0, node)) }
-            api.endpoints += CollectionEndpoints(node: node, basePath: basePath).all
+            api.endpoints +=
+                CollectionEndpoints(node: node, basePath: basePath).all + [DropEndpoint(node: node).endpoint]
             api.endpoints = api.endpoints.map(AdminGuard(declarations.collections).around)
             (api.tags, api.roles) = (records.tags + api.tags + [AdminEndpoints.tag], tokens.roles)
             if parts.isEmbedded {

@@ -1,4 +1,5 @@
 package import ACSReplication
+internal import ACSRuntime
 
 /// The records of collections.
 extension Store {
@@ -13,6 +14,9 @@ extension Store {
 
     /// The first few tables in the file that keep rows of other programs which the node has set aside.
     package var asideTables: [String] { rows.shared.asideTables }
+
+    /// The collections that have records here and no declaration, by name, among the first thousand. Read from memory.
+    package var undeclaredCollections: [String] { rows.shared.undeclared.value }
 
     /// `nil`: there is no such record, or it has expired.
     package func record(_ key: RowKey) async throws(StoreError) -> EncodedRow? {

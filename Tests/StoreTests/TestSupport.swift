@@ -54,6 +54,11 @@ struct OtherProgram: ~Copyable {
         try #require(code == SQLITE_OK, "\(sql): \(String(cString: sqlite3_errmsg(handle)))")
     }
 
+    /// SQLite's message; `nil`: the statements have succeeded.
+    func refusal(of sql: String) -> String? {
+        sqlite3_exec(handle, sql, nil, nil, nil) == SQLITE_OK ? nil : String(cString: sqlite3_errmsg(handle))
+    }
+
     /// The rows of a query, each with its columns joined by `|`.
     func rows(_ sql: String) throws -> [String] {
         var statement: OpaquePointer?

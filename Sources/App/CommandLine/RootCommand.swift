@@ -31,7 +31,7 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Repair",
                 subcommands: [
                     CheckCommand.self, RescuedCommand.self, AdoptCommand.self, DetachCommand.self, ClockCommand.self,
-                    CompactCommand.self,
+                    CompactCommand.self, DropCommand.self,
                 ]),
             CommandGroup(name: "Shell", subcommands: [CompletionsCommand.self, ManualCommand.self]),
         ],

@@ -46,8 +46,10 @@ package final class RecordRules: Sendable {
             let isSupplied: Bool = field.defaultValue != nil || field.column == declaration.owner
             return isSupplied ? .notNull(field.name, field.schema) : .required(field.name, field.schema)
         }
-        let changes = fields.map { field -> Schema.Property in
-            field.isRequired ? .notNull(field.name, field.patchSchema) : .optional(field.name, field.patchSchema)
+        let changes = zip(fields, whole).map { field, property -> Schema.Property in
+            // Sharing a property saves memory.
+            if field.column.kind == .plain, !property.isRequired { return property }
+            return field.isRequired ? .notNull(field.name, field.patchSchema) : .optional(field.name, field.patchSchema)
         }
         let repeated: [Schema.Property] =
             [

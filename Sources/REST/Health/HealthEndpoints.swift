@@ -95,6 +95,9 @@ extension Schema {
                         "For each collection that has any, the number of values of another type than the declared one.")
                 ),
                 .optional(
+                    "undeclared",
+                    array(of: string()).noted("The collections that have records on this node, and no declaration.")),
+                .optional(
                     "set_aside",
                     array(of: string()).noted(
                         "Up to 20 tables that keep rows of other programs which the node has set aside.")),

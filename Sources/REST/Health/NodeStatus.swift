@@ -61,6 +61,8 @@ struct NodeStatus: Sendable, Equatable {
     var recordCount = 0
     /// See `Store.mistypedCounts`.
     var mistypedCounts: [String: Int] = [:]
+    /// See `Store.undeclaredCollections`.
+    var undeclared: [String] = []
     /// See `Store.asideTables`.
     var asideTables: [String] = []
     /// See `OutsideChanges.dropped`.
@@ -87,6 +89,7 @@ extension NodeStatus {
             "todo_count": todoCount.map(JSONValue.integer),
             "record_count": recordCount > 0 ? .integer(recordCount) : nil,
             "mistyped": mistyped.isEmpty ? nil : .object(JSONObject(mistyped)),
+            "undeclared": undeclared.isEmpty ? nil : .array(undeclared.map(JSONValue.string)),
             "set_aside": asideTables.isEmpty ? nil : .array(asideTables.map(JSONValue.string)),
             "dropped": dropped.isEmpty ? nil : .array(dropped.map(JSONValue.string)),
             "fingerprint": fingerprint.map(JSONValue.string),

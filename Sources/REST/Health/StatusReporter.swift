@@ -44,7 +44,8 @@ struct StatusReporter: Sendable {
             heldBackCount: figures?.spoiltCount, syncWaits: view?.syncWaits ?? waitsAlone ?? [],
             stalls: stalls.map(\.description),
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
-            mistypedCounts: figures?.mistypedCounts ?? [:], asideTables: figures?.asideTables ?? [],
+            mistypedCounts: figures?.mistypedCounts ?? [:], undeclared: figures?.undeclaredCollections ?? [],
+            asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus)
     }
 

@@ -88,14 +88,6 @@ extension Operation {
 }
 
 extension RecordResource {
-    /// A record in an answer.
-    var shown: Schema {
-        let layout: CollectionLayout = declaration.layout
-        let fields = layout.fields.map { Schema.Property.optional($0.name, $0.schema) }
-        let common: [Schema.Property] = [.required("id", .string()), .optional("created_at", .createdAt)]
-        return .object(named: "\(declaration.name).record", layout.view == nil ? common + fields : fields)
-    }
-
     /// The list of a collection or a view.
     var listOperation: Operation {
         let name: String = declaration.name

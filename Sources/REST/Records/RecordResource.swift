@@ -36,11 +36,16 @@ final class RecordResource: Sendable {
     let digest: String
     private let columns: [CollectionLayout.Column]
     let form: RecordForm
+    /// A record in an answer. All operations share it.
+    let shown: Schema
 
     init(_ declaration: CollectionDeclaration, basePath: String) {
         (self.declaration, path) = (declaration, "\(basePath)/api/\(declaration.name)")
         (columns, digest) = (declaration.layout.columns, [declaration].digest ?? "")
         (form, rules) = (RecordForm(columns.map(\.name)), RecordRules(declaration))
+        let fields: [Schema.Property] = declaration.layout.fields.map { .optional($0.name, $0.schema) }
+        let common: [Schema.Property] = [.required("id", .string()), .optional("created_at", .createdAt)]
+        shown = .object(named: "\(declaration.name).record", declaration.layout.view == nil ? common + fields : fields)
     }
 
     func location(of key: RowKey) -> String { "\(path)/\(PercentEncoding.encode(key.id, keeping: "-._~"))" }

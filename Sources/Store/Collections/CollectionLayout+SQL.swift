@@ -20,23 +20,60 @@ extension CollectionLayout {
         return Dictionary(statements) { first, _ in first }
     }
 
+    /// The name of the view that `createTriggers` may add.
+    var checkView: String { ownPrefix + "check" }
+
     /// The statements that make the triggers, by name. They refuse values that no record can hold, and note all other
-    /// writes in `acs_edits`. They run in every program but this one.
-    var createTriggers: [String: String] {
-        let checks = columns.map { column in
-            let (condition, expected) = column.check
-            let reason = "\(name).\(column.name) must be \(expected)"
-            return "  SELECT RAISE(ABORT, '\(reason)') WHERE NOT (\(condition));\n"
-        }.joined()
+    /// writes in `acs_edits`. They run in every program but this one. `withView`: the checks are in a view, which is among
+    /// the statements. Release 0.3.0 knows only the other form, and by its exact text.
+    func createTriggers(withView: Bool) -> [String: String] {
+        let checks: String =
+            withView
+            ? "  SELECT refusal FROM \"\(checkView)\" WHERE id = NEW.id;\n"
+            : columns.map { "  SELECT \(refusal(of: $0)) WHERE NOT (\($0.check("NEW.\($0.quoted)").condition));\n" }
+                .joined()
         func trigger(_ write: String, _ checks: String, _ rows: [String]) -> (String, String) {
             let values = rows.map { "('\(name)', \($0).id)" }.joined(separator: ", ")
             let head = "CREATE TRIGGER \"\(ownPrefix)after \(write)\" AFTER \(write) ON \(quoted) BEGIN\n"
             return ("\(ownPrefix)after \(write)", head + checks + "  INSERT INTO acs_edits VALUES \(values);\nEND")
         }
-        return Dictionary(uniqueKeysWithValues: [
+        var all: [String: String] = Dictionary(uniqueKeysWithValues: [
             trigger("insert", checks, ["NEW"]), trigger("update", checks, ["OLD", "NEW"]),
             trigger("delete", "", ["OLD"]),
         ])
+        if withView { all[checkView] = createCheckView }
+        return all
+    }
+
+    private func refusal(of column: Column) -> String {
+        "RAISE(ABORT, '\(name).\(column.name) must be \(column.check("").expected)')"
+    }
+
+    /// Reading `refusal` loops over the row's values: `_n` is the place of a column, and `_v` its value. So each type's
+    /// condition stands once. `OFFSET` keeps SQLite from copying the choice of the value into each use of `_v`.
+    private var createCheckView: String {
+        var (ordered, conditions): ([Column], String) = ([], "")
+        let groups: [String: [Column]] = Dictionary(grouping: columns) { $0.check("").expected }
+        for (_, group) in groups.sorted(by: { $0.key < $1.key }) {
+            ordered += group
+            conditions += "\n    WHEN _n < \(ordered.count) THEN \(group[0].check("_v").condition)"
+        }
+        return """
+            CREATE VIEW "\(checkView)" AS SELECT id, (SELECT \(Self.choice(among: ordered.map(refusal)))
+              FROM (WITH RECURSIVE _places (_n) AS (SELECT 0 UNION ALL SELECT _n + 1 FROM _places LIMIT \(ordered.count))
+                SELECT _n, \(Self.choice(among: ordered.map(\.quoted))) AS _v FROM _places LIMIT -1 OFFSET 0)
+              WHERE NOT CASE\(conditions) END) AS refusal FROM \(quoted)
+            """
+    }
+
+    /// The expression at the place `_n`. Two levels need fewer comparisons than one.
+    private static func choice(among all: [String]) -> String {
+        let width: Int = 16
+        let parts: [String] = stride(from: 0, to: all.count, by: width).map { first in
+            let cases: [String] = all.indices[first...].prefix(width).map { " WHEN \($0) THEN \(all[$0])" }
+            return " WHEN \(first / width) THEN CASE _n\(cases.joined()) END"
+        }
+        return "CASE _n / \(width)\(parts.joined()) END"
     }
 
     /// The same for the triggers that fill `EditTimes`. A table without them is intact, and gets them.
@@ -64,9 +101,8 @@ extension CollectionLayout.Column {
         "strftime('%Y-%m-%dT%H:%M:%fZ', \(value), '+0 days')"
     }
 
-    /// A condition on the new value in a trigger, and the same in words.
-    fileprivate var check: (condition: String, expected: String) {
-        let value = "NEW.\(quoted)"
+    /// A condition on the column's new value, which is this expression, and the same in words.
+    fileprivate func check(_ value: String) -> (condition: String, expected: String) {
         let isText = "typeof(\(value)) = 'text' AND length(CAST(\(value) AS BLOB)) <= \(FieldValue.maxBytes)"
         guard self != .id else {
             let length = "length(\(value)) BETWEEN 1 AND \(RowKey.maxIDLength)"

@@ -4,30 +4,45 @@ internal import ACSReplication
 /// thread of its connection. Writes run within the caller's transaction.
 final class CollectionTable {
     let layout: CollectionLayout
-    let reader: TableReader
     /// The key from which `fill` goes on; `nil`: the table has all records.
     var fillPlace: String?
-    private let put: Statement
     private let putMany: MultiRowStatement
     private let delete: Statement
+    /// These two grow with the columns, and so are prepared at their first use.
+    private var put: PreparedQuery?
+    private var madeReader: TableReader?
 
     init(_ layout: CollectionLayout, on connection: borrowing Connection) throws(StoreError) {
         self.layout = layout
-        let names = layout.columns.map(\.quoted).joined(separator: ", ")
-        let parameters = layout.columns.map { _ in "?" }.joined(separator: ", ")
-        put = try Statement("REPLACE INTO \(layout.quoted) (\(names)) VALUES (\(parameters))", on: connection)
-        putMany = MultiRowStatement(columnCount: layout.columns.count) {
-            "REPLACE INTO \(layout.quoted) (\(names)) \($0)"
-        }
+        putMany = MultiRowStatement(columnCount: layout.columns.count) { Self.replace(in: layout, $0) }
         delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
-        reader = try TableReader(layout, on: connection)
+    }
+
+    private static func replace(in layout: CollectionLayout, _ values: String) -> String {
+        "REPLACE INTO \(layout.quoted) (\(layout.columns.map(\.quoted).joined(separator: ", "))) \(values)"
+    }
+
+    func reader() throws(StoreError) -> TableReader {
+        if let madeReader { return madeReader }
+        let reader: TableReader = try TableReader(layout, beside: delete)
+        madeReader = reader
+        return reader
+    }
+
+    private func preparedPut() throws(StoreError) -> PreparedQuery {
+        if let put { return put }
+        let parameters: String = layout.columns.map { _ in "?" }.joined(separator: ", ")
+        let new: PreparedQuery = try PreparedQuery(Self.replace(in: layout, "VALUES (\(parameters))"), beside: delete)
+        put = new
+        return new
     }
 
     /// Makes the row with this id show the record. `nil` and a tombstone remove it.
     func show(_ record: UserRecord?, id: String) throws(StoreError) {
         guard let record, !record.isDeleted else { return _ = try delete.run(id) }
-        try bind(record, id: id, to: put, at: 1)
-        try put.run()
+        let put: PreparedQuery = try preparedPut()
+        try bind(record, id: id, to: put.statement, at: 1)
+        try put.statement.run()
     }
 
     /// Makes the table show these living records.
@@ -48,7 +63,7 @@ final class CollectionTable {
 
     /// Whether the table has the row that `show` writes for this living record.
     func shows(_ record: UserRecord) throws(StoreError) -> Bool {
-        guard let row = try reader.row(id: record.key.id), row.createdAt == record.createdAtMilliseconds else {
+        guard let row = try reader().row(id: record.key.id), row.createdAt == record.createdAtMilliseconds else {
             return false
         }
         return row.fields.allSatisfy { record.content(of: $0.column) == $0.content }

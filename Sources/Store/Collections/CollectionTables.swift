@@ -20,6 +20,8 @@ final class CollectionTables {
         let isPartial: Bool
         /// Whether the triggers that note writes are there, and those that note their times.
         var hasTriggers: (edits: Bool, times: Bool) = (false, false)
+        /// See `CollectionLayout.createTriggers`.
+        var hasCheckView: Bool = false
         /// For an altered table; `nil` also if its rows cannot be found by their ids.
         var altered: TableReader?
     }
@@ -31,8 +33,9 @@ final class CollectionTables {
     private(set) var tables: [String: CollectionTable] = [:]
     /// Whether `tables` may be those of a transaction that was rolled back. Reset this after each commit.
     var isInDoubt = false
-    /// Whether the transaction has changed `Connection.mistypedCounts`. Reset this at its end.
-    var hasMistypedChanged: Bool = false
+    /// Whether the transaction may have changed `Connection.mistypedCounts` or `undeclaredCollections`. Reset this at its
+    /// end.
+    var haveFiguresChanged: Bool = false
     private var made: [Made] = []
     private let edits: Statement
     private let clearEdits: Statement
@@ -63,11 +66,13 @@ final class CollectionTables {
         }
         guard !made.isEmpty else { return tables = [:] }
         let found = Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' OR name GLOB 'acs:*'"))
+        let views: Set<String> = Set(try connection.texts("SELECT name FROM sqlite_schema WHERE type = 'view'"))
         var intact: [String: CollectionTable] = [:]
         for (index, each) in made.enumerated() {
             guard let layout = CollectionLayout(each.name, text: each.text) else { continue }
+            made[index].hasCheckView = views.contains(layout.checkView)
             made[index].hasTriggers = (
-                found.isSuperset(of: layout.createTriggers.values),
+                found.isSuperset(of: layout.createTriggers(withView: made[index].hasCheckView).values),
                 found.isSuperset(of: layout.createTimeTriggers.values)
             )
             // The times are older than the writes that followed without them.
@@ -90,7 +95,7 @@ final class CollectionTables {
         let columns: String = "SELECT lower(name) FROM pragma_table_info('\(layout.name)')"
         do throws(StoreError) {
             guard try connection.text(columns + " WHERE pk = 1") == "id" else { return nil }
-            return try TableReader(layout, present: try connection.texts(columns), declared: declared, on: connection)
+            return try TableReader(layout, present: try connection.texts(columns), declared: declared, beside: edits)
         } catch .failed {
             return nil
         }
@@ -98,7 +103,10 @@ final class CollectionTables {
 
     /// Makes the collection's table follow a change of a record.
     func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
-        guard let table = tables[key.collection] else { return }
+        guard let table = tables[key.collection] else {
+            if (new?.isDeleted ?? true) != (old?.isDeleted ?? true) { haveFiguresChanged = true }
+            return
+        }
         try table.show(new, id: key.id)
         guard table.isFilled(at: key) else { return }
         try countMistyped(table.mistypedCount(in: new) - table.mistypedCount(in: old), in: table)
@@ -111,7 +119,10 @@ final class CollectionTables {
             let prefix: String = name + "/"
             let part: ArraySlice<UserRecord> = rest.prefix { $0.key.text.utf8.starts(with: prefix.utf8) }
             rest.removeFirst(part.count)
-            guard let table = tables[name] else { continue }
+            guard let table = tables[name] else {
+                haveFiguresChanged = true
+                continue
+            }
             try table.show(part, connection)
             try countMistyped(
                 part.reduce(0) { $0 + (table.isFilled(at: $1.key) ? table.mistypedCount(in: $1) : 0) }, in: table)
@@ -130,7 +141,7 @@ final class CollectionTables {
     private func countMistyped(_ change: Int, in table: CollectionTable) throws(StoreError) {
         guard change != 0 else { return }
         try addMistyped.run(table.layout.name, Int64(change))
-        hasMistypedChanged = true
+        haveFiguresChanged = true
     }
 
     /// Whether other programs have written rows that were not taken over.
@@ -160,7 +171,7 @@ final class CollectionTables {
             guard let table = made.first(where: { $0.name == name }), let id = edits.validText(1),
                 let key = RowKey(collection: name, id: id)
             else { continue }
-            let reader: TableReader? = tables[name]?.reader ?? table.altered
+            let reader: TableReader? = try tables[name]?.reader() ?? table.altered
             let edit: Edit = Edit(key: key, row: try reader?.row(id: id), times: try editTimes.times(in: name, key: id))
             if edit.row != nil || edit.times.isGone || reader != nil && table.hasTriggers.edits { try take(edit) }
         }
@@ -170,29 +181,33 @@ final class CollectionTables {
 
     /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the tables that
     /// were not as this node had made them, and what could not be put on the new ones. Without `fills`, these are left to
-    /// `fillPart`.
+    /// `fillPart`. `withViews`: see `CollectionLayout.createTriggers`.
     @discardableResult
-    func reconcile(with declared: [CollectionLayout], fills: Bool = true, _ connection: borrowing Connection)
-        throws(StoreError)
-        -> OutsideChanges
-    {
+    func reconcile(
+        with declared: [CollectionLayout], fills: Bool = true, withViews: Bool = false,
+        _ connection: borrowing Connection
+    ) throws(StoreError) -> OutsideChanges {
         var changes: OutsideChanges = OutsideChanges()
         changes.alteredTables = made.count { tables[$0.name] == nil }
-        var theirs: [ForeignSchema.Object] = []
+        var (theirs, creates): ([ForeignSchema.Object], [String]) = ([], [])
         for each in made {
             let layout = declared.first { $0.name == each.name }
             let isBeingFilled: Bool = each.isPartial && tables[each.name]?.fillPlace != nil
             if let layout, !each.isStale || isBeingFilled, tables[each.name] != nil, layout.text == each.text {
-                if !each.hasTriggers.times { try make(triggers: layout.createTimeTriggers, connection) }
+                guard !each.hasTriggers.times || each.hasCheckView != withViews else { continue }
+                creates += try dropTriggers(of: layout, withView: withViews, connection)
             } else {
                 theirs += try retire(each.name, connection)
             }
         }
-        let hasIndexes: Bool = try !BulkLoad.isUnderWay(connection)
-        for layout in declared {
-            if tables[layout.name] == nil { try make(layout, fills: fills, connection) }
-            if hasIndexes, tables[layout.name] != nil { try makeIndexes(of: layout, connection) }
+        for layout in declared where tables[layout.name] == nil {
+            try make(layout, fills: fills, connection)
+            if tables[layout.name] != nil { creates += try dropTriggers(of: layout, withView: withViews, connection) }
         }
+        if try !BulkLoad.isUnderWay(connection) {
+            creates += try dropOtherIndexes(of: declared.filter { tables[$0.name] != nil }, connection)
+        }
+        try connection.create(creates)
         // Indexes and triggers of other programs stay if their table and columns do.
         changes.dropped = try ForeignSchema.restore(theirs, connection)
         return changes
@@ -221,10 +236,15 @@ final class CollectionTables {
         return theirs
     }
 
-    private func make(triggers: [String: String], _ connection: borrowing Connection) throws(StoreError) {
-        for (name, sql) in triggers.sorted(by: <) {
-            try connection.execute("DROP TRIGGER IF EXISTS \"\(name)\"; \(sql)")
-        }
+    /// Drops the node's triggers of a table, and returns the statements that make them anew.
+    private func dropTriggers(of layout: CollectionLayout, withView: Bool, _ connection: borrowing Connection)
+        throws(StoreError) -> [String]
+    {
+        let all: [(key: String, value: String)] =
+            layout.createTriggers(withView: withView).sorted(by: <) + layout.createTimeTriggers.sorted(by: <)
+        try connection.execute("DROP VIEW IF EXISTS \"\(layout.checkView)\"")
+        for (name, _) in all { try connection.execute("DROP TRIGGER IF EXISTS \"\(name)\"") }
+        return all.map(\.value)
     }
 
     private func make(_ layout: CollectionLayout, fills: Bool, _ connection: borrowing Connection) throws(StoreError) {
@@ -233,21 +253,25 @@ final class CollectionTables {
         let table = try CollectionTable(layout, on: connection)
         table.fillPlace = layout.name + "/"
         let mistypedCount = fills ? Int64(try table.fill(upTo: .max, connection)) : 0
-        try make(triggers: layout.createTriggers, connection)
-        try make(triggers: layout.createTimeTriggers, connection)
         try Statement("INSERT INTO acs_tables VALUES (?1, ?2, ?3, ?4)", on: connection)
             .run(layout.name, layout.text, fills ? 0 : Self.partial, mistypedCount)
         tables[layout.name] = table
     }
 
-    private func makeIndexes(of layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
-        let wanted = layout.createIndexes
-        let found = try connection.texts(
-            "SELECT name FROM sqlite_schema WHERE type = 'index' AND name GLOB '\(layout.ownPrefix)*'")
-        for name in found where wanted[name] == nil {
-            try connection.execute("DROP INDEX \"\(name.replacing("\"", with: "\"\""))\"")
+    /// Drops the node's indexes that these layouts lack, and returns the statements that make the missing ones.
+    private func dropOtherIndexes(of layouts: [CollectionLayout], _ connection: borrowing Connection)
+        throws(StoreError) -> [String]
+    {
+        let all: [String] = try connection.texts(
+            "SELECT name FROM sqlite_schema WHERE type = 'index' AND name GLOB 'acs:*:*'")
+        let byTable: [Substring: [String]] = Dictionary(grouping: all) { $0.dropFirst(4).prefix { $0 != ":" } }
+        var creates: [String] = []
+        for layout in layouts {
+            let (wanted, found): ([String: String], [String]) = (layout.createIndexes, byTable[layout.name[...]] ?? [])
+            for name in found where wanted[name] == nil { try connection.execute("DROP INDEX \(name.quotedForSQL)") }
+            creates += wanted.sorted(by: <).filter { !found.contains($0.key) }.map(\.value)
         }
-        for (name, sql) in wanted.sorted(by: <) where !found.contains(name) { try connection.execute(sql) }
+        return creates
     }
 
     /// What has this name, without regard to case: `table`, `view` or `index`; empty if nothing has.
@@ -263,6 +287,23 @@ extension Connection {
         let select = try Statement("SELECT layout FROM acs_tables WHERE name = ?1" + filled, on: self)
         try select.bind(collection, at: 1)
         return try select.step() ? CollectionLayout(collection, text: select.text(0)) : nil
+    }
+
+    /// See `Store.undeclaredCollections`. Reads one key of each collection: the digit follows the slash.
+    func undeclaredCollections(besides declared: [CollectionLayout]) throws(StoreError) -> [String] {
+        func name(from start: String) -> String {
+            "(SELECT substr(extern_id, 1, instr(extern_id, '/') - 1) FROM acs_records WHERE extern_id >= \(start)"
+                + " ORDER BY extern_id LIMIT 1)"
+        }
+        let held: [String] = try texts(
+            """
+            WITH RECURSIVE _held (name) AS (SELECT \(name(from: "''"))
+              UNION SELECT \(name(from: "name || '0'")) FROM _held LIMIT 1000) SELECT name FROM _held
+            """)
+        let known: Set<String> = Set(declared.map(\.name))
+        return held.filter {
+            RowKey.isCollectionName($0.utf8) && !CollectionLayout.isReserved($0) && !known.contains($0)
+        }
     }
 
     /// See `Store.mistypedCounts`.

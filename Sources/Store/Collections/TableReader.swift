@@ -18,7 +18,7 @@ final class TableReader {
     /// For an altered table, `present` has the names of its columns in lower case, and `declared` its next fields.
     init(
         _ layout: CollectionLayout, present: [String]? = nil, declared: [CollectionLayout.Column] = [],
-        on connection: borrowing Connection
+        beside other: borrowing Statement
     ) throws(StoreError) {
         func isPresent(_ column: CollectionLayout.Column) -> Bool {
             present?.contains(column.name.lowercased()) != false
@@ -35,7 +35,7 @@ final class TableReader {
         }
         (self.fields, madeCount) = (fields, layout.fields.count)
         select = try Statement(
-            "SELECT \(terms.joined(separator: ", ")) FROM \(layout.quoted) WHERE id = ?1", on: connection)
+            "SELECT \(terms.joined(separator: ", ")) FROM \(layout.quoted) WHERE id = ?1", beside: other)
     }
 
     /// `nil`: the table has no such row. NULL in an added column is no value that anybody has written, and is left out.

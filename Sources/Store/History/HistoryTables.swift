@@ -87,6 +87,16 @@ final class HistoryTables {
         tables = kept
     }
 
+    /// Empties a collection's history, if it has one.
+    func clear(_ collection: String, at now: Int64, _ connection: borrowing Connection) throws(StoreError) {
+        guard tables[collection] != nil else { return }
+        try connection.execute(
+            """
+            DELETE FROM \(Self.table(of: collection));
+            UPDATE acs_histories SET complete_since = max(complete_since, \(now)) WHERE name = '\(collection)'
+            """)
+    }
+
     /// Records have changed without a trace here.
     func noteGap() throws(StoreError) { try gap.run() }
 

@@ -10,9 +10,13 @@ extension RowWriter {
     func keepHistory(from old: EncodedRow?, to new: EncodedRow?, origin: NodeID?) throws(StoreError) {
         let history: HistoryTables = table.records.history
         guard let key = (new ?? old)?.key, key.kind == .record, history.limits(of: key) != nil else { return }
-        let (before, after): (EncodedRow?, UserRecord?) = (
+        var (before, after): (EncodedRow?, UserRecord?) = (
             old?.record?.isDeleted == false ? old : nil, new?.record?.isDeleted == false ? new?.record : nil
         )
+        if let drop = try lastDrop(of: key.collection) {
+            if before?.record?.isDropped(at: drop, by: new?.record) == true { before = nil }
+            if after?.isDropped(at: drop) == true { after = nil }
+        }
         guard before != nil || after != nil else { return }
         if origin != nil, let after, before?.record?.showsSame(as: after) == true { return }
         try history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds)
@@ -29,8 +33,9 @@ extension RowWriter {
         guard let life = layout == nil ? Conflict.defaultLifeMilliseconds : layout?.history?.milliseconds else {
             return
         }
+        let drop: HybridTime? = try lastDrop(of: name)
         for conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
-            guard try row(conflict.ownKey) == nil else { continue }
+            guard drop.map({ conflict.stamp.time > $0 }) != false, try row(conflict.ownKey) == nil else { continue }
             guard try table.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
                 changes.conflictCount += 1
                 continue

@@ -65,6 +65,8 @@ struct OpenedStore {
         shared.noteRecords(of: rows.recordVersion)
         shared.nextExpiry = try rows.table.records.nextExpiry()
         shared.asideTables = try AsideTables.names(connection)
+        // A damaged index is no reason to refuse the file. Its repair reads the names again.
+        shared.undeclared.value = (try? connection.undeclaredCollections(besides: configuration.collections)) ?? []
         shared.resumeKey = try BulkLoad.lastKey(connection)
         shared.hasUncheckedIndexes.set(opening.hasUncheckedIndexes)
         // A node that stands alone has no first sync to resume.

@@ -172,4 +172,9 @@ final class PreparedQuery {
         statement = try Statement(sql, on: connection)
         self.sql = sql
     }
+
+    init(_ sql: String, beside other: borrowing Statement) throws(StoreError) {
+        statement = try Statement(sql, beside: other)
+        self.sql = sql
+    }
 }

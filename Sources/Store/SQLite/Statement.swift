@@ -7,10 +7,18 @@ struct Statement: ~Copyable {
     private let handle: OpaquePointer
 
     init(_ sql: String, on connection: borrowing Connection) throws(StoreError) {
+        try self.init(sql, connection: connection.handle)
+    }
+
+    /// On the connection of another statement.
+    init(_ sql: String, beside other: borrowing Statement) throws(StoreError) {
+        try self.init(sql, connection: sqlite3_db_handle(other.handle))
+    }
+
+    private init(_ sql: String, connection: OpaquePointer) throws(StoreError) {
         var prepared: OpaquePointer?
-        let code = sqlite3_prepare_v3(
-            connection.handle, sql, -1, UInt32(SQLITE_PREPARE_PERSISTENT), &prepared, nil)
-        guard code == SQLITE_OK, let prepared else { throw StoreError(code: code, connection: connection.handle) }
+        let code = sqlite3_prepare_v3(connection, sql, -1, UInt32(SQLITE_PREPARE_PERSISTENT), &prepared, nil)
+        guard code == SQLITE_OK, let prepared else { throw StoreError(code: code, connection: connection) }
         handle = prepared
     }
 

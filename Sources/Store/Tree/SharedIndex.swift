@@ -30,6 +30,8 @@ final class SharedIndex: @unchecked Sendable {
     let changedRows: AtomicCount = AtomicCount()
     /// See `Store.conflictCount`.
     let conflicts: AtomicCount = AtomicCount()
+    /// See `Store.undeclaredCollections`.
+    let undeclared: LockedBox<[String]> = LockedBox([])
     /// The wall time until which an undo may need the history.
     let historyHeldUntil: LockedBox<Int64> = LockedBox(.min)
 

@@ -41,6 +41,7 @@ struct CommitNews {
         shared.conflicts.add(item.changes.conflictCount)
         if let counts = item.mistypedCounts { shared.mistypedCounts = counts }
         if let tables = item.changes.asideTables { shared.asideTables = tables }
+        if let names = item.changes.undeclared { shared.undeclared.value = names }
         shared.nextExpiry = item.nextExpiry
         if let key = item.changes.lastBulkKey { shared.resumeKey = key }
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)

@@ -5,6 +5,15 @@ internal import Transport
 extension RowWriter {
     /// The edits of other programs beyond this size are not broadcast. Walks bring them to the peers.
     private static let maxBroadcastEditBytes = 8 << 20
+    /// Checks within the triggers take about 40 MiB for so many columns, in all connections together.
+    private static let manyColumns: Int = 1_000
+
+    var hasManyColumns: Bool { collections.reduce(0) { $0 + $1.fields.count + 2 } > Self.manyColumns }
+
+    /// A file whose records are all of release 0.3.0 may go back to it, and so keeps the triggers of that release.
+    var wantsCheckViews: Bool {
+        hasManyColumns && max(recordVersion, changes.recordVersion) != ReplicationMessage.recordsVersion
+    }
 
     /// Takes over what other programs have written to the tables of collections, and then makes these tables those of the
     /// declarations. Call this before any other work on records, so that no merge overwrites an edit unseen.
@@ -17,11 +26,12 @@ extension RowWriter {
         try table.collections.open(connection, declared: collections)
         changes.outside.invalidIDs += try table.collections.setInvalidRowsAside(connection)
         if admitsRecords { try takeEdits(waitingSince: waitingSince) }
-        changes.outside += try table.collections.reconcile(with: collections, fills: fills, connection)
+        changes.outside += try table.collections.reconcile(
+            with: collections, fills: fills, withViews: wantsCheckViews, connection)
         if isStart, let taken = collections.first(where: { table.collections.tables[$0.name] == nil }) {
             throw .nameTaken(path: try connection.text("SELECT file FROM pragma_database_list"), name: taken.name)
         }
-        (hasWaitingEdits, table.collections.hasMistypedChanged) = (try table.collections.hasEdits(), true)
+        (hasWaitingEdits, table.collections.haveFiguresChanged) = (try table.collections.hasEdits(), true)
         changes.asideTables = try AsideTables.names(connection)
     }
 

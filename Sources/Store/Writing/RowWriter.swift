@@ -16,6 +16,9 @@ final class RowWriter {
         var hasRescuedChanged = false
         /// See `Store.asideTables`; `nil`: they have not changed.
         var asideTables: [String]?
+        /// See `Store.undeclaredCollections`; `nil`: they have not changed.
+        var undeclared: [String]?
+        var drops: Drops = Drops()
         /// The last key that a bulk load has brought.
         var lastBulkKey: RowKey?
         /// The sizes of the records that local writes have read or made.
@@ -82,7 +85,7 @@ final class RowWriter {
 
     /// The changes since the last call. Call this after each commit.
     func takeChanges() -> Changes {
-        defer { (changes, table.collections.hasMistypedChanged) = (Changes(), false) }
+        defer { (changes, table.collections.haveFiguresChanged) = (Changes(), false) }
         return changes
     }
 
@@ -303,6 +306,7 @@ final class RowWriter {
                 changes.recordVersion = max(changes.recordVersion, record.wireVersion)
             }
             if old == nil, !record.isDeleted, Conflict.isKey(record.key) { changes.conflictCount += 1 }
+            if record.isDeleted { changes.drops.note(record) }
         }
         var (before, after): (Item?, Item?) = (old?.item, new?.item)
         if before?.record?.expiresAtMilliseconds ?? after?.record?.expiresAtMilliseconds != nil {

@@ -97,6 +97,11 @@ final class WriterConnection {
         try connection.execute(
             "PRAGMA cache_size = -\(OpenedStore.cacheBytes >> 10); PRAGMA wal_autocheckpoint = \(pages)")
         largeWrites = nil
+        releaseMemory()
+    }
+
+    /// Empties the page cache, and returns the free memory of the process to the system.
+    func releaseMemory() {
         connection.dropCache()
         acs_trim_heap()
     }

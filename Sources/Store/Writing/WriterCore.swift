@@ -79,6 +79,7 @@ final class WriterCore {
         defer { isStarting = false }
         news.publish(try transactionWithTemporaryFiles([], .reconcile))
         database.checkpoint()
+        if rows.hasManyColumns { database.releaseMemory() }
     }
 
     /// See `Store.declare`. Runs between transactions.
@@ -129,6 +130,10 @@ final class WriterCore {
         recovery.forgetReaders()
         // This is the last moment at which a removed file can be read.
         try? recoverFiles()
+        // Records of release 0.3.0 may have arrived since the triggers were made.
+        if rows.hasManyColumns, !rows.wantsCheckViews, let item = try? transaction([], .reconcile) {
+            news.publish(item)
+        }
         saveTreeIfDue(isLast: true)
         // No time after `latest` was given out, so a restart need not skip ahead to the reserved bound. If one of these
         // two steps fails, nothing is lost.
@@ -442,6 +447,7 @@ final class WriterCore {
             }
             isUnreadable = false
             for piece in work { try piece.run(self) }
+            try rows.finishDrops(database.connection)
             if case .fill(let name) = upkeep { try rows.table.collections.fillPart(of: name, database.connection) }
             rows.changes.outside.dropped +=
                 foreign.dropped + (try ForeignSchema.restore(foreign.indexes, database.connection))
@@ -471,8 +477,11 @@ final class WriterCore {
             try GCRecord.write(rows.fence.state, over: fence.state, database.connection)
             let rescuedCount =
                 rows.changes.hasRescuedChanged || reloaded != nil ? try database.connection.rescuedCount() : nil
-            let mistypedCounts =
-                rows.table.collections.hasMistypedChanged ? try database.connection.mistypedCounts() : nil
+            var mistypedCounts: [String: Int]?
+            if rows.table.collections.haveFiguresChanged {
+                mistypedCounts = try database.connection.mistypedCounts()
+                rows.changes.undeclared = try database.connection.undeclaredCollections(besides: rows.collections)
+            }
             let nextExpiry =
                 rows.changes.hasExpiryChanged || reloaded != nil
                 ? try rows.table.records.nextExpiry() : news.shared.nextExpiry

@@ -73,7 +73,12 @@ struct StatusText {
                 "\(name): \((mistyped.integer(name) ?? 0).counted("value")) of another type, shown as null"
             }
         let outside: [String] =
-            info.strings("set_aside").map { "Rows of another program were set aside: check and drop the table '\($0)'" }
+            info.strings("undeclared").map {
+                "Held, but not declared: \($0); declare it, or see 'auto-cluster-sync drop'"
+            }
+            + info.strings("set_aside").map {
+                "Rows of another program were set aside: check and drop the table '\($0)'"
+            }
             + info.strings("dropped").map { "Dropped, since the node could not write with it: \($0)" }
         return (lines + outside).isEmpty ? [] : [""] + lines + outside
     }

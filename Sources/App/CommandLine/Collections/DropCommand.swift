@@ -1,0 +1,57 @@
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSOperations
+internal import ACSREST
+internal import ACSReplication
+internal import ArgumentParser
+
+/// Removes a collection from the cluster.
+struct DropCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = .ofOperator(
+        "drop", "Removes a collection's records, history and conflicts.",
+        """
+        They leave every node, whether it declares the collection or not, and no undo brings them back. Without --yes the \
+        command only prints the number of records. Records that the node has not received yet stay, so run it while all \
+        nodes are synced. Declarations stay as they are.
+        """, failure: "some records may be left")
+
+    @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
+    var collection: String
+    @Flag(name: CommandLineNames.both("yes"), help: "Carry the drop out.") var isConfirmed: Bool = false
+    @OptionGroup var node: NodeOptions
+    @OptionGroup var result: ResultOptions
+
+    func validate() throws {
+        guard RowKey.isCollectionName(collection.utf8) else {
+            throw ValidationError("--collection: expected a lower-case letter, and then such letters, digits or _")
+        }
+    }
+
+    func run() async throws {
+        var (count, after, doubt): (Int64, String?, String?) = (0, nil, nil)
+        try await NodeClient.with(node) { client in
+            repeat {
+                let body: JSONValue = .object(ifAny: [
+                    "dry_run": .boolean(!isConfirmed), "after": after.map(JSONValue.string),
+                ])
+                let answer: JSONObject
+                do { answer = try await client.call(.drop(of: collection), body) } catch  where after != nil {
+                    throw CommandFailure("\(error)\nSome records are deleted. To go on, repeat the command")
+                }
+                count += answer.integer("records") ?? 0
+                (after, doubt) = (answer.string("after"), answer.string("doubt") ?? doubt)
+            } while after != nil
+        }
+        var lines: [String] = [
+            "\(isConfirmed ? "Dropped" : "Would drop") \(collection) from all nodes: \(count.counted("record")), "
+                + "and any history and conflicts."
+        ]
+        if let doubt { lines.append(Terminal.output.paint("Other nodes may have more records: \(doubt).", .warning)) }
+        if !isConfirmed { lines.append("Nothing is changed yet. To do it, add --yes. No undo takes it back.") }
+        try result.show(
+            lines: lines,
+            .object(ifAny: [
+                "records": .integer(count), "dry_run": .boolean(!isConfirmed), "doubt": doubt.map(JSONValue.string),
+            ]))
+    }
+}

@@ -1,0 +1,56 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSOperations
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import Hummingbird
+
+/// Removes a collection from the cluster.
+struct DropEndpoint: Sendable {
+    let node: Node
+
+    var endpoint: Endpoint { Endpoint(.drop()) { try await drop($0) } }
+
+    private func drop(_ arguments: Arguments) async throws -> Response {
+        let (name, caller): (String, Caller) = (arguments.text("collection") ?? "", arguments.caller)
+        let all: [CollectionDeclaration] = node.declarations.collections
+        let declared: CollectionDeclaration? = all.first { $0.name == name }
+        // Other nodes may guard an undeclared collection, so it needs every right that this node knows.
+        if declared == nil, let problem = caller.refusal(by: Access(followsServer: true)) { throw problem }
+        for collection in declared.map({ [$0] }) ?? all {
+            try caller.demand(collection.readers, to: collection)
+            try caller.demand(collection.writers, to: collection)
+        }
+        let (count, next): (Int, String?) = try await node.drop(
+            name, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
+        let doubt: String? = await node.doubt
+        return .json(
+            .ok,
+            .object(ifAny: [
+                "records": .integer(count), "after": next.map(JSONValue.string), "doubt": doubt.map(JSONValue.string),
+            ]))
+    }
+}
+
+extension Operation {
+    /// `collection` is a name, or `{collection}` for the description.
+    package static func drop(of collection: String = "{collection}") -> Self {
+        Operation(
+            id: "admin-drop", method: .post, path: "/admin/collections/\(collection)/drop",
+            tag: AdminEndpoints.tag.name,
+            summary: "Remove a collection's records, history and conflicts from all nodes",
+            note: "Each request deletes some records. Repeat it with the `after` of its answer. No undo takes it back. "
+                + "With `dry_run`, one request counts all records.",
+            parameters: [.init("collection", in: .path, .string().example("drafts"), "A collection, declared or not.")],
+            body: .closedObject(named: "Drop", [.optional("dry_run", .boolean), .optional("after", .string())]),
+            answer: Answer(
+                status: .ok, note: "What was deleted, or would be. `after` is missing at the end.",
+                schema: .object(
+                    named: "Dropped",
+                    [
+                        .required("records", .integer(0...Int64.max)), .optional("after", .string()),
+                        .optional("doubt", .string().noted("Why the node may lack records, which then stay.")),
+                    ])), isAdmin: true
+        ).onRecords()
+    }
+}

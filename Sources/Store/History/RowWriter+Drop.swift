@@ -1,0 +1,87 @@
+internal import ACSReplication
+internal import Transport
+
+/// The drops of collections that one transaction has met. See DESIGN.md, "Dropping a collection".
+struct Drops {
+    private static let prefix: String = "acs_drops/"
+
+    /// The collections whose marker the transaction has written or merged.
+    fileprivate var arrived: Set<String> = []
+    /// The answers of `lastDrop` so far.
+    fileprivate var times: [String: HybridTime?] = [:]
+
+    /// The key of the tombstone that marks a collection's drop.
+    fileprivate static func marker(of collection: String) -> RowKey { RowKey(.record, ByteString(prefix + collection)) }
+
+    /// Takes each tombstone that the transaction stores.
+    mutating func note(_ tombstone: UserRecord) {
+        guard tombstone.key.text.utf8.starts(with: Self.prefix.utf8) else { return }
+        arrived.insert(tombstone.key.id)
+        times[tombstone.key.id] = tombstone.presence.stamp.time
+    }
+}
+
+extension RowWriter {
+    /// The records that one transaction of a drop deletes, by `Item.byteCount`: at most 2,048.
+    private static let dropPageBytes: Int = 256 << 10
+
+    /// See `Store.drop`.
+    func drop(_ collection: String, after last: RowKey?, _ connection: borrowing Connection) throws(StoreError)
+        -> [RowKey]
+    {
+        guard admitsRecords else { throw .recordsNotAdmitted }
+        let keys: [RowKey] = try connection.items(
+            of: .collection(collection), after: last, maxBytes: Self.dropPageBytes
+        )
+        .map(\.key)
+        for key in keys { try delete(key) }
+        let marker: RowKey = Drops.marker(of: collection)
+        let old: StoredRow? = try row(marker)
+        let stamp: Stamp = try creation(after: old?.encoded.header.latestStamp.time, atMilliseconds: nil).1
+        try writeLocal(EncodedRow(UserRecord(key: marker, presence: Register(.deleted, stamp))), over: old)
+        return keys
+    }
+
+    /// The time of the collection's latest drop, until its marker is garbage-collected.
+    func lastDrop(of collection: String) throws(StoreError) -> HybridTime? {
+        if let known = changes.drops.times[collection] { return known }
+        let time: HybridTime? = try row(Drops.marker(of: collection))?.encoded.header.presenceStamp.time
+        changes.drops.times.updateValue(time, forKey: collection)
+        return time
+    }
+
+    /// Empties the history of each collection whose marker has arrived, and deletes its conflicts from before the drop.
+    /// Call this after all writes of a transaction.
+    func finishDrops(_ connection: borrowing Connection) throws(StoreError) {
+        for name in changes.drops.arrived.sorted() {
+            guard let drop = try lastDrop(of: name) else { continue }
+            try table.records.history.clear(name, at: wallReading.milliseconds, connection)
+            let prefix: String = Conflict.idPrefix(of: name)
+            var last: RowKey? = RowKey(.record, ByteString("\(Conflict.collection)/\(prefix)"))
+            arrival = nil
+            while last != nil {
+                let page: [Item] =
+                    try connection
+                    .items(of: .collection(Conflict.collection), after: last, maxBytes: Self.dropPageBytes)
+                    .filter { $0.key.id.hasPrefix(prefix) }
+                for item in page where item.record.flatMap(Conflict.init).map({ $0.stamp.time <= drop }) == true {
+                    try delete(item.key)
+                }
+                last = page.last?.key
+            }
+        }
+    }
+
+    private func delete(_ key: RowKey) throws(StoreError) {
+        guard let old = try row(key), let record = old.encoded.record else { return }
+        let stamp: Stamp = try stamp(after: record.latestStamp.time)
+        try writeLocal(EncodedRow(record.deleted(at: stamp, terms(for: key))), over: old)
+    }
+}
+
+extension UserRecord {
+    /// Whether this version is older than a drop at this time, or `successor` shows that the drop has ended its life.
+    func isDropped(at drop: HybridTime, by successor: UserRecord? = nil) -> Bool {
+        latestStamp.time <= drop || successor.map { presence.stamp < $0.since && $0.since.time <= drop } == true
+    }
+}

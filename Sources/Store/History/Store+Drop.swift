@@ -1,0 +1,23 @@
+package import ACSReplication
+
+/// The removal of a collection, declared or not, from the cluster.
+extension Store {
+    /// The records that a drop would delete, also those that have expired.
+    package func recordCount(of collection: String) async throws(StoreError) -> Int {
+        try await readers.read(.list) { (reader) throws(StoreError) in
+            let count: Statement = try Statement(
+                "SELECT count(*) FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'",
+                on: reader.connection)
+            try count.bind(collection, at: 1)
+            return try count.step() ? Int(count.integer(0)) : 0
+        }
+    }
+
+    /// Deletes some records after `last`, and returns their keys; none at the end. Each call also makes every node remove
+    /// the collection's history and conflicts. Throws `recordsNotAdmitted` like `write`.
+    package func drop(_ collection: String, after last: RowKey?) async throws(StoreError) -> [RowKey] {
+        try await write(arrival: wallMilliseconds) { (core) throws(StoreError) in
+            try core.rows.drop(collection, after: last, core.database.connection)
+        }
+    }
+}

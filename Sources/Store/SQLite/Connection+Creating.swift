@@ -1,0 +1,27 @@
+extension Connection {
+    /// Up to so many statements, SQLite's scans of the schema take less time than the statements.
+    private static let fewCreates: Int = 256
+    private static let createsPerRound: Int = 32
+
+    /// Runs statements that create indexes, triggers and views, in linear time. Call this within a transaction, and roll
+    /// that back if this throws.
+    ///
+    /// After each `CREATE`, SQLite scans `sqlite_schema` for the new row: 6,400 indexes would take ten seconds. So the
+    /// rows wait in another table meanwhile, and return in their order. The connection works from its parsed schema, which
+    /// stays whole.
+    func create(_ statements: [String]) throws(StoreError) {
+        guard statements.count > Self.fewCreates else {
+            for sql in statements { try execute(sql) }
+            return
+        }
+        let move: String =
+            "INSERT INTO acs_schema SELECT * FROM sqlite_schema ORDER BY rowid; DELETE FROM sqlite_schema"
+        defer { try? execute("PRAGMA writable_schema = OFF") }
+        try execute("CREATE TABLE acs_schema (type, name, tbl_name, rootpage, sql); PRAGMA writable_schema = ON")
+        for (index, sql) in statements.enumerated() {
+            if index.isMultiple(of: Self.createsPerRound) { try execute(move) }
+            try execute(sql)
+        }
+        try execute("\(move); INSERT INTO sqlite_schema SELECT * FROM acs_schema ORDER BY rowid; DROP TABLE acs_schema")
+    }
+}
