@@ -29,6 +29,8 @@ extension RowWriter {
     func drop(_ collection: String, after last: RowKey?, _ connection: borrowing Connection) throws(StoreError)
         -> [RowKey]
     {
+        // The marker would raise the format of a file that has nothing to drop.
+        guard max(recordVersion, changes.recordVersion) > 0 else { return [] }
         guard admitsRecords else { throw .recordsNotAdmitted }
         let keys: [RowKey] = try connection.items(
             of: .collection(collection), after: last, maxBytes: Self.dropPageBytes
@@ -80,8 +82,10 @@ extension RowWriter {
 }
 
 extension UserRecord {
-    /// Whether this version is older than a drop at this time, or `successor` shows that the drop has ended its life.
+    /// Whether this version and its `successor` are older than a drop at this time, or that shows that the drop has ended its
+    /// life. A later write to a record that has survived the drop has its history.
     func isDropped(at drop: HybridTime, by successor: UserRecord? = nil) -> Bool {
-        latestStamp.time <= drop || successor.map { presence.stamp < $0.since && $0.since.time <= drop } == true
+        (successor ?? self).latestStamp.time <= drop
+            || successor.map { presence.stamp < $0.since && $0.since.time <= drop } == true
     }
 }

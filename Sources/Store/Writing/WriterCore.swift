@@ -77,7 +77,10 @@ final class WriterCore {
         guard hasTables || !rows.collections.isEmpty else { return }
         isStarting = true
         defer { isStarting = false }
-        news.publish(try transactionWithTemporaryFiles([], .reconcile))
+        do throws(StoreError) { news.publish(try transactionWithTemporaryFiles([], .reconcile)) } catch .corrupt {
+            // A start from the saved tree has not checked the indexes.
+            try readAfterDamage()
+        }
         database.checkpoint()
         if rows.hasManyColumns { database.releaseMemory() }
     }
