@@ -62,6 +62,7 @@ struct ColumnTargets {
     private func field(for column: ColumnNames.Column) -> CollectionLayout.Column? {
         guard let name = column.name else { return nil }
         if let field = fields.byName[name.lowercased()] { return field }
+        if column.isCreatedAt, column.plainName == "created_at" { return .createdAt }
         guard name == column.plainName || column.isCreatedAt else { return nil }
         let key: String = FieldNames.key(column.plainName)
         if let field = fields.byKey[key], !names.taken.contains(field.name) { return field }

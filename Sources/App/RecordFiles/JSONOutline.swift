@@ -72,7 +72,7 @@ struct JSONOutline {
             ?? (lists + keyed.map { $0.filter(\.outline.isKeyed) }).first { !$0.isEmpty } ?? []
         guard let place = candidates.first, !isOfExport else { return nil }
         guard candidates.count == 1 else {
-            if 2 * counts.wanted >= counts.all { return nil }
+            if 2 * counts.wanted >= counts.all || candidates.allSatisfy({ isRecord(besides: $0, names) }) { return nil }
             let all: String = RecordFault.quoteEach(candidates.map { $0.path.joined(separator: ".") })
             throw RecordFault(
                 "the file has the \(place.outline.kind == .list ? "arrays" : "objects") \(all). Name the collection like "
@@ -112,9 +112,11 @@ struct JSONOutline {
         guard let isWanted = names.isWanted else {
             return counts.all > 1 && members.allSatisfy { inner.has($0.name) || FieldNames.key($0.name) == "id" }
         }
+        let lacksOnlyPlace: Bool = counts.wanted == counts.all - 1 && has("id") && !names.isList(place.outline.name)
         return counts.all > 1 && counts.wanted == counts.all
             || counts.wanted > inner.counts.wanted
-                && (inner.counts.wanted < inner.counts.all || isWanted(place.path.first ?? inner.name))
+                && (inner.counts.wanted < inner.counts.all || lacksOnlyPlace
+                    || isWanted(place.path.first ?? inner.name))
     }
 
     /// Reads from an opening brace to the closing one.

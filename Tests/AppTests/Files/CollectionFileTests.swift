@@ -201,6 +201,24 @@ struct CollectionFileTests {
         #expect(try TestFile("id,N,n %\n1,2,3\n", declaredBy: table).notes.import.contains("does not declare: 'n %'"))
     }
 
+    @Test(
+        "an object that fits the declaration better than its arrays is one record",
+        arguments: [
+            #""tags": [{"id": 5, "name": "hot"}]"#,
+            #""a": 1, "b": 2, "c": 3, "tags": [{"id": 5, "x": 1}], "shops": [{"id": 6, "y": 1}]"#,
+        ])
+    func singleRecord(rest: String) throws {
+        let file: TestFile = try TestFile(
+            #"{"id": 1, "name": "Tea", "n": 3, \#(rest)}"#, declaredBy: "id,name,n\nx,y,1\n")
+        #expect(file.records == ["name='Tea' n=3 id='1'"])
+    }
+
+    @Test("the column created_at is the time of creation, also beside a field that is spelled like it")
+    func createdAt() throws {
+        let file: TestFile = try TestFile("id,created_at\n1,2020-01-02\n", declaredBy: "id,createdAt\n1,x\n")
+        #expect(file.records == ["created_at='2020-01-02T00:00:00.000Z' id='1'"])
+    }
+
     @Test("a number that can be read in two ways needs the decimal mark")
     func decimalMarks() throws {
         func table(_ cells: String) -> String { "n;other\n" + cells.replacing(" ", with: ";x\n") + ";x\n" }
