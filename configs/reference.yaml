@@ -141,6 +141,14 @@ node:
     # until every node of the cluster has it. Give all nodes the same value.
     collection_interval: 10
 
+  backup:
+    # The node writes verified backups into this directory, and creates it if its parent exists. Default: no backups.
+    directory:
+    # Time from one good backup to the next: 1s to 365d.
+    interval: 1h
+    # The number of good backups that stay: 1 to 10000. The oldest is removed after a new one was verified.
+    keep: 24
+
 cluster:
   # Name of the cluster: 1 to 64 letters, digits, -, _ and . characters. Nodes of different clusters never become
   # members of one, whatever address or seed leads from one to the other: give each cluster its own name. A database
