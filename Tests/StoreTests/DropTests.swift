@@ -64,6 +64,7 @@ struct DropTests {
     @Test("a conflict from after the drop outlives a late marker")
     func laterConflict() async throws {
         let (own, first, second) = (try shop(), try shop(), try shop())
+        try await rename("dropped", in: own)
         _ = try await drop(in: own)
         try await rename("lost", in: first)
         try await rename("kept", in: second)

@@ -289,17 +289,9 @@ extension Connection {
         return try select.step() ? CollectionLayout(collection, text: select.text(0)) : nil
     }
 
-    /// See `Store.undeclaredCollections`. Reads one key of each collection: the digit follows the slash.
+    /// See `Store.undeclaredCollections`.
     func undeclaredCollections(besides declared: [CollectionLayout]) throws(StoreError) -> [String] {
-        func name(from start: String) -> String {
-            "(SELECT substr(extern_id, 1, instr(extern_id, '/') - 1) FROM acs_records WHERE extern_id >= \(start)"
-                + " ORDER BY extern_id LIMIT 1)"
-        }
-        let held: [String] = try texts(
-            """
-            WITH RECURSIVE _held (name) AS (SELECT \(name(from: "''"))
-              UNION SELECT \(name(from: "name || '0'")) FROM _held LIMIT 1000) SELECT name FROM _held
-            """)
+        let held: [String] = try texts(RecordTable.collectionNames)
         let known: Set<String> = Set(declared.map(\.name))
         return held.filter {
             RowKey.isCollectionName($0.utf8) && !CollectionLayout.isReserved($0) && !known.contains($0)

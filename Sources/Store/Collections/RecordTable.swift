@@ -184,6 +184,22 @@ extension RecordTable {
         return "EXISTS (SELECT 1 FROM acs_records _r WHERE _r.extern_id = \(key) AND +_r.presence_time <= ?)"
     }
 
+    /// The records of the collection with this name. The digit follows the slash.
+    static let countOfCollection: String =
+        "SELECT count(*) FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'"
+
+    /// The first 1,000 collections that have records. Reads one key of each.
+    static var collectionNames: String {
+        func name(from start: String) -> String {
+            "(SELECT substr(extern_id, 1, instr(extern_id, '/') - 1) FROM acs_records WHERE extern_id >= \(start)"
+                + " ORDER BY extern_id LIMIT 1)"
+        }
+        return """
+            WITH RECURSIVE _held (name) AS (SELECT \(name(from: "''"))
+              UNION SELECT \(name(from: "name || '0'")) FROM _held LIMIT 1000) SELECT name FROM _held
+            """
+    }
+
     /// Makes the tables that the file lacks. `presence_time` is the time of a tombstone's delete, and that of a living
     /// record's expiry.
     static func install(_ connection: borrowing Connection) throws(StoreError) {

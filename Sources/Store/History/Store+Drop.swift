@@ -5,9 +5,7 @@ extension Store {
     /// The records that a drop would delete, also those that have expired.
     package func recordCount(of collection: String) async throws(StoreError) -> Int {
         try await readers.read(.list) { (reader) throws(StoreError) in
-            let count: Statement = try Statement(
-                "SELECT count(*) FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'",
-                on: reader.connection)
+            let count: Statement = try Statement(RecordTable.countOfCollection, on: reader.connection)
             try count.bind(collection, at: 1)
             return try count.step() ? Int(count.integer(0)) : 0
         }
