@@ -58,7 +58,10 @@ configs:
             name: { type: string, required: true }
             price: { type: integer, minimum: 0 }
             status: { type: string, enum: [draft, live], default: live }
+            stock: { type: counter, minimum: 0 }
+            tags: set
           indexes: [[status, price]]
+          history: 7d
 
 secrets:
   cluster-key:

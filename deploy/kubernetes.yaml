@@ -44,7 +44,10 @@ data:
           name: { type: string, required: true }
           price: { type: integer, minimum: 0 }
           status: { type: string, enum: [draft, live], default: live }
+          stock: { type: counter, minimum: 0 }
+          tags: set
         indexes: [[status, price]]
+        history: 7d
 ---
 # The nodes find each other by this Service.
 apiVersion: v1

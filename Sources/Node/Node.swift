@@ -185,7 +185,8 @@ public final class Node: Sendable {
             ClusterPlace(name: $0.name, leads: $0.seeds.map(\.description).sorted().joined(separator: " "))
         }
         configuration.collections = settings.database.collections
-        configuration.expectsCollections = !self.configuration.declarationFiles.isEmpty
+        // A further reader costs several megabytes, so only a node with a `collections_file` has one in reserve.
+        configuration.expectsCollections = self.configuration.declarationFiles.count > 1
         if !standsAlone {
             configuration.commonVersion = { [commonVersion] in commonVersion.value }
             configuration.isProved = { [weak self] in self?.parts.load()?.member?.gate.isProved.isSet == true }

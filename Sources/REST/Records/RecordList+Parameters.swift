@@ -52,8 +52,13 @@ extension RecordList {
         }
         guard column.kind != .set else { return [condition(":has", .string(), "has this element")] }
         let value: Schema =
-            column.type == .timestamp
-            ? .string(format: "date-time") : column.type == .json ? .string() : column.type.schema
+            switch column.type {
+            case .timestamp: .string(format: "date-time")
+            case .string, .json: .string()
+            // An integer compares with any number.
+            case .integer, .number: .number
+            case .boolean: .boolean
+            }
         let isOption: Bool = Option(rawValue: column.name.lowercased()) != nil || column.name.lowercased() == "snapshot"
         var all: [Operation.Parameter] = [
             condition(isOption ? ":eq" : "", value, "is this"), condition(":ne", value, "is another value"),
