@@ -126,7 +126,7 @@ def conflicts(page: Any, north: Any, south: Any) -> None:
 def reference(page: Any, node: Any) -> None:
     page.open(f"{node.url}/docs")
     page.click("#page-schemas + details summary")
-    page.expect("/docs names a record or null", '[id="schema-products.version"] .type', "products or null")
+    page.expect("/docs names a record or null", '[id="schema-products.version"] .type', "products.record or null")
     page.expect("and its example is a record", '[id="schema-products.version"] pre', '"stock"')
     page.expect("and what a counter takes", '[id="schema-products.patch"] .type', "integer or object or null")
     page.check_quiet()

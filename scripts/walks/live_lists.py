@@ -77,7 +77,7 @@ def views(page: Any, node: Any) -> None:
     node.process.send_signal(signal.SIGHUP)
     expect("a new view gets a tab", lambda: page.shown("#page-tabs a"), ["cities", "by_country", "Cluster and todos"])
     page.click('#page-tabs [href="#/by_country"]')
-    page.click('[title="people: integer"]')
+    page.click('[title="people: any"]')
     expect("its rows are sorted", lambda: page.shown(ROWS), ["France 520774", "Brazil 13386518"])
     page.click(ROWS)
     check("they cannot be edited", page.shown("dialog, #page-record-new") == [])
