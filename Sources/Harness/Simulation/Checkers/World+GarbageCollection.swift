@@ -54,7 +54,11 @@ extension World {
             graveyard.expectsGuests = true
         }
         // The round stands for all members, whether or not it has waited for them. An old file may not know them.
-        let awaited: Set<NodeID> = roster.union(excuses.isRewound(leader.nodeID) ? [] : members.map(\.nodeID))
+        // Neither may an evicted leader, since new members are admitted without it.
+        let known: [NodeID] = members.map(\.nodeID).filter {
+            !dismissed.contains(leader.nodeID) || leader.replica.gc.state.roster.knows($0)
+        }
+        let awaited: Set<NodeID> = roster.union(excuses.isRewound(leader.nodeID) ? [] : known)
         let replicas = nodes.filter { node in
             node === leader
                 || (awaited.contains(node.nodeID) && !nodes.contains { $0.isCopy && $0.nodeID == node.nodeID })
