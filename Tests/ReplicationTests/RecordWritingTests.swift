@@ -1,4 +1,4 @@
-import ACSReplication
+@testable import ACSReplication
 import Testing
 import Transport
 
@@ -145,6 +145,18 @@ struct RecordWritingTests {
             #expect(lost.conflicts(with: winner) == [expected] && winner.conflicts(with: lost) == [expected])
         }
         #expect(try lost.conflicts(with: Writer(1, at: 3).write(.name("lost"), to: start)) == [])
+    }
+
+    @Test("a delete from before the watermark, which the cluster has never seen, leaves a conflict")
+    func conflictBelowFloor() throws {
+        let start = try Writer(1, at: 1).create(.name("start"))
+        let lost = try Writer(1, at: 3).write(.name("lost"), to: start)
+        let winner = try Writer(2, at: 4).create(over: Writer(2, at: 2).delete(start))
+        let collected = EncodedRow(Writer(1, at: 5).delete(start))
+        let floor = try #require(Floor().collecting([collected], buried: VersionVector(), by: NodeID(1)))
+        let merged = lost.merged(with: winner)
+        #expect(lost.conflicts(with: winner, in: merged, floor).map(\.lost) == [lost[Product.name]])
+        #expect(winner.conflicts(with: lost, in: merged, floor) == [], "an arriving copy may be of a collected record")
     }
 
     @Test("an element conflicts with its removal, and not with another add of it")

@@ -72,9 +72,10 @@ extension Conflict {
 }
 
 extension UserRecord {
-    /// The values of both versions that are lost in their merge. `floor`: that of the merging node.
+    /// The values of both versions that are lost in their merge. This version is the stored one, and `floor` is
+    /// that of its node. The node has applied all deletes under its floor, so none of those ends the stored version.
     package func conflicts(with other: UserRecord, in merged: UserRecord, _ floor: Floor) -> [Conflict] {
-        losses(to: other, in: merged, floor) + other.losses(to: self, in: merged, floor)
+        losses(to: other, in: merged, Floor()) + other.losses(to: self, in: merged, floor)
     }
 
     /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.
