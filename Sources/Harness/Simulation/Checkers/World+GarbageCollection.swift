@@ -67,6 +67,8 @@ extension World {
             !$0.disk.isDamaged && !$0.isCopy && $0.discardedAt ?? .zero < leader.roundBeganAt
         }
         graveyard.rounds.append((proposal.floor, Set(proposal.tombstones.map(\.key.text)), Set(whole.map(\.nodeID))))
+        // A loading replica has got these keys. A later create of one of them is no part of its load.
+        for node in replicas { node.loadingKeys?.subtract(proposal.tombstones.map(\.key.text)) }
         for tombstone in proposal.tombstones {
             let creates = (ledger.todos[tombstone.key.text]?.presence ?? []).map {
                 Graveyard.Create(key: tombstone.key.text, stamp: $0.stamp)
