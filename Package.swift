@@ -113,6 +113,7 @@ let package = Package(
         .systemLibrary(name: "CACSSQLite", path: "Sources/CShims/CSQLite", providers: [.apt(["libsqlite3-dev"])]),
         .systemLibrary(name: "CACSLibZMQ", path: "Sources/CShims/CLibZMQ", providers: [.apt(["libzmq3-dev"])]),
         .systemLibrary(name: "CACSSodium", path: "Sources/CShims/CSodium", providers: [.apt(["libsodium-dev"])]),
+        .systemLibrary(name: "CACSZlib", path: "Sources/CShims/CZlib", providers: [.apt(["zlib1g-dev"])]),
         .target(name: "CACSSockets", path: "Sources/CShims/CSockets"),
         .target(name: "CACSPages", path: "Sources/CShims/CPages", exclude: ["client", "docs", "frame", "live"]),
         // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
@@ -126,7 +127,7 @@ let package = Package(
         module("Transport", in: "Transport", [deques, heaps], settings: fast),
         module("Keys", in: "Keys", ["CACSSodium", "Transport"], settings: fast),
         module("ACSMembership", in: "Membership", ["Transport"], settings: fast),
-        module("ACSReplication", in: "Replication", ["Transport", deques], settings: fast),
+        module("ACSReplication", in: "Replication", ["CACSZlib", "Transport", deques], settings: fast),
         module("ACSCluster", in: "Cluster", ["ACSMembership", "ACSReplication", "Keys", "Transport"], settings: fast),
         // Disk and network.
         module(

@@ -5,7 +5,7 @@
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev \
+    && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY Package.swift Package.resolve[d] ./

@@ -16,4 +16,6 @@ package struct ExchangeStep: Hashable, Sendable {
     package var messages: [[UInt8]] = []
     /// The action after the messages.
     package var next: Next
+    /// The driver may pass each message through `WalkMessage.compressed`. That takes too long to be done in the core.
+    package var mayCompress: Bool = false
 }

@@ -23,7 +23,7 @@ struct ReplicationExchanges: Sendable {
     /// This node's side of a walk.
     private enum Role: Sendable {
         case leading
-        case following(since: EngineInstant)
+        case following(since: EngineInstant, mayCompress: Bool)
     }
 
     private let node: NodeID
@@ -237,14 +237,17 @@ struct ReplicationExchanges: Sendable {
     ) -> [ReplicationEngine.Effect] {
         guard let peer = talks[id]?.peer else { return [] }
         var step = ExchangeStep(messages: turn.messages, next: .receive)
+        if case .following(_, let mayCompress) = role { step.mayCompress = mayCompress }
         switch turn.next {
         case .receive: break
         case .ask(let question):
             let admitted: WalkQuestion = engine.admitBulkLoad(question, of: other)
             step.next = .ask(engine.vet(admitted, of: other, at: moment.time))
         case .finished(let outcome):
-            close(id, sending: turn.messages, at: moment.time, &out)
-            guard case .following(let since) = role else {
+            servedWalks.remove(id)
+            step.next = .close
+            out.append(talks.follow(step, id, nil, at: moment.time))
+            guard case .following(let since, _) = role else {
                 return engine.walkFinished(with: other, outcome, summary: moment.summary, at: moment.time)
             }
             if let refusal = outcome.refusal {
@@ -278,7 +281,13 @@ struct ReplicationExchanges: Sendable {
                 heads: engine.storedHeads(for: leader, at: moment.time), limit: walkLimit))
         let turn = try walking.received(open)
         servedWalks.insert(id)
-        return follow(turn, id, walking, with: leader, .following(since: moment.time), &engine, moment, &out)
+        let version: UInt8 =
+            if case .open(let open) = open { min(open.highestVersion, engine.versions.upperBound) } else { 0 }
+        // Within one machine, bytes travel faster than zlib compresses them.
+        let mayCompress: Bool = version >= WalkMessage.compressionVersion && talks[id]?.peer.isLoopback == false
+        return follow(
+            turn, id, walking, with: leader, .following(since: moment.time, mayCompress: mayCompress), &engine, moment,
+            &out)
     }
 
     private mutating func take(

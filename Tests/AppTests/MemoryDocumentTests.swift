@@ -50,6 +50,7 @@ struct MemoryDocumentTests {
                 "`ReplicationConfiguration.maxStreams` × `StreamWindow.maxPending` × 16",
                 replication.maxStreams * StreamWindow.maxPending * 16),
             Bound("`ReplicationConfiguration.maxRecentBytes`", replication.maxRecentBytes),
+            Bound("`Reassembly.limit` × `Fragment.maxWholeBytes`", Reassembly.limit * Fragment.maxWholeBytes),
             Bound("`PushQueues.maxBytes`", PushQueues.maxBytes),
             Bound("\(walks) × 2 × `WalkLimit.maxBytes`", walks * 2 * WalkLimit().maxBytes),
             Bound("\(walks) × 8 MiB + 32 MiB", (walks * 8 + 32) << 20),

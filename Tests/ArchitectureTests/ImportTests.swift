@@ -78,7 +78,7 @@ struct ImportTests {
         "TransportConformance": ["Foundation", "Testing", "Transport", "TransportKit"],
         // The engines. Membership uses the C library's logarithm.
         "Membership": ["Glibc", "Transport"],
-        "Replication": ["DequeModule", "Transport"],
+        "Replication": ["CZlib", "DequeModule", "Transport"],
         // The engines and the exchanges of a node.
         "Cluster": ["Keys", "Membership", "Replication", "Transport"],
         "Store": [
@@ -97,6 +97,7 @@ struct ImportTests {
         // Uses the C library's logarithm.
         "Reports": ["Glibc", "Runtime"],
         "CLibZMQ": [], "CPages": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
+        "CZlib": [],
     ]
 
     @Test("Every folder of Sources is in the table")

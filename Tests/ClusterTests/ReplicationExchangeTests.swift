@@ -212,13 +212,26 @@ struct ReplicationExchangeTests {
         #expect(node.core.replication.stats.servedWalks == 0)
     }
 
+    @Test(
+        "A donor compresses only for a peer of version 4 on another machine",
+        arguments: [(4, "10.0.0.2:1", true), (3, "10.0.0.2:1", false), (4, "127.0.0.1:1", false)])
+    func compression(version: UInt8, address: String, mayCompress: Bool) throws {
+        var node = try open()
+        let question = WalkMessage.Open(
+            lowestVersion: 1, highestVersion: version, node: NodeID(2), cluster: .tested, summary: .empty, topSums: [])
+        let id = ExchangeID.accepted(1, on: .replication)
+        node.feed(.accepted(id, from: try #require(PeerAddress(address))))
+        let step = node.feed(.exchange(id, .received(WalkMessage.open(question).encoded()))).steps.first?.1
+        #expect(step?.mayCompress == mayCompress)
+    }
+
     // MARK: - Pushes
 
     @Test("Changes too large to broadcast go to a peer over one exchange, one after the other, and are counted")
     func pushes() throws {
         var node = try open()
-        let id = try #require(node.feed(.committed([row("a", bytes: 5_000)])).dials.first?.0)
-        check(node.feed(.committed([row("b", bytes: 5_000)])).dials.isEmpty, "the exchange is being dialled")
+        let id = try #require(node.feed(.committed([row("a", bytes: 40_000)])).dials.first?.0)
+        check(node.feed(.committed([row("b", bytes: 40_000)])).dials.isEmpty, "the exchange is being dialled")
         let before = node.core.traffic
         var keys: [ByteString] = []
         node.feed(.exchange(id, .opened))
@@ -232,19 +245,19 @@ struct ReplicationExchangeTests {
         }
         #expect(keys == ["a", "b"])
         #expect(node.effects.steps.first?.1 == ExchangeStep(next: .close), "nothing waits any more")
-        #expect(node.core.traffic.sentBytes - before.sentBytes > 10_000)
+        #expect(node.core.traffic.sentBytes - before.sentBytes > 80_000)
         #expect(node.core.traffic.receivedBytes - before.receivedBytes == 6)
         node.feed(.exchange(id, .ended(nil)))
-        check(node.feed(.committed([row("c", bytes: 5_000)])).dials.count == 1, "the next needs one anew")
+        check(node.feed(.committed([row("c", bytes: 40_000)])).dials.count == 1, "the next needs one anew")
     }
 
     @Test("The pushes for a peer are dropped if it cannot be reached or does not answer")
     func failedPush() throws {
         var node = try open()
-        let first = try #require(node.feed(.committed([row("a", bytes: 5_000)])).dials.first?.0)
+        let first = try #require(node.feed(.committed([row("a", bytes: 40_000)])).dials.first?.0)
         node.feed(.exchange(first, .ended(.refused)))
         #expect(node.effects.events == [.pushFailed(peerAddress, .exchange(.refused))])
-        let second = try #require(node.feed(.committed([row("b", bytes: 5_000)])).dials.first?.0)
+        let second = try #require(node.feed(.committed([row("b", bytes: 40_000)])).dials.first?.0)
         node.feed(.exchange(second, .opened))
         #expect(node.effects.steps.first?.1.messages.count == 1, "only what came after the failure")
         check(node.pass(.seconds(10)).abandoned.contains(second))

@@ -86,7 +86,7 @@ struct PullTests {
     @Test("a change that is too large for a message is pushed to the peer that pulls it")
     func largeChange() throws {
         var origin = engine(node: 1, peers: [2, 3])
-        _ = origin.committed([row("k", text: String(repeating: "x", count: 4_000))], at: .zero)
+        _ = origin.committed([row("k", text: String(repeating: "x", count: 40_000))], at: .zero)
         let pull = ReplicationMessage.Pull(stream: StreamID(origin: NodeID(1), start: 1), ranges: [1...1])
         let answer = origin.receive([arrival(pull, from: 2)], at: .zero)
         guard case .push(let bytes, let targets)? = answer.first else { Issue.record("\(answer)"); return }

@@ -28,7 +28,7 @@ struct ReplicationEngineTests {
     @Test("a change that is too large for a broadcast is pushed to every peer, with its number in the stream")
     func pushes() throws {
         var engine = readyEngine(peers: [2, 3])
-        let effects = engine.committed([row("a"), row("big", text: String(repeating: "x", count: 3_000))], at: .zero)
+        let effects = engine.committed([row("a"), row("big", text: String(repeating: "x", count: 40_000))], at: .zero)
         #expect(effects.count == 2)
         guard case .push(let bytes, let targets) = effects[1] else { Issue.record("\(effects)"); return }
         #expect(targets == [address(2), address(3)])

@@ -78,6 +78,37 @@ struct SyncTokenTests {
         #expect(receiver.engine.advanceWaits(at: .zero) == (passedOverCount > 0 ? [] : [.send(answer, to: address(1))]))
     }
 
+    @Test("one question serves many writes, and each is confirmed only when it is stored")
+    func standingQuestion() {
+        var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))
+        origin.knows([2])
+        func arrivals(_ effects: [ReplicationEngine.Effect]) -> [Arrival] {
+            effects.compactMap { effect in
+                switch effect {
+                case .broadcast(let message, _), .send(let message, _):
+                    Arrival(message: message, sender: address(1), delivery: .unicast)
+                default: nil
+                }
+            }
+        }
+        var questionCount = 0
+        for number in 1...100 as ClosedRange<UInt64> {
+            let changes = origin.committed([row("a")], at: .zero)
+            _ = origin.engine.begin(.replicas([.count(2)], upTo: number), id: number, at: .zero)
+            let questions = origin.engine.advanceWaits(at: .zero)
+            questionCount += questions.count
+            let merges = receiver.receive(arrivals(changes + questions), at: .zero)
+            _ = origin.receive(arrivals(receiver.engine.advanceWaits(at: .zero)), at: .zero)
+            #expect(origin.engine.advanceWaits(at: .zero) == [])
+            for case .merge(let merge, _) in merges {
+                _ = receiver.merged(merge, MergeOutcome(isNews: [true]), at: .zero)
+            }
+            _ = origin.receive(arrivals(receiver.engine.advanceWaits(at: .zero)), at: .zero)
+            #expect(ends(origin.engine.advanceWaits(at: .zero)) == [Wait.End(.met, replicaCount: 2)])
+        }
+        #expect(questionCount == 4)
+    }
+
     @Test("a write that the fence refuses, or that is given up, is not held", arguments: [true, false], [true, false])
     func fenced(isRefused: Bool, isGivenUp: Bool) {
         var (origin, receiver) = (engine(node: 1, peers: [2]), engine(node: 2, peers: [1]))

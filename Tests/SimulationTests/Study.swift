@@ -101,6 +101,17 @@ struct Study: Sendable, CustomStringConvertible {
             world.run(seconds: 2)
             return Double(world.nodes[1].process?.core.replication.stats.walkRowsReceived ?? 0)
         },
+        Study(mechanism: .fragments, cost: "milliseconds until 20 writes of 4 kB have arrived", nodes: 3) { world in
+            world.found(0..<3)
+            let start = world.now
+            for number in 1...20 {
+                world.write(.create(text: String(repeating: "x", count: 4_000)), key: "key-\(number)", on: 0)
+                for _ in 0..<10_000 where world.nodes[1].replica.rows.count < number {
+                    world.run(until: world.now + .microseconds(100))
+                }
+            }
+            return (world.now - start) / .milliseconds(1)
+        },
         Study(mechanism: .firstPeer, cost: "seconds until a new cluster is synced, up to 5", nodes: 40) { world in
             world.form(within: .seconds(5))
             return (world.now - .zero) / .seconds(1)

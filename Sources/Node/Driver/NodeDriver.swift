@@ -401,7 +401,8 @@ package actor NodeDriver {
         // A page is larger than the window of an exchange, so the next one is read while this one is sent.
         var readAhead: Task<Result<WalkAnswer, StoreError>, Never>?
         if case .ask(let question) = step.next, case .page = question { readAhead = Task { await answer(question) } }
-        for message in step.messages {
+        for plain in step.messages {
+            let message: [UInt8] = step.mayCompress ? await Self.compressed(plain) : plain
             try await exchange.send(message)
             await feed(.exchange(id, .sent(byteCount: message.count)))
         }
@@ -422,6 +423,9 @@ package actor NodeDriver {
         }
         return true
     }
+
+    @concurrent
+    private static func compressed(_ message: [UInt8]) async -> [UInt8] { WalkMessage.compressed(message) }
 
     private func answer(_ question: WalkQuestion) async -> Result<WalkAnswer, StoreError> {
         do { return .success(try await store.answer(question)) } catch { return .failure(error) }

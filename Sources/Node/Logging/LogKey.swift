@@ -34,6 +34,7 @@ package enum LogKey: String {
     case roundTrips = "replication.round_trips"
     case sent = "replication.sent"
     case received = "replication.received"
+    case total = "replication.total"
     case aheadMilliseconds = "replication.ahead_ms"
     case durationMilliseconds = "duration_ms"
     case todoCount = "store.todos"

@@ -8,6 +8,7 @@ internal import Transport
 struct ReplicationLog {
     private let logger: Logger
     private var repeated = RepeatedLog()
+    private var progress = RepeatedLog(interval: .seconds(5))
     private var isReady = false
     private var isRetiring = false
     /// Peers with an obstacle that the log has reported.
@@ -21,6 +22,9 @@ struct ReplicationLog {
             if repeated.note("sync \(donor.nodeID)", at: now) != nil {
                 logger.log(.info, "First sync started", [.peerAddress: donor.address, .peerID: donor.nodeID])
             }
+        case .syncProgressed(let sync):
+            guard progress.note("sync", at: now) != nil else { return }
+            logger.log(.info, "First sync in progress", [.received: sync.rowCount, .total: sync.totalCount])
         case .becameReady(let isSynced):
             isReady = true
             if isSynced {

@@ -30,6 +30,7 @@ extension ReplicationEngine {
         let confirmedHeads: [UInt64] = replicas.map { uses(.confirmations) ? waits.confirmed[$0] ?? 0 : .max }
         var lacking: [StreamID: UInt64] = [:]
         var unconfirmed: UInt64 = 0
+        var asksForCopies: Bool = false
         waits.entries = waits.entries.filter { entry in
             let isOverdue = now - entry.began >= entry.wait.timeout
             let end: Wait.End?
@@ -48,15 +49,20 @@ extension ReplicationEngine {
                 let isMet = concerns.allSatisfy { $0.isMet(by: count, of: replicaCount) }
                 end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
                 if end == nil { unconfirmed = max(unconfirmed, head) }
+                asksForCopies = asksForCopies || end == nil || count > 1
             }
             if let end { effects.append(.waitEnded(entry.id, end)) }
             return end == nil
         }
-        let isDue = waits.nextAsk.map { $0 <= now } ?? true
+        let isRepetition: Bool = waits.nextAsk.map { $0 <= now } ?? false
+        let isDue: Bool = isRepetition || waits.nextAsk == nil
         if isDue || waits.entries.isEmpty { waits.nextAsk = waits.entries.isEmpty ? nil : now + Waits.askInterval }
-        if unconfirmed > (isDue ? 0 : waits.askedHead) {
-            waits.askedHead = own.head
-            effects += ask(replicas.filter { waits.confirmed[$0] ?? 0 < unconfirmed }, for: [ownHead])
+        if asksForCopies, own.head + Waits.lookahead / 2 > waits.askedHead {
+            waits.askedHead = own.head + Waits.lookahead
+            effects += ask(replicas, for: [Head(stream: own.id, head: waits.askedHead)])
+        } else if isRepetition, unconfirmed > 0 {
+            let late: [NodeID] = replicas.filter { waits.confirmed[$0] ?? 0 < unconfirmed }
+            effects += ask(late, for: [Head(stream: own.id, head: waits.askedHead)])
         }
         guard !lacking.isEmpty, uses(.tokenWalks) else { return effects }
         return effects + seek(lacking, asks: isDue, holding)

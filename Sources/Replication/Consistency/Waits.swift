@@ -18,12 +18,15 @@ struct Waits: Sendable {
 
     /// Questions and answers may get lost.
     static let askInterval: Duration = .milliseconds(100)
+    /// A writer asks about a number this far beyond its head. Its peers then confirm each commit up to there, without
+    /// a further question.
+    static let lookahead: UInt64 = 64
 
     var entries: [Entry] = []
     /// How far each peer has stored this node's stream.
     var confirmed: [NodeID: UInt64] = [:]
     var debts: [NodeID: Debt] = [:]
-    /// The head of this node's stream in the last question for confirmations.
+    /// The number of this node's stream in the last question for confirmations.
     var askedHead: UInt64 = 0
     /// When the questions are repeated; `nil`: nothing waits. Time-outs are noticed then too.
     var nextAsk: EngineInstant?

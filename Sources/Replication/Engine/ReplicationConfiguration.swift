@@ -1,6 +1,7 @@
 /// Settings of the replication engine. The defaults work on a laptop and in a data centre.
 package struct ReplicationConfiguration: Hashable, Sendable {
-    /// Largest message that the transport takes for `send` and `broadcast`. Larger changes go by exchange.
+    /// Largest message that the transport takes for `send` and `broadcast`. Larger changes go in fragments, or
+    /// by exchange.
     package var maxMessageBytes = 1_200
     /// The versions of the replication channel that this node speaks. With fewer than the program has, the node acts
     /// like one of another release. Its member tags must tell the same versions.
@@ -79,7 +80,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package enum Switch: String, Sendable {
         case floorDoubt, witnesses, copyWatch, toldHeads, firstPeer, emptyStart, bulkLoad, resume, loneLoad
         case tokenWait, tokenWalks, confirmations, sweep, sweepProof, sweepClock
-        case knownCluster, wholeLoad, earlierStarts, commonVersion
+        case knownCluster, wholeLoad, earlierStarts, commonVersion, fragments
     }
 
     /// The defaults.

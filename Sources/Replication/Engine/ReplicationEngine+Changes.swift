@@ -26,20 +26,34 @@ extension ReplicationEngine {
         var effects: [Effect] = []
         for arrival in arrivals where !isDuplicate(arrival.message) {
             do throws(ReplicationMessage.Failure) {
-                switch try ReplicationMessage.decode(arrival.message[...], speaking: versions) {
-                case .heartbeat(let heartbeat): effects += receive(heartbeat, isFresh: areFresh, summary, at: now)
-                case .pull(let pull): effects += receive(pull, from: arrival.sender, at: now)
-                case .question(let heads): effects += receive(question: heads, at: now)
-                case .answer(let heads): receive(answer: heads, at: now)
-                case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
-                case .changes(let changes):
-                    let needsRelay = arrival.delivery == .broadcast(reachedEveryone: false)
-                    collect(
-                        changes, relayed: needsRelay ? arrival.message : nil, from: arrival.sender, at: now)
-                }
+                effects += try receive(arrival, isFresh: areFresh, summary, at: now)
             } catch { effects += note(error, from: arrival.sender) }
         }
         return effects + mergeBatch()
+    }
+
+    private mutating func receive(
+        _ arrival: Arrival, isFresh: Bool, _ summary: TreeSummary, at now: EngineInstant
+    ) throws(ReplicationMessage.Failure) -> [Effect] {
+        var bytes: [UInt8] = arrival.message
+        var message: ReplicationMessage = try .decode(bytes[...], speaking: versions)
+        if case .fragment(let fragment) = message {
+            guard let whole = reassembly.add(fragment) else { return [] }
+            (bytes, message) = (whole, try .decode(whole[...], speaking: versions))
+            guard case .changes = message else { throw .malformed }
+        }
+        switch message {
+        case .heartbeat(let heartbeat): return receive(heartbeat, isFresh: isFresh, summary, at: now)
+        case .pull(let pull): return receive(pull, from: arrival.sender, at: now)
+        case .question(let heads): return receive(question: heads, at: now)
+        case .answer(let heads): receive(answer: heads, at: now)
+        case .changes(let changes) where awaitsDonor(summary): discard(changes, at: now)
+        case .changes(let changes):
+            let needsRelay = arrival.delivery == .broadcast(reachedEveryone: false)
+            collect(changes, relayed: needsRelay ? bytes : nil, from: arrival.sender, at: now)
+        case .fragment: break
+        }
+        return []
     }
 
     /// Changes have come by exchange, since they are too large for a broadcast. `error`: they cannot be decoded, and
@@ -184,9 +198,9 @@ extension ReplicationEngine {
     private mutating func send(_ message: [UInt8], skipping: [PeerAddress]) -> [Effect] {
         // There is no receiver. A node that joins later begins with a walk.
         guard !table.isEmpty else { return [] }
-        if message.count <= configuration.maxMessageBytes {
+        if let pieces = pieces(of: message) {
             stats.sentMessages += 1
-            return [.broadcast(message, BroadcastOptions(skipping: skipping))]
+            return pieces.map { .broadcast($0, BroadcastOptions(skipping: skipping)) }
         }
         var targets = peers.map(\.address).filter { !skipping.contains($0) }
         // In a large cluster a push goes to some peers, and they relay it.
@@ -198,6 +212,15 @@ extension ReplicationEngine {
         guard !targets.isEmpty else { return [] }
         stats.pushedMessages += 1
         return [push(message, reachesEveryone: reachesEveryone, to: targets)]
+    }
+
+    /// A changes message as messages of the transport; `nil`: it needs an exchange. In a large cluster each fragment
+    /// would go to other peers, and few would get all.
+    func pieces(of message: [UInt8]) -> [[UInt8]]? {
+        if message.count <= configuration.maxMessageBytes { return [message] }
+        guard table.versions.spoken >= Fragment.version, peers.count <= ClusterSize.maxDirectPeers, uses(.fragments)
+        else { return nil }
+        return Fragment.split(message, maxBytes: configuration.maxMessageBytes)?.map { $0.encoded() }
     }
 
     func push(_ message: [UInt8], reachesEveryone: Bool, to targets: [PeerAddress]) -> Effect {

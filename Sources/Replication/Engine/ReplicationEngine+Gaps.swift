@@ -81,9 +81,8 @@ extension ReplicationEngine {
         stats.receivedPulls += 1
         let messages = own.messages(for: pull, at: now)
         stats.answeredPulls += messages.count
-        return messages.map { message in
-            message.count <= configuration.maxMessageBytes
-                ? .send(message, to: sender) : push(message, reachesEveryone: true, to: [sender])
+        return messages.flatMap { message -> [Effect] in
+            pieces(of: message)?.map { .send($0, to: sender) } ?? [push(message, reachesEveryone: true, to: [sender])]
         }
     }
 

@@ -49,6 +49,7 @@ package struct ReplicationEngine: Sendable {
     var table = PeerTable()
     var streams: Streams
     var merges = MergeLedger()
+    var reassembly = Reassembly()
     var readiness = Readiness()
     var proof = SyncProof()
     var surroundings = Surroundings()
@@ -98,6 +99,7 @@ package struct ReplicationEngine: Sendable {
             Occupancy("tellers of hearsay", toldHeads.count, limit: ToldHeads.maxTellers),
             Occupancy("waiting requests", waits.entries.count, limit: Wait.maxCount),
             Occupancy("held heads", heldHeads.count, limit: HeldHeads.limit),
+            Occupancy("incomplete messages", reassembly.count, limit: Reassembly.limit),
             Occupancy("walks led", walks.count, limit: configuration.maxLedWalks),
             Occupancy("walks in the queue", walks.queue.count, limit: table.count * 3),
             Occupancy("histories of walks", walks.historyCount, limit: table.count + 1),
@@ -125,6 +127,7 @@ package struct ReplicationEngine: Sendable {
             effects.append(heartbeat(summary, at: now))
             effects += tellFirstPeer(summary, at: now) + advanceGC(at: now) + askCopy(at: now)
             effects += advanceSweep(at: now) + reportStalls(at: now)
+            if let progress = syncProgress(summary) { effects.append(.emit(.syncProgressed(progress))) }
         }
         effects += advanceSync(summary, at: now) + judgeProof()
         effects += advanceGaps(summary, at: now) + advanceQueue(summary, at: now)
@@ -161,6 +164,7 @@ package struct ReplicationEngine: Sendable {
                 $0.report.began(at: now)
                 $0.standing.began(at: now)
             }
+            waits.askedHead = 0
         }
         if !change.gone.isEmpty { effects += lookForObstacles(at: now) }
         for node in change.newcomers {

@@ -4,6 +4,8 @@ package import Transport
 package enum ReplicationEvent: Hashable, Sendable {
     /// The first sync begins a walk with this donor.
     case syncStarted(donor: ReplicationPeer)
+    /// The first sync goes on. Reported with each heartbeat.
+    case syncProgressed(SyncProgress)
     /// The node is open to clients. `isSynced`: see `ReplicationEngine.isSynced`.
     case becameReady(isSynced: Bool)
     /// Comparisons have proved that an open node has the cluster's data.

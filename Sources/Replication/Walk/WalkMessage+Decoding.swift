@@ -87,6 +87,9 @@ extension WalkMessage {
             message = .proposal(
                 Proposal(floor: try Floor(from: &reader), tombstones: try readRows(&reader, own)))
         case 14: message = .refused(try readRows(&reader, own))
+        case compressedKind where version >= compressionVersion:
+            var rows = ByteReader(try decompress(&reader))
+            message = .rows(try readRows(&rows, own))
         default: throw Failure.malformed
         }
         guard reader.isAtEnd else { throw Failure.malformed }

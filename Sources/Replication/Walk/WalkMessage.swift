@@ -29,6 +29,8 @@ package import Transport
 /// to the end. In place of `accepted` the donor sends the rows after that key in key order, and an empty `rows` message.
 /// The initiator then opens again in version 2.
 ///
+/// In version 4 a donor may compress `rows`: see `WalkMessage+Compression`.
+///
 /// Each message has the first version with its layout. `refusal`, and `open` up to its highest version, have this layout in
 /// every version. A node opens in version 2 if the peer's tags name that version.
 ///

@@ -8,6 +8,7 @@ internal import Transport
 ///     pull       kind u8 3, origin u64, start u64, then per range of numbers: first u64, count u8
 ///     question   kind u8 4, sender u64, start u64, then 1 to 15 heads: origin u64, start u64, head u64
 ///     answer     kind u8 5, the same layout
+///     fragment   kind u8 6, see `Fragment`
 ///
 /// If a message has an unknown version, only the version is read.
 ///
@@ -23,6 +24,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     case question(Heads)
     /// The sender's store has these streams up to these numbers.
     case answer(Heads)
+    case fragment(Fragment)
 
     /// Rows that clients have committed at the origin.
     package struct Changes: Hashable, Sendable {
@@ -100,7 +102,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The second byte of each message.
-    package enum Kind: UInt8, Hashable, Sendable { case changes = 1, heartbeat, pull, question, answer }
+    package enum Kind: UInt8, Hashable, Sendable { case changes = 1, heartbeat, pull, question, answer, fragment }
 
     /// Why a message cannot be decoded.
     package enum Failure: Error, Hashable, Sendable {
@@ -159,11 +161,12 @@ package enum ReplicationMessage: Hashable, Sendable {
         return bytes
     }
 
-    /// The stream and the number of a changes message, from its header alone; `nil` for any other message.
+    /// The stream and the number of a changes message or its fragment, from the header alone; `nil` for any other.
     package static func number(of bytes: ArraySlice<UInt8>) -> (stream: StreamID, sequence: UInt64)? {
         var reader = ByteReader(bytes)
         guard let version = try? reader.integer(UInt8.self), versions.contains(version),
-            (try? reader.integer(UInt8.self)) == Kind.changes.rawValue, let stream = try? StreamID(from: &reader),
+            let kind = try? Kind(rawValue: reader.integer()), kind == .changes || kind == .fragment,
+            let stream = try? StreamID(from: &reader),
             let sequence = try? reader.integer(UInt64.self)
         else { return nil }
         return (stream, sequence)
@@ -205,7 +208,8 @@ package enum ReplicationMessage: Hashable, Sendable {
         case .pull: return .pull(try readPull(&reader))
         case .question where version >= recordsVersion: return .question(try readHeads(&reader))
         case .answer where version >= recordsVersion: return .answer(try readHeads(&reader))
-        case .question, .answer, nil: throw Failure.unknownKind
+        case .fragment where version >= Fragment.version: return .fragment(try Fragment(from: &reader))
+        case .question, .answer, .fragment, nil: throw Failure.unknownKind
         }
     }
 

@@ -43,6 +43,9 @@ extension FuzzTarget {
                     heads: [.init(stream: StreamID(origin: NodeID(1), start: 1), head: 1)])
                 return (0..<200).map { _ in random.replicationMessage() }
                     + [.question, .answer].map { ReplicationMessage.encode(heads, as: $0) }
+                    + (0..<20).flatMap { _ in Fragment.split(random.replicationMessage(), maxBytes: 80) ?? [] }.map {
+                        $0.encoded()
+                    }
             },
             check: { input in
                 guard let message = try? ReplicationMessage.decode(input[...]) else { return }
@@ -60,6 +63,7 @@ extension FuzzTarget {
                     try require(ReplicationMessage.encode(heads, as: .question) == input, "two forms")
                 case .answer(let heads):
                     try require(ReplicationMessage.encode(heads, as: .answer) == input, "two forms")
+                case .fragment(let fragment): try require(fragment.encoded() == input, "a fragment has two forms")
                 case .pull(let pull):
                     try require(ReplicationMessage.encode(pull)[1...] == input[1...], "a pull has two forms")
                     let count = pull.ranges.reduce(0) { $0 + $1.count }

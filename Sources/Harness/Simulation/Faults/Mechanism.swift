@@ -40,6 +40,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case relays
     /// Changes are broadcast at once.
     case eagerBroadcast
+    /// A change that exceeds a packet is broadcast in fragments, and needs no exchange.
+    case fragments
     /// A first sync continues with another donor when its donor dies.
     case failover
     /// Lifeguard: local health, and suspicions that last longer until other members confirm them.

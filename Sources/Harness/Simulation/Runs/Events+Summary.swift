@@ -37,6 +37,7 @@ extension ReplicationEvent {
     var summary: String {
         switch self {
         case .syncStarted(let donor): "first sync with \(donor.nodeID)"
+        case .syncProgressed(let progress): "has \(progress.rowCount) of \(progress.totalCount) rows"
         case .becameReady(let isSynced): isSynced ? "open, synced" : "open, not synced"
         case .becameSynced: "synced"
         case .walkFinished(let peer, let outcome):
