@@ -206,8 +206,8 @@ struct ReplicationExchangeTests {
             lowestVersion: version, highestVersion: 5, node: sender, cluster: .tested, summary: .empty, topSums: [])
         let refusal = version == 5 ? WalkMessage.Refusal.otherVersion : .sameNode
         let effects = node.feed(.exchange(id, .received(WalkMessage.open(open).encoded())))
-        #expect(
-            effects.steps.first?.1 == ExchangeStep(messages: [WalkMessage.refusal(refusal).encoded()], next: .close))
+        let step = effects.steps.first?.1
+        #expect(step?.messages == [WalkMessage.refusal(refusal).encoded()] && step?.next == .close)
         #expect(effects.events == [.serveFailed(peerAddress, .refused(refusal))])
         #expect(node.core.replication.stats.servedWalks == 0)
     }
