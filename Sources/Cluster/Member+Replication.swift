@@ -1,5 +1,5 @@
 package import ACSMembership
-internal import ACSReplication
+package import ACSReplication
 internal import Transport
 
 /// The meaning of a member's tags for transport and replication.
@@ -20,7 +20,9 @@ extension Member {
     /// The member as a peer of replication; `nil` if it does not replicate.
     var replicationPeer: ReplicationPeer? {
         guard let nodeID, channels.has(.replication), let versions = replicationVersions else { return nil }
-        return ReplicationPeer(nodeID: nodeID, address: address, versions: versions)
+        var peer: ReplicationPeer = ReplicationPeer(nodeID: nodeID, address: address, versions: versions)
+        peer.idleHeartbeatInterval = tags.values[MemberTags.Key.idle].flatMap { UInt16($0) }.map { .seconds($0) }
+        return peer
     }
 }
 
@@ -31,5 +33,12 @@ extension MemberTags {
     /// The tags of a node with these `ReplicationConfiguration.versions`.
     package static func node(speaking versions: ClosedRange<UInt8>) -> MemberTags {
         MemberTags([Key.channels: "mr", Key.replication: VersionChoice.tag(of: versions)])
+    }
+
+    /// These tags, and the time that a node with this configuration allows between heartbeats.
+    package func withIdleTime(of configuration: ReplicationConfiguration) -> MemberTags {
+        var tags: MemberTags = self
+        tags.values[Key.idle] = configuration.idleHeartbeatInterval.map { "\($0.components.seconds)" }
+        return tags
     }
 }

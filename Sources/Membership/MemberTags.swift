@@ -28,6 +28,8 @@ package struct MemberTags: Hashable, Sendable {
         package static let rpc = "rpc"
         /// A digest of the collections that it declares. Missing if it declares none.
         package static let declaration = "declaration"
+        /// The seconds that it allows between the heartbeats of an idle peer. Missing if it needs every heartbeat.
+        package static let idle: String = "idle"
     }
 
     /// The tags by key.

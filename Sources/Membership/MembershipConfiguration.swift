@@ -1,4 +1,4 @@
-internal import Transport
+package import Transport
 
 /// The settings of a `MembershipEngine`. The defaults suit a local network and small clusters.
 package struct MembershipConfiguration: Hashable, Sendable {
@@ -46,10 +46,17 @@ package struct MembershipConfiguration: Hashable, Sendable {
     /// lengthens it for larger ones. Default 30 s.
     package var pushPullInterval: Duration = .seconds(30)
 
-    /// Time to the first push/pull after the start. Each push/pull doubles it, up to `pushPullInterval`. Default 1 s.
+    /// Time to the first push/pull after the start. It grows with each one, up to `pushPullInterval`. Default 1 s.
     /// Nodes that start together may have missed news of each other, and need not wait for the regular push/pulls to
     /// get it. The series begins anew after a rush of joins: see `JoinRush`.
     package var firstPushPullInterval: Duration = .seconds(1)
+
+    /// The factor between successive intervals of that series. Default 2.
+    package var pushPullGrowth: Int = 2
+
+    /// How long pings may be missing, while peers answer and do not list this node, before it counts as unreachable. Default
+    /// 5 s. It must exceed `smallClusterCycle`.
+    package var reachTimeout: Duration = .seconds(5)
 
     /// An input that comes later than this after `nextDeadline` shows that the process was paused. Default 0.25 s.
     package var pauseThreshold: Duration = .milliseconds(250)
@@ -93,6 +100,18 @@ package struct MembershipConfiguration: Hashable, Sendable {
     /// The defaults.
     package init() {}
 
+    /// The settings of a profile. With `wan` and up to 6 members, a crashed one is failed within 58 s.
+    package init(_ profile: NetworkProfile) {
+        guard profile == .wan else { return }
+        (probeInterval, smallClusterCycle, reachTimeout) = (.seconds(10), .seconds(25), .seconds(30))
+        (directProbeTimeout, probeTimeout) = (.seconds(1), .seconds(3))
+        // Confirmations would come too late to shorten a suspicion.
+        (minimumSuspicion, suspicionMultiplier) = (.seconds(30), 2)
+        (pushPullInterval, pushPullGrowth) = (.seconds(600), 16)
+        (joining.maxSeedBackOff, joining.maxMemberBackOff) = (.seconds(10), .seconds(10))
+        joining.restartTimeout = .seconds(1)
+    }
+
     /// All invalid settings. Empty if the engine can run with this configuration.
     package func validate() -> [Fault] {
         var faults: [Fault] = []
@@ -117,6 +136,8 @@ package struct MembershipConfiguration: Hashable, Sendable {
         require(
             firstPushPullInterval >= .milliseconds(100) && firstPushPullInterval <= pushPullInterval,
             "first_push_pull_interval", "must be at least 0.1 s and at most push_pull_interval")
+        require((2...64).contains(pushPullGrowth), "push_pull_growth", "must be 2 to 64")
+        require(reachTimeout > .zero, "reach_timeout", "must be above 0")
         require(pauseThreshold > .zero, "pause_threshold", "must be above 0")
         require(
             pauseGrace >= .zero && pauseGrace < pauseThreshold, "pause_grace",
@@ -160,6 +181,8 @@ package struct JoinConfiguration: Hashable, Sendable {
     package var disabled: Set<Switch> = []
     /// Longest wait for an answer at the start. After it the node starts alone. Default 10 s.
     package var joinTimeout: Duration = .seconds(10)
+    /// A shorter wait for a node with data; `nil`: it waits as long as others.
+    package var restartTimeout: Duration?
     /// Set by the operator: if all other nodes refuse connections, this node starts as the first of its cluster.
     package var isBootstrap = false
     /// A node with data opens once all its seeds have refused connections for this long. Default 0.5 s.

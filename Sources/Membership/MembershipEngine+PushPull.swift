@@ -131,11 +131,12 @@ extension MembershipEngine {
         let settling = rush.takeCatchUp() ? first : settling
         if own.reachability.isInDoubt {
             // The peers' lists show whether other nodes reach this one, so the next one should come soon.
-            clock.add(.pushPull(settling: settling), in: first)
+            clock.add(.pushPull(settling: settling), in: max(first, configuration.probeInterval / 2))
         } else if rush.isOn(at: clock.time) {
             return clock.add(.pushPull(settling: first), in: generator.duration(in: (first / 4)...(first / 2)))
         } else if settling < regular {
-            clock.add(.pushPull(settling: settling * 2), in: generator.duration(in: (settling / 2)...settling))
+            let next: Duration = settling * configuration.pushPullGrowth
+            clock.add(.pushPull(settling: next), in: generator.duration(in: (settling / 2)...settling))
         } else {
             clock.add(.pushPull(settling: settling), in: regular)
         }

@@ -58,7 +58,9 @@ extension MembershipEngine {
     mutating func noteAnswer(_ list: PushPull) {
         if let host = list.seenHost { own.reachability.seen(from: host) }
         let isListed = list.nodes.contains { $0.member.node == local.name && $0.state == .alive }
-        if own.reachability.answered(isListed: isListed, at: clock.time) { emit(.unreachable(local.address)) }
+        if own.reachability.answered(isListed: isListed, patience: configuration.reachTimeout, at: clock.time) {
+            emit(.unreachable(local.address))
+        }
     }
 
     mutating func refuteIfAccused(_ body: AccusationBody, from peer: PeerAddress?, source: Source) {

@@ -36,7 +36,7 @@ package struct MembershipEngine: Sendable {
         case relay(UInt32)
         case suspicion(String)
         case confirmation
-        /// The next push/pull. `settling` is the interval after it. It doubles from the start on until it reaches the
+        /// The next push/pull. `settling` is the interval after it. It grows from the start on until it reaches the
         /// regular interval.
         case pushPull(settling: Duration)
         case sweep

@@ -5,8 +5,6 @@ internal import Transport
 /// An incoming ping shows that they do, since it was sent to the announced address. If no ping comes, while other nodes
 /// answer this node's dials and do not list it as alive, then none of them reaches it.
 struct Reachability: Sendable {
-    /// How long pings may be missing. Each member is normally probed several times in this period.
-    private static let patience: Duration = .seconds(5)
     private static let maxSightings = 4
 
     /// Since when other nodes have answered while no ping came.
@@ -32,13 +30,13 @@ struct Reachability: Sendable {
 
     /// Notes the answer of a dialled node. `isListed`: it lists this node as alive. Returns `true` when it becomes
     /// certain that no other node reaches this one.
-    mutating func answered(isListed: Bool, at now: EngineInstant) -> Bool {
+    mutating func answered(isListed: Bool, patience: Duration, at now: EngineInstant) -> Bool {
         guard !isListed, !isInVain else { return false }
         guard let since = silentSince else {
             silentSince = now
             return false
         }
-        guard now - since >= Self.patience else { return false }
+        guard now - since >= patience else { return false }
         defer { (isLost, isInVain) = (true, true) }
         return !isLost
     }

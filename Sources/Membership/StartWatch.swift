@@ -52,7 +52,8 @@ struct StartWatch: Sendable {
         startedAt = now
         hereSince = now
         let hearsayPeriod = min(configuration.hearsayPeriod, configuration.joinTimeout)
-        deadline = now + (configuration.isBootstrap ? hearsayPeriod : configuration.joinTimeout)
+        let timeout: Duration = configuration.isBootstrap ? hearsayPeriod : configuration.joinTimeout
+        deadline = now + (hasData ? min(timeout, configuration.restartTimeout ?? timeout) : timeout)
         waitsUntil = hasData || configuration.isBootstrap ? nil : deadline
     }
 

@@ -134,12 +134,17 @@ final class MemberService: Sendable {
         }
     }
 
+    private var profiled: ReplicationConfiguration {
+        ReplicationConfiguration(cluster.profile, maxStaleness: cluster.maxStaleness)
+    }
+
     private func makeDriver(at watch: AnnouncedAddressWatch) throws -> NodeDriver {
         let local = try localMember(at: watch)
-        var membership = MembershipConfiguration()
+        var membership = MembershipConfiguration(cluster.profile)
+        membership.joining.restartTimeout = cluster.restartTimeout
         membership.joining.joinTimeout = cluster.joinTimeout
         membership.joining.isBootstrap = cluster.isBootstrap
-        var replication = ReplicationConfiguration()
+        var replication: ReplicationConfiguration = profiled
         replication.syncTimeout = cluster.syncTimeout
         replication.gcInterval = settings.database.gcInterval
         replication.memberRetention = cluster.memberRetention
@@ -161,7 +166,7 @@ final class MemberService: Sendable {
     }
 
     private func localMember(at watch: AnnouncedAddressWatch) throws -> LocalMember {
-        var tags = MemberTags.node
+        var tags = MemberTags.node.withIdleTime(of: profiled)
         tags.values.merge(hooks.tags(watch.address)) { $1 }
         tags.values[MemberTags.Key.transport] = transport.kind
         do throws(LocalMemberError) {

@@ -10,7 +10,7 @@ extension NodeSettings.Cluster {
         var settings = TransportSettings(
             bindAddress: try await Self.resolve(bindAddress, key: "bind_addr"), cluster: cluster,
             membershipStreamEnd: MemberlistCodec.streamEnd)
-        settings.keyring = keyring
+        (settings.keyring, settings.profile) = (keyring, profile)
         if let advertiseAddress {
             // A name may get its address later, but its port is known now.
             settings.advertiseAddress =

@@ -167,7 +167,9 @@ final class Dialler {
         }
         let dial = Dial(link, over: connection, until: end)
         do throws(TransportError) {
-            if shared.peers.isLarge { for option in SocketKind.rarePings { try connection.socket.set(option) } }
+            if shared.peers.isLarge, shared.configuration.profile == .lan {
+                for option in SocketKind.rarePings { try connection.socket.set(option) }
+            }
             try connection.connect(
                 to: address, from: shared.local,
                 onEvent: { [unowned self, unowned dial] event in note(event, of: dial) },

@@ -102,6 +102,13 @@ enum SocketKind {
         Option(name: ZMQ_TCP_MAXRT, value: 6_000),
     ]
 
+    /// For all sockets of the profile `wan`. Probes and heartbeats test a link between the pings: the system closes it when a
+    /// frame is not confirmed within 20 s. A time to live would make the peer close the connection before the next ping.
+    static let meteredPings: [Option] = [
+        Option(name: ZMQ_HEARTBEAT_IVL, value: 60_000), Option(name: ZMQ_HEARTBEAT_TIMEOUT, value: 30_000),
+        Option(name: ZMQ_HEARTBEAT_TTL, value: 0), Option(name: ZMQ_TCP_MAXRT, value: 20_000),
+    ]
+
     /// Maximum time of a connect: long enough for a SYN and its first repetition after 1 s, and short enough that the
     /// next attempt begins soon after a network failure.
     static let connectTimeoutMilliseconds: CInt = 1_500

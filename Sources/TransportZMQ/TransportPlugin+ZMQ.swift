@@ -25,6 +25,7 @@ extension TransportPlugin {
         configuration.advertiseAddress = settings.advertiseAddress
         configuration.publishAdvertiseAddress = settings.addresses[publishAdvertiseAddress.name]
         configuration.cluster = settings.cluster
+        configuration.profile = settings.profile
         configuration.keyring = settings.keyring.current
         let transport = try ZMQTransport.bind(configuration)
         settings.keyring.follow { [weak transport] in transport?.setKeyring($0) }

@@ -58,6 +58,7 @@ final class ZMQReactor {
         let socket = try ZMQSocket(kind, in: context)
         do throws(TransportError) {
             try keys.secure(socket, as: kind)
+            if configuration.profile == .wan { for option in SocketKind.meteredPings { try socket.set(option) } }
         } catch {
             socket.close()
             throw error

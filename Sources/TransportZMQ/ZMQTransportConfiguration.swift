@@ -17,6 +17,8 @@ package struct ZMQTransportConfiguration: Sendable {
     package var publishAdvertiseAddress: PeerAddress?
     /// The name of the cluster. Nodes of other clusters are refused. Default `default`.
     package var cluster = ClusterName.standard
+    /// With `wan`, sockets get `SocketKind.meteredPings`.
+    package var profile: NetworkProfile = .lan
     /// The keys at the start. Default: in clear.
     package var keyring = Keyring(key: nil)
     /// The key that seals; `nil` means in clear. Setting it replaces the whole ring.

@@ -67,7 +67,7 @@ struct ReplicationLog {
         case .obstructed(let peer, let obstacle):
             guard let repeats = repeated.note("obstacle \(peer.nodeID)", at: now) else { return }
             logger.log(
-                .warning, "Something has kept this node for 10 s from what a peer has: it is not synced",
+                .warning, "Something has kept this node from what a peer has: it is not synced",
                 [
                     .peerAddress: peer.address, .peerID: peer.nodeID, .reason: obstacle.description, .repeats: repeats,
                 ])

@@ -1,6 +1,7 @@
 internal import ACSMembership
 package import ACSStore
 package import Keys
+package import Transport
 package import TransportKit
 
 /// The settings of a node. The caller has checked them.
@@ -34,6 +35,10 @@ package struct NodeSettings: Sendable {
         package var transportValues: [String: TransportValue] = [:]
         /// May be empty, and may name the node itself.
         package var seeds: [HostAndPort] = []
+        /// Chooses the timers that have no setting of their own.
+        package var profile: NetworkProfile = .lan
+        /// See `JoinConfiguration.restartTimeout`.
+        package var restartTimeout: Duration?
         /// If no other node answers, this one begins the cluster instead of waiting for the others.
         package var isBootstrap = false
         /// How long a start waits for nodes that do not answer. A node without data also waits for nodes that refuse

@@ -1,4 +1,7 @@
 internal import ACSAPIValues
+internal import ACSMembership
+internal import ACSReplication
+internal import Transport
 internal import TransportKit
 
 /// Settings while they are being read: the defaults, changed by the file, then by the flags.
@@ -27,6 +30,9 @@ package struct SettingsDraft: Sendable, Equatable {
     var rpcAddress: HostAndPort?
     var rpcAuth: AccessToken?
     var seeds: [HostAndPort]?
+    /// The defaults of these two depend on the profile.
+    var joinTimeout: Duration?
+    var gcInterval: Duration?
     /// The file with the cluster key. `readKeyFile` puts the key into `cluster`.
     var keyFile: String?
     /// The file with the declarations. `readCollectionsFile` puts them into `settings`.
@@ -48,11 +54,16 @@ package struct SettingsDraft: Sendable, Equatable {
         }
         settings.http.tokens = token.map { .token($0) } ?? tokensFile.map { .file($0) }
         settings.http.jwt = jwt.keys == nil ? nil : jwt
+        settings.database.gcInterval = gcInterval ?? ReplicationConfiguration(cluster.profile).gcInterval
         guard bindAddress != nil || seeds != nil else { return settings }
         var cluster = cluster
         cluster.transport = transport ?? cluster.transport
         cluster.bindAddress = bindAddress ?? cluster.bindAddress
         cluster.seeds = seeds ?? []
+        cluster.joinTimeout = joinTimeout ?? cluster.joinTimeout
+        if joinTimeout == nil {
+            cluster.restartTimeout = MembershipConfiguration(cluster.profile).joining.restartTimeout
+        }
         settings.rpc = rpcAddress.map { Settings.RPC(address: $0, auth: rpcAuth) }
         settings.cluster = cluster
         return settings

@@ -115,7 +115,7 @@ package struct SettingsTable: Sendable {
             "node.database.collection_interval", .longSeconds, default: "10",
             "Seconds between collections of tombstones, the marks that deletes leave. A tombstone stays at least this long, and "
                 + "until every node of the cluster has it. Give all nodes the same value."
-        ) { $0.settings.database.gcInterval = $1 },
+        ) { $0.gcInterval = $1 },
     ]
 
     private static func cluster(_ transports: TransportRegistry) -> [Setting] {
@@ -132,6 +132,11 @@ package struct SettingsTable: Sendable {
                 "Addresses of nodes to join, up to 256: a list of host:port, or one text with commas. One that answers is enough. The node resolves host names again at every "
                     + "attempt, tries again for ever, and skips its own address.", \.seeds),
             Setting(
+                "cluster.profile", .profile, default: "lan",
+                "lan, or wan for slow or metered lines: under a tenth of the idle traffic, and a failure shows after a minute. Unless they "
+                    + "are set, wan makes collection_interval 60, and join_timeout 1 for a node with data."
+            ) { $0.cluster.profile = $1 },
+            Setting(
                 "cluster.bootstrap", .flag, default: "false",
                 "true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced. Use it for "
                     + "the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its seeds up to "
@@ -140,7 +145,7 @@ package struct SettingsTable: Sendable {
             Setting(
                 "cluster.join_timeout", .seconds, default: "10",
                 "Seconds that a node waits at its start for seeds that do not answer."
-            ) { $0.cluster.joinTimeout = $1 },
+            ) { $0.joinTimeout = $1 },
             Setting(
                 "cluster.sync_timeout", .seconds, default: "30",
                 "Seconds that the first sync may stand still. Then the node opens, and says that it is not synced. A new node with a part "

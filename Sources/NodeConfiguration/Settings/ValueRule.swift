@@ -176,6 +176,10 @@ extension ValueRule<StoreConfiguration.Synchronous> {
     static var synchronous: Self { word("one of full, normal", ["full": .full, "normal": .normal]) }
 }
 
+extension ValueRule<NetworkProfile> {
+    static var profile: Self { word("one of lan, wan", ["lan": .lan, "wan": .wan]) }
+}
+
 extension ValueRule<UInt16> {
     static var port: Self {
         Self(expectation: "a port from 0 to 65535 (0: any free one)", noun: "port") { text in

@@ -12,6 +12,8 @@ struct OwnStream: Sendable {
     /// The last number given.
     private(set) var head: UInt64 = 0
     private(set) var nextHeartbeat = EngineInstant.zero
+    /// The last heartbeat that went out; `nil`: the next one is urgent.
+    var told: (heartbeat: ReplicationMessage.Heartbeat, at: EngineInstant)?
     private var recent: RecentChanges
     /// The bytes sent for pulls in the current second, to all peers together.
     private var pullBudget = RateWindow(every: .seconds(1))
@@ -99,7 +101,9 @@ struct OwnStream: Sendable {
     }
 
     /// Makes the next heartbeat due at `instant`, unless it is due earlier.
-    mutating func hastenHeartbeat(to instant: EngineInstant) { nextHeartbeat = min(nextHeartbeat, instant) }
+    mutating func hastenHeartbeat(to instant: EngineInstant) {
+        (nextHeartbeat, told) = (min(nextHeartbeat, instant), nil)
+    }
 
     /// A heartbeat goes out now. `next`: when the following one is due.
     mutating func heartbeatSent(next: EngineInstant) { nextHeartbeat = next }

@@ -57,6 +57,11 @@ struct PeerReport: Hashable, Sendable {
         }
     }
 
+    /// Whether the peer's last heartbeat has shown the same state as `own`.
+    func agrees(with own: ReplicationMessage.Heartbeat) -> Bool {
+        summary == own.summary && mark == own.mark && isReady == own.isReady && isSynced == own.isSynced
+    }
+
     /// For how long the peer has shown another root than `own`. A change since the last heartbeat counts only if the next
     /// heartbeat `isOverdue`.
     func difference(from own: TreeSummary, isOverdue: Bool, at now: EngineInstant) -> Duration? {

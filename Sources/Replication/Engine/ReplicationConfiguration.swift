@@ -1,3 +1,5 @@
+package import Transport
+
 /// Settings of the replication engine. The defaults work on a laptop and in a data centre.
 package struct ReplicationConfiguration: Hashable, Sendable {
     /// Largest message that the transport takes for `send` and `broadcast`. Larger changes go by exchange.
@@ -7,6 +9,12 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var versions = ReplicationMessage.versions
     /// Time between heartbeats. Half of it shows a silent loss twice as soon, and doubles idle traffic.
     package var heartbeatInterval: Duration = .seconds(1)
+    /// The longest time between heartbeats that say nothing new, in whole seconds; `nil`: none is left out. A node keeps to
+    /// the shortest time of all its peers and itself. Its member tags must tell the same time.
+    package var idleHeartbeatInterval: Duration?
+    /// Multiplies the times after which the silence of a peer, or another root, counts. It must not be less than
+    /// `idleHeartbeatInterval` in seconds.
+    package var silenceFactor: Int = 1
     /// Delay of an extra heartbeat after the last change. It tells the head of the stream, so that the loss of the last
     /// message of a burst shows before the next regular heartbeat.
     package var tailHeartbeatDelay: Duration = .milliseconds(150)
@@ -84,4 +92,14 @@ package struct ReplicationConfiguration: Hashable, Sendable {
 
     /// The defaults.
     package init() {}
+
+    /// The settings of a profile. `maxStaleness`: this node must hear from a peer within that time.
+    package init(_ profile: NetworkProfile, maxStaleness: Duration? = nil) {
+        guard profile == .wan else { return }
+        let idleSeconds: Int64 = min(10, maxStaleness.map { $0.components.seconds / 3 } ?? .max)
+        idleHeartbeatInterval = idleSeconds > 1 ? .seconds(idleSeconds) : nil
+        // Membership must fail a crashed peer before its silence becomes an obstacle.
+        (silenceFactor, obstaclePatience) = (10, .seconds(100))
+        (pullTimeout, donorWait, gcInterval) = (.milliseconds(600), .seconds(1), .seconds(60))
+    }
 }

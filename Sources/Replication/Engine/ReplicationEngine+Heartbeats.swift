@@ -5,7 +5,29 @@ extension ReplicationEngine {
     mutating func heartbeat(_ summary: TreeSummary, at now: EngineInstant) -> Effect {
         compareWithSilent(at: now)
         own.heartbeatSent(next: now + configuration.heartbeatInterval)
-        return .heartbeat(ownHeartbeat(summary, at: now), version: table.versions.spoken)
+        let heartbeat: ReplicationMessage.Heartbeat = ownHeartbeat(summary, at: now)
+        own.told = (heartbeat, now)
+        return .heartbeat(heartbeat, version: table.versions.spoken)
+    }
+
+    /// The heartbeat that is due. It is left out for up to `idleInterval` if it repeats the last one, and every peer has shown
+    /// this node's state. So a lost message is repaired as soon as without that rule.
+    mutating func regularHeartbeat(_ summary: TreeSummary, at now: EngineInstant) -> [Effect] {
+        let last: (heartbeat: ReplicationMessage.Heartbeat, at: EngineInstant)? = own.told
+        let effect: Effect = heartbeat(summary, at: now)
+        guard let idleInterval, let last, now - last.at < idleInterval, last.heartbeat == own.told?.heartbeat,
+            isReady, peers.allSatisfy({ table.state($0.nodeID).report.agrees(with: last.heartbeat) })
+        else { return [effect] }
+        own.told = last
+        return []
+    }
+
+    /// The longest time between heartbeats that all nodes allow; `nil`: one of them needs every heartbeat. So does a large
+    /// cluster, where each heartbeat reaches only a few peers.
+    var idleInterval: Duration? {
+        guard var shortest = configuration.idleHeartbeatInterval, !isLarge else { return nil }
+        for peer in peers { shortest = min(shortest, peer.idleHeartbeatInterval ?? .zero) }
+        return shortest > configuration.heartbeatInterval ? shortest : nil
     }
 
     /// Where no node is synced, one must hear from all others. In a large cluster that would take many rounds of random

@@ -21,7 +21,7 @@ extension ReplicationEngine {
         var effects: [Effect] = []
         let isStoreFailing = peers.contains { table.state($0.nodeID).standing.blamesStore }
         // Heartbeats wait behind a merge, so a slow store makes all peers seem silent.
-        let isDeaf = merges.waitingTime(at: now) > Self.usualDifference / 4
+        let isDeaf = merges.waitingTime(at: now) > usualDifference / 4
         for peer in peers {
             let gapSince = streams[peer.nodeID]?.gapSince
             let isSilent = isSilent(peer.nodeID, at: now)

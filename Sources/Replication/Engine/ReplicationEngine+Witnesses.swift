@@ -10,12 +10,12 @@ internal import Transport
 /// still has that member does not take its word.
 extension ReplicationEngine {
     /// How old the last heartbeat of a peer, or a hole in its stream, may be at a witness.
-    private static let freshness: Duration = .seconds(2)
+    private var freshness: Duration { idleInterval.map { $0 * 2 } ?? .seconds(2) }
     /// How far the data of a witness may be behind that of its peers: the age of the last heartbeat, that of the one
     /// before, and the time on the way.
-    private static let delay: Duration = .seconds(5)
+    private var delay: Duration { .seconds(5 * configuration.silenceFactor) }
     /// No walk is needed if the data of a witness was compared within this time.
-    private static let recent: Duration = .seconds(3)
+    private var recent: Duration { .seconds(3 * configuration.silenceFactor) }
 
     /// The exclusive or of the ids of this node and all of its peers.
     var membersSum: UInt64 { peers.reduce(own.id.origin.rawValue) { $0 ^ $1.nodeID.rawValue } }
@@ -28,14 +28,15 @@ extension ReplicationEngine {
     /// Whether this node is a witness.
     func hearsAll(at now: EngineInstant) -> Bool {
         guard isSynced, !isLarge, uses(.witnesses) else { return false }
+        let freshness: Duration = freshness
         return peers.allSatisfy { peer in
             let state = table.state(peer.nodeID)
             let gapSince = streams[peer.nodeID]?.gapSince
-            return state.report.isHeard && state.report.silence(at: now) <= Self.freshness
-                && !state.standing.isFailing && (gapSince.map { now - $0 <= Self.freshness } ?? true)
+            return state.report.isHeard && state.report.silence(at: now) <= freshness
+                && !state.standing.isFailing && (gapSince.map { now - $0 <= freshness } ?? true)
                 // Rows that a peer had before it joined do not come by its stream, but by a walk, which may take long.
                 && state.standing.coveredUntil != nil
-                && (state.report.differsSince.map { now - $0 <= Self.usualDifference } ?? true)
+                && (state.report.differsSince.map { now - $0 <= usualDifference } ?? true)
         }
     }
 
@@ -45,7 +46,7 @@ extension ReplicationEngine {
         let state = table.state(witness)
         guard let covered = state.standing.coveredUntil, let since = state.report.witnessSince, covered >= since
         else { return }
-        let until = covered + (Duration.zero - Self.delay)
+        let until = covered + (Duration.zero - delay)
         for peer in peers where peer.nodeID != witness {
             table.update(peer.nodeID) { $0.standing.noteWitnessed(until: until) }
         }
@@ -56,7 +57,7 @@ extension ReplicationEngine {
         guard peers.contains(where: { isQuiet($0.nodeID, at: now) }) else { return }
         let witnesses = peers.filter { isOfMembers(table.state($0.nodeID).report.witness) }
         let isRecent = witnesses.contains { witness in
-            table.state(witness.nodeID).standing.coveredUntil.map { now - $0 < Self.recent } ?? false
+            table.state(witness.nodeID).standing.coveredUntil.map { now - $0 < recent } ?? false
         }
         guard !isRecent, let witness = witnesses.randomElement(using: &generator) else { return }
         wantWalk(.witness, with: witness.nodeID, at: now)

@@ -122,7 +122,7 @@ package struct ReplicationEngine: Sendable {
         walks.awake()
         if now >= own.nextHeartbeat {
             effects += lookForObstacles(at: now)
-            effects.append(heartbeat(summary, at: now))
+            effects += regularHeartbeat(summary, at: now)
             effects += tellFirstPeer(summary, at: now) + advanceGC(at: now) + askCopy(at: now)
             effects += advanceSweep(at: now) + reportStalls(at: now)
         }
@@ -231,7 +231,7 @@ package struct ReplicationEngine: Sendable {
 
     /// Roots differ for moments whenever a node writes, and heartbeats get lost. Only after this time do they show that
     /// something is missing.
-    static let usualDifference: Duration = .seconds(10)
+    var usualDifference: Duration { .seconds(10 * configuration.silenceFactor) }
 
     /// Whether a heartbeat goes to only some of the peers. Silence of one peer then says nothing.
     var isLarge: Bool { table.count > ClusterSize.maxDirectPeers }
@@ -244,17 +244,17 @@ package struct ReplicationEngine: Sendable {
 
     /// Whether this peer has been silent for so long that its data may differ without notice.
     func isSilent(_ node: NodeID, at now: EngineInstant) -> Bool {
-        isSilent(node, for: Self.usualDifference, at: now)
+        isSilent(node, for: usualDifference, at: now)
     }
 
     /// Whether this peer has been silent for half that time. A walk that begins now ends before the silence counts.
     func isQuiet(_ node: NodeID, at now: EngineInstant) -> Bool {
-        isSilent(node, for: Self.usualDifference / 2, at: now)
+        isSilent(node, for: usualDifference / 2, at: now)
     }
 
     /// Whether two heartbeats of this peer are missing. In a large cluster that is usual.
     func isOverdue(_ node: NodeID, at now: EngineInstant) -> Bool {
-        table.state(node).report.silence(at: now) > configuration.heartbeatInterval * 2
+        table.state(node).report.silence(at: now) > configuration.heartbeatInterval * (2 * configuration.silenceFactor)
     }
 
     private func isSilent(_ node: NodeID, for time: Duration, at now: EngineInstant) -> Bool {
@@ -268,9 +268,9 @@ package struct ReplicationEngine: Sendable {
         func missing(since instant: EngineInstant) -> Duration { now - max(instant, witnessed ?? instant) }
         let silence = report.silence(at: now)
         var lag = isSilent(node, at: now) ? min(silence, witnessed.map { now - $0 } ?? silence) : .zero
-        if lag <= Self.usualDifference { lag = .zero }
+        if lag <= usualDifference { lag = .zero }
         if let since = streams[node]?.gapSince { lag = max(lag, missing(since: since)) }
-        if let since = report.differsSince, missing(since: since) > Self.usualDifference {
+        if let since = report.differsSince, missing(since: since) > usualDifference {
             lag = max(lag, missing(since: since))
         }
         if let since = table.state(node).standing.missingSince { lag = max(lag, now - since) }

@@ -8,6 +8,8 @@ package struct ReplicationPeer: Hashable, Sendable {
     package var address: PeerAddress
     /// The versions of the replication channel that the member speaks, by its own word.
     package var versions: ClosedRange<UInt8>
+    /// Its `ReplicationConfiguration.idleHeartbeatInterval`.
+    package var idleHeartbeatInterval: Duration?
 
     /// Creates a peer that speaks the same versions as this node, unless given others.
     package init(

@@ -13,6 +13,8 @@ final class SimulatedNode {
     var clusterName = ClusterTag.defaultName
     /// The versions of replication that the executable on this machine speaks.
     var versions = ReplicationMessage.versions
+    /// The profile of its next start; `nil`: the settings of the world.
+    var profile: NetworkProfile?
     /// When an old release was last replaced here.
     var upgradedAt: EngineInstant?
     /// Whether a release of version 1 was replaced here.

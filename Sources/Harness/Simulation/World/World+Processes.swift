@@ -94,14 +94,19 @@ extension World {
         let cluster = node.replica.cluster
         let tag = ClusterTag(name: node.clusterName, id: cluster.id, stage: cluster.stage)
         return try? LocalMember(
-            name: node.name, nodeID: node.nodeID, address: node.address, tags: .node(speaking: node.versions),
+            name: node.name, nodeID: node.nodeID, address: node.address,
+            tags: .node(speaking: node.versions).withIdleTime(of: replicationConfiguration(of: node)),
             cluster: options.tellsClusters ? tag : nil)
+    }
+
+    private func replicationConfiguration(of node: SimulatedNode) -> ReplicationConfiguration {
+        node.profile.map { ReplicationConfiguration($0) } ?? options.replication
     }
 
     private func makeProcess(_ node: SimulatedNode, _ start: UInt64) -> SimulatedProcess? {
         upgradeIfFileIsNewer(node)
         guard let local = localMember(node) else { return nil }
-        var replication = options.replication
+        var replication: ReplicationConfiguration = replicationConfiguration(of: node)
         replication.versions = node.versions
         replication.retirementLimit = .seconds(4)
         replication.disabled = disabledRules()
@@ -120,7 +125,9 @@ extension World {
         if options.without.contains(.roster) { replication.memberRetention = .zero }
         if options.without.contains(.heads) { replication.maxHeads = 0 }
         let core = NodeCore(
-            local, start: start, membership: membershipConfiguration, replication: replication,
+            local, start: start,
+            membership: node.profile.map { MembershipConfiguration($0) } ?? membershipConfiguration,
+            replication: replication,
             keys: loadKeys(of: node),
             seed: (generator.next(), generator.next()), at: now)
         return SimulatedProcess(core: core, transport: model, startedAt: now)
