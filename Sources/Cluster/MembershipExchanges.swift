@@ -30,6 +30,8 @@ struct MembershipExchanges: Sendable {
     var nextDeadline: EngineInstant? { talks.nextDeadline }
     var occupancy: Occupancy { Occupancy("exchanges of membership", talks.count, limit: Conversations<Talk>.limit) }
 
+    func peer(of id: ExchangeID) -> PeerAddress? { talks[id]?.peer }
+
     // MARK: - Openings
 
     mutating func pushPull(

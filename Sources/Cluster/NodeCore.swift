@@ -235,6 +235,11 @@ package struct NodeCore: Sendable {
     private mutating func take(
         _ input: ExchangeInput, of id: ExchangeID, _ moment: Moment, _ out: inout [Effect]
     ) {
+        switch input {
+        case .opened: noteDial(id, isOpen: true)
+        case .ended(.refused), .ended(.noAnswer): noteDial(id, isOpen: false)
+        default: break
+        }
         switch id.channel {
         case .membership:
             let effects = membershipExchanges.take(input, of: id, &membership, &keys, at: moment.time, &out)
@@ -245,6 +250,13 @@ package struct NodeCore: Sendable {
         }
     }
 
+    private mutating func noteDial(_ id: ExchangeID, isOpen: Bool) {
+        guard id.isDialled, let peer = membershipExchanges.peer(of: id) ?? replicationExchanges.peer(of: id) else {
+            return
+        }
+        membership.noteDial(to: peer, isOpen: isOpen)
+    }
+
     private mutating func tick(_ moment: Moment, _ out: inout [Effect]) {
         carryOut(membership.advance(to: moment.time), moment, &out)
         carryOut(membershipExchanges.expire(&membership, &keys, at: moment.time, &out), moment, &out)
@@ -253,6 +265,7 @@ package struct NodeCore: Sendable {
             changePeers(moment, &out)
             tellSurroundings(moment, &out)
         }
+        replication.dialOutOnly = membership.dialOutOnly
         carryOut(replication.advance(to: moment.time, summary: moment.summary), moment, &out)
         carryOut(replicationExchanges.expire(&replication, moment, &out), moment, &out)
         out += clock.judge(replication, moment)

@@ -44,6 +44,8 @@ struct ReplicationExchanges: Sendable {
         self.maxServedWalks = maxServedWalks
     }
 
+    func peer(of id: ExchangeID) -> PeerAddress? { talks[id]?.peer }
+
     var nextDeadline: EngineInstant? { talks.nextDeadline }
 
     var occupancy: [Occupancy] {

@@ -49,7 +49,10 @@ extension MembershipEngine {
         guard let slot = table.slot(named: name), table[slot].list == .checking else { return }
         table[slot].unansweredPings += 1
         if table[slot].unansweredPings >= configuration.confirmationAttempts {
-            if table[slot].hasDialled { emit(.joinerUnreached(table[slot].member)) }
+            if table[slot].hasDialled {
+                dialOuts.failed(name, lasted: .zero, at: clock.time)
+                emit(.joinerUnreached(table[slot].member))
+            }
             forget(slot)
         } else {
             // It has had its turn, so it now waits behind all vouched members.
@@ -63,6 +66,7 @@ extension MembershipEngine {
     mutating func confirm(_ slot: Int) {
         guard !table[slot].isConfirmed else { return }
         let now = clock.time
+        dialOuts.forget(table[slot].name)
         table[slot].isConfirmed = true
         table[slot].lastSeen = now
         table[slot].statusChangedAt = now
@@ -166,6 +170,7 @@ extension MembershipEngine {
     mutating func sweep() {
         clock.add(.sweep, in: Self.sweepInterval)
         sweepSerf()
+        dialOuts.sweep(at: clock.time)
         let expired = table[.retired].filter { slot in
             let record = table[slot]
             guard record.status == .left || !record.isReplica else { return false }

@@ -161,6 +161,7 @@ extension MembershipEngine {
     mutating func measure(_ ack: AckBody, from peer: PeerAddress) {
         guard let probe = prober.probe(ack.sequence), table.slot(named: probe.target) != nil else { return }
         if case .indirect = probe.stage, peer != probe.address { return }
+        dialOuts.lived(probe.target, at: clock.time)
         vivaldi.note(max(clock.time - probe.began, .zero), to: probe.target, at: ack.payload.flatMap(Coordinate.init))
     }
 

@@ -65,7 +65,7 @@ extension MembershipEngine {
             }
         } else {
             stats.pushPulls += 1
-            if weDialled { own.name.accepted() }
+            if weDialled { own.name.accepted() } else if let sender { noteCall(of: sender.member) }
             // Reported before the entries are applied. The accepted list shows that no other node has this node's name
             // any more.
             if weDialled, let sender, sender.state != .alive {

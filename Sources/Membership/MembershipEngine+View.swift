@@ -103,6 +103,7 @@ extension MembershipEngine {
             Occupancy("unconfirmed members", table.unconfirmedCount, limit: configuration.maxUnconfirmedMembers),
             Occupancy("relays", prober.relayCount, limit: configuration.maxRelays),
             Occupancy("intents", serf.intents.count, limit: Intents.maxCount),
+            Occupancy("nodes that may only dial out", dialOuts.count, limit: DialOutWatch.limit),
             Occupancy("suspicions", suspicions.count, limit: known),
             Occupancy("reported conflicts", own.reportedConflictCount, limit: Self.maxReportedConflicts),
             Occupancy("probes", prober.probeCount, limit: maxProbes(memberCount: known)),

@@ -94,6 +94,7 @@ package struct MembershipEngine: Sendable {
     var joiner: SeedJoiner
     var serf: SerfLayer
     var vivaldi: Vivaldi
+    var dialOuts: DialOutWatch = DialOutWatch()
     /// The effects of the present input.
     private var effects: [Effect] = []
     private var answers = RateWindow(every: .seconds(1))

@@ -9,6 +9,7 @@ struct Reachability: Sendable {
 
     /// Since when other nodes have answered while no ping came.
     private var silentSince: EngineInstant?
+    private var answeredAt: EngineInstant = .zero
     /// No other node reaches this one. Stays set after a change of address, until a ping comes.
     private(set) var isLost = false
     /// The address that this node announces now has had its time, and no ping came.
@@ -18,6 +19,9 @@ struct Reachability: Sendable {
 
     /// Whether other nodes answer, and it is not known yet whether they reach this one.
     var isInDoubt: Bool { silentSince != nil }
+
+    /// Whether no other node reaches this one, although one has answered it lately.
+    func onlyDialsOut(at now: EngineInstant) -> Bool { isLost && now - answeredAt < DialOutWatch.lifeMemory }
 
     /// Call when this node announces another address.
     mutating func moved() { (silentSince, isInVain, sightings) = (nil, false, []) }
@@ -31,6 +35,7 @@ struct Reachability: Sendable {
     /// Notes the answer of a dialled node. `isListed`: it lists this node as alive. Returns `true` when it becomes
     /// certain that no other node reaches this one.
     mutating func answered(isListed: Bool, patience: Duration, at now: EngineInstant) -> Bool {
+        answeredAt = now
         guard !isListed, !isInVain else { return false }
         guard let since = silentSince else {
             silentSince = now

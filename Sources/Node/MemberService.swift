@@ -26,6 +26,7 @@ final class MemberService: Sendable {
 
     /// The bound address, if this machine does not have it any more.
     private let goneAddress = LockedBox<PeerAddress?>(nil)
+    private let earlierNote: LockedBox<UnsharedNote?> = LockedBox(nil)
     private let driverBox = LockedBox<NodeDriver?>(nil)
     private let settings: NodeSettings
     private let cluster: NodeSettings.Cluster
@@ -66,6 +67,13 @@ final class MemberService: Sendable {
         return .ready
     }
 
+    var isolation: Isolation {
+        get async {
+            let earlier: UnsharedNote? = earlierNote.value
+            return await driver?.look { Isolation($0, at: $1, earlier: earlier) } ?? Isolation()
+        }
+    }
+
     /// Runs until told to stop. Then the node says farewell before any part ends.
     func run() async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
@@ -90,6 +98,8 @@ final class MemberService: Sendable {
             bound: transport.boundAddress, configured: cluster.advertiseAddress, logger: logger)
         // `false`: the node was told to stop before the name of its own address was resolved.
         guard await watch.begin(towards: cluster.seeds) else { return }
+        let isolationWatch: IsolationWatch = await IsolationWatch(of: store, logger: logger)
+        earlierNote.value = isolationWatch.earlier
         let driver = try makeDriver(at: watch)
         driverBox.value = driver
         let seeds = cluster.seeds.map(\.description)
@@ -97,6 +107,7 @@ final class MemberService: Sendable {
             group.addTask { await driver.run(seeds: seeds) }
             group.addTask { await self.keepPlace(watch, of: driver) }
             group.addTask { await self.keepContact(of: driver) }
+            group.addTask { await self.keep(isolationWatch) }
             try? await gracefulShutdown()
             await driver.leave()
             group.cancelAll()
@@ -132,6 +143,16 @@ final class MemberService: Sendable {
             }
             contact.value = Contact(unreachableAddress: goneAddress.value ?? unreachable, silence: silence)
         }
+    }
+
+    private func keep(_ watch: IsolationWatch) async {
+        var watch: IsolationWatch = watch
+        while await SecondTick.next() {
+            let isolation: Isolation = await isolation
+            watch.log(isolation, at: clock.engine.now)
+            await watch.save(isolation)
+        }
+        await watch.save(await isolation, isLast: true)
     }
 
     private var profiled: ReplicationConfiguration {

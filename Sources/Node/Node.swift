@@ -68,6 +68,8 @@ public final class Node: Sendable {
     package var driver: NodeDriver? { parts.load()?.member?.driver }
     /// The address that this node announces, if no other node reaches it there.
     package var unreachableAddress: PeerAddress? { parts.load()?.member?.contact.value.unreachableAddress }
+    /// How far this node is apart from the other replicas.
+    package var isolation: Isolation { get async { await parts.load()?.member?.isolation ?? Isolation() } }
     /// The passes of the scrub that have ended.
     package var scrubPassCount: Int { scrubPasses.value }
     /// Whether clients may read and write the store.

@@ -66,6 +66,7 @@ struct ConfigurationFaultTests {
             ("node: { database: { path: '' } }", "node.database.path"),
             ("node: { database: { path: \"a\\0b\" } }", "node.database.path"),
             ("node: { database: { synchronous: off } }", "node.database.synchronous"),
+            ("cluster: { profile: dsl }", "cluster.profile"),
             ("node: { transport: { kind: tcp } }", "node.transport.kind"),
             ("node: { transport: { bind_addr: 7946 } }", "node.transport.bind_addr"),
             ("node: { transport: { advertise_addr: ':7946' } }", "node.transport.advertise_addr"),

@@ -34,6 +34,18 @@ struct ConfigurationTests {
         #expect(settings.logLevel == .info && settings.cluster == nil)
     }
 
+    @Test("The profile wan changes only the times that are not set")
+    func profile() throws {
+        func read(_ text: String) throws -> Settings { try readSettings(text).finished(hostName: "machine") }
+        let plain = try read("cluster: { seeds: [a:1], profile: wan }")
+        #expect(plain.database.gcInterval == .seconds(60) && plain.cluster?.restartTimeout == .seconds(1))
+        #expect(plain.cluster?.joinTimeout == .seconds(10))
+        let set = try read(
+            "node: { database: { collection_interval: 10 } }\ncluster: { join_timeout: 10, seeds: [a:1], profile: wan }"
+        )
+        #expect(set.database.gcInterval == .seconds(10) && set.cluster?.restartTimeout == nil)
+    }
+
     @Test("Every key is read")
     func everyKey() throws {
         let key = try ClusterKey.random()

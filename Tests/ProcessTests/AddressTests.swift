@@ -112,6 +112,26 @@ struct AddressTests {
         try await cluster.converged(count: 2, within: .seconds(15))
     }
 
+    @Test("a node that can only dial out is named on both sides, with the remedy", arguments: Transports.all)
+    func dialsOut(transport: String) async throws {
+        let network = try TestNetwork(2)
+        for rule in [
+            "table ip guard", "chain ip guard in { type filter hook input priority 0 ; }",
+            "rule ip guard in ip saddr \(network.hosts[0]) ip protocol udp drop",
+            "rule ip guard in ip saddr \(network.hosts[0]) tcp flags == syn drop",
+        ] { try network.namespaces[1].run("nft add \(rule)") }
+        let cluster = try cluster(network, transport, joinTimeout: 1)
+        for index in 0..<2 { try cluster.start(index) }
+        for (index, name) in ["node-2.", "node-2 (this node)."].enumerated() {
+            try await cluster.eventually("node \(index + 1) logs it", within: .seconds(40)) {
+                try cluster.process(index).hasLogged("can only dial out", "node-2", "WireGuard")
+            }
+            let status = try cluster.directory.command("status \(cluster[index].client.urlOption)")
+            #expect(status.contains("Can only dial out: \(name)") && status.contains("WireGuard"))
+            #expect(!status.contains("evict") && !status.contains("Cut off"))
+        }
+    }
+
     @Test("hosts that have only IPv6 need no setting but seeds", arguments: Transports.all)
     func version6(transport: String) async throws {
         let network = try TestNetwork(3)

@@ -27,8 +27,13 @@ extension KeyringFile {
             reason: "it has the keys \(file.ring.names.text), and the configuration names \(stranger); \(advice)")
     }
 
+    /// See `replaceFile(at:)`.
+    func write(to path: String) throws { try bytes.replaceFile(at: path) }
+}
+
+extension [UInt8] {
     /// Replaces the file at `path` in one step, for its owner alone, and flushes it to the disk. Blocks.
-    func write(to path: String) throws {
+    func replaceFile(at path: String) throws {
         let draftPath = path + ".partial"
         // An existing draft could have another mode, or be a link.
         unlink(draftPath)
@@ -38,7 +43,7 @@ extension KeyringFile {
             close(descriptor)
             unlink(draftPath)
         }
-        try bytes.withUnsafeBytes { try $0.write(to: descriptor, named: draftPath) }
+        try withUnsafeBytes { try $0.write(to: descriptor, named: draftPath) }
         guard fsync(descriptor) == 0 else { throw SystemFailure(cannot: "write \(draftPath)") }
         try SystemFiles().rename(draftPath, to: path)
     }

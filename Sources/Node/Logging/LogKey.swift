@@ -31,6 +31,7 @@ package enum LogKey: String {
     case serfName = "serf.name"
     case serfBytes = "serf.payload_bytes"
     case merged = "replication.merged"
+    case unsharedWrites = "replication.unshared_writes"
     case roundTrips = "replication.round_trips"
     case sent = "replication.sent"
     case received = "replication.received"

@@ -74,7 +74,7 @@ struct MembershipLog {
         case .unreachable(let address):
             logger.log(
                 .error,
-                "Others cannot reach this node at the address that it tells them, and so it is not ready: check node.transport.advertise_addr, and the firewalls on the way to it",
+                "Others cannot reach this node at the address that it tells them, and so it is not ready: check node.transport.advertise_addr and the firewalls on the way to it, or use WireGuard behind NAT",
                 [.advertiseAddress: address])
         case .reachable(let address):
             logger.log(.info, "Others reach this node again", [.advertiseAddress: address])
@@ -88,7 +88,7 @@ struct MembershipLog {
             guard let repeats = repeated.note("unreached \(member.name)", at: now) else { return }
             logger.log(
                 .warning,
-                "A node asks to join, and does not answer at the address that it tells: not taken for a member. Check its node.transport.advertise_addr, unless it was only too busy and joins a moment later",
+                "A node asks to join, and does not answer at the address that it tells: not taken for a member. Unless it was only too busy and joins a moment later, check its node.transport.advertise_addr, or use WireGuard behind NAT",
                 [.peerName: member.name, .peerAddress: member.address, .repeats: repeats])
         case .selfRefuted(let incarnation):
             logger.log(.debug, "Contradicted what was said of this node", [.incarnation: incarnation])

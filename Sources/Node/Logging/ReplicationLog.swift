@@ -88,7 +88,10 @@ struct ReplicationLog {
         case .closed(let closure): note(closure)
         case .heldUp(let holdup):
             logger.log(
-                .warning, "Tombstones wait for a member: bring it back, or run 'auto-cluster-sync evict' with its name",
+                .warning,
+                holdup.mayBeGone
+                    ? "Tombstones wait for a member: bring it back, or run 'auto-cluster-sync evict' with its name"
+                    : "Tombstones wait for a member that this node cannot reach",
                 [
                     .peerName: holdup.replica.name, .cause: holdup.cause.rawValue,
                     .since: Timestamp.format(holdup.sinceMilliseconds),

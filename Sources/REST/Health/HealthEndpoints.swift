@@ -50,6 +50,20 @@ extension Schema {
                     .example("3f2a9c01b7d4")),
         ])
 
+    static let cutOff: Self = object(
+        named: "CutOff",
+        [
+            .required(
+                "since", string(format: "date-time").noted("The last contact.").example("2026-01-02T03:04:05.678Z")),
+            .required(
+                "unshared_writes",
+                integer(0...Int64.max).noted("Acknowledged writes of rows that no other node is known to have.")
+                    .example(3)),
+            .required(
+                "at_least",
+                boolean.noted("There may be more: the node has had no contact since its start.").example(false)),
+        ])
+
     /// - Parameter transport: the kind of this node's transport, for the example; `nil` for a node that stands alone.
     static func info(transport: String?) -> Self {
         let kind = string().noted("The value of `node.transport.kind`. Missing for a node that stands alone.")
@@ -78,6 +92,13 @@ extension Schema {
                     "stalls",
                     array(of: string().example("the sweep of expired records: start node-3"))
                         .noted("An unreachable majority or a late sweep, each with its remedy.")),
+                .optional("cut_off", cutOff.noted("Present while the node reaches no other replica.")),
+                .optional(
+                    "dial_out_only",
+                    array(of: string().example("shop-1"))
+                        .noted(
+                            "The nodes that reach others and cannot be reached, as behind NAT. This node may be among them."
+                        )),
                 .required("cluster_mode", boolean.example(.boolean(true))),
                 .optional("transport", transport.map { kind.example(.string($0)) } ?? kind),
                 .required("member_count", integer(0...Int64.max).example(.number("1"))),

@@ -69,6 +69,7 @@ struct NodeStatus: Sendable, Equatable {
     var dropped: [String] = []
     /// `nil`: the node makes no backups by itself.
     var backup: BackupStatus?
+    var isolation: Isolation = Isolation()
 }
 
 extension NodeStatus {
@@ -82,6 +83,8 @@ extension NodeStatus {
             "synced": .boolean(isSynced),
             "waits_for": syncWaits.isEmpty ? nil : .array(syncWaits.map(JSONValue.string)),
             "stalls": stalls.isEmpty ? nil : .array(stalls.map(JSONValue.string)),
+            "cut_off": isolation.isCutOff ? cutOff : nil,
+            "dial_out_only": isolation.dialOutOnly.isEmpty ? nil : .array(isolation.dialOutOnly.map(JSONValue.string)),
             "cluster_mode": .boolean(isClusterMode),
             "transport": transport.map(JSONValue.string),
             "member_count": .integer(members.count),
@@ -98,6 +101,13 @@ extension NodeStatus {
             "backup": backup?.json,
             "collection": gc?.json,
         ])
+    }
+
+    private var cutOff: JSONValue {
+        [
+            "since": .string(Timestamp.format(isolation.sinceMilliseconds)),
+            "unshared_writes": .integer(isolation.unsharedCount), "at_least": .boolean(!isolation.isCountComplete),
+        ]
     }
 
     private static func json(_ member: Member) -> JSONValue {

@@ -46,7 +46,7 @@ struct StatusReporter: Sendable {
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
             mistypedCounts: figures?.mistypedCounts ?? [:], undeclared: figures?.undeclaredCollections ?? [],
             asideTables: figures?.asideTables ?? [],
-            dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus)
+            dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation)
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

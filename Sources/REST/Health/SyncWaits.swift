@@ -9,13 +9,13 @@ internal import AutoClusterSyncNode
 extension NodeCore {
     /// What keeps this node from a proof that it is synced.
     func syncWaits(at moment: Moment) -> [String] {
-        awaitedSeeds(at: moment).map(\.sentence) + replication.awaited.map(\.sentence)
+        awaitedSeeds(at: moment).map(\.sentence) + replication.awaited.map { $0.sentence(replication.absence(of:)) }
     }
 }
 
 extension StoreFigures {
     /// The same for a node that stands alone. It can compare itself with no other replica of its roster.
-    var syncWaitsAlone: [String] { self.holdupsAlone.map { Awaited.replica($0.replica.name).sentence } }
+    var syncWaitsAlone: [String] { self.holdupsAlone.map { Awaited.replica($0.replica.name).sentence { _ in .down } } }
 }
 
 extension MissingSeed {
@@ -40,9 +40,14 @@ extension MissingSeed {
 }
 
 extension Awaited {
-    fileprivate var sentence: String {
+    fileprivate func sentence(_ absence: (String) -> Absence) -> String {
         switch self {
-        case .replica(let name): "the member \(name), which is down: start it, or evict it"
+        case .replica(let name):
+            switch absence(name) {
+            case .down: "the member \(name), which is down: start it, or evict it"
+            case .cutOff: "the member \(name), which is down or out of reach"
+            case .oneWay: "the member \(name), which is out of reach"
+            }
         case .comparison(let name): "a comparison with \(name)"
         case .nodesKnown(let name): "a seed or member that \(name) waits for"
         }

@@ -26,6 +26,7 @@ struct NodeFigures: Sendable {
     var replication = ReplicationFigures()
     var membership = MembershipFigures()
     var transport = TransportStats()
+    var isolation: Isolation = Isolation()
     var system = SystemFigures()
 }
 
@@ -50,7 +51,7 @@ extension NodeFigures {
             }) {
                 (figures.replication, figures.membership) = found
             }
-            figures.transport = transport.stats
+            (figures.transport, figures.isolation) = (transport.stats, await node.isolation)
             figures.isSynced = figures.replication.isSynced
         }
         do {

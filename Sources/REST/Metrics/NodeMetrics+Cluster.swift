@@ -1,6 +1,7 @@
 internal import ACSCluster
 internal import ACSMembership
 internal import ACSReplication
+internal import AutoClusterSyncNode
 internal import Transport
 
 // For a node that stands alone, these metrics are zero or have no values.
@@ -122,6 +123,13 @@ extension NodeMetrics {
             "1 while this node reaches no majority of the replicas (majority), or keeps records that expired over 15 s ago (sweep). status tells the remedy."
         ) { figures in
             Stall.Work.allCases.map { work in (work.rawValue, figures.replication.stalls.count { $0.work == work }) }
+        },
+        .gauge(
+            "acs_replication_cut_off_start_time_seconds",
+            "While this node reaches no other replica, its last contact in seconds since 1970; else 0."
+        ) { $0.isolation.isCutOff ? Int($0.isolation.sinceMilliseconds / 1_000) : 0 },
+        .gauge("acs_replication_unshared_writes", "Acknowledged writes of rows that no other node is known to have.") {
+            $0.isolation.unsharedCount
         },
         .metric(
             "acs_replication_lag_seconds", .gauge, by: ["peer"],

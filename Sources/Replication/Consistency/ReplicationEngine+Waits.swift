@@ -86,6 +86,7 @@ extension ReplicationEngine {
         for told in answer.heads {
             if told.stream == own.id {
                 let node: NodeID = answer.sender.origin
+                unshared.noteStored(upTo: told.head, at: now)
                 waits.confirmed[node] = max(waits.confirmed[node] ?? 0, min(told.head, own.head))
             } else {
                 heldHeads.note(told, from: answer.sender, held: held(told.stream, holding), at: now)

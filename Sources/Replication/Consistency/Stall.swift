@@ -32,22 +32,28 @@ package struct Stall: Hashable, Sendable {
     ///   - absent: the names of the replicas that it does not reach.
     ///   - replicaCount: all replicas, the node included; `nil`: it does not know its cluster.
     ///   - nextExpiry: see `Moment.nextExpiry`.
-    package static func all(absent: [String], replicaCount: Int?, nextExpiry: Int64?, wallMilliseconds: Int64) -> [Self]
-    {
+    ///   - absence: why the replica of a name is absent.
+    package static func all(
+        absent: [String], replicaCount: Int?, nextExpiry: Int64?, wallMilliseconds: Int64,
+        absence: (String) -> Absence = { _ in .down }
+    ) -> [Self] {
         let hasMajority: Bool = WriteConcern.majority.isMet(by: (replicaCount ?? 0) - absent.count, of: replicaCount)
         let isSweepLate: Bool = nextExpiry.map { $0 < wallMilliseconds - sweepPatienceMilliseconds } ?? false
         let works: [Work] = (hasMajority ? [] : [.majority]) + (isSweepLate ? [.sweep] : [])
-        return works.map { Self(work: $0, cause: cause(absent, knowsCluster: replicaCount != nil)) }
+        return works.map { Self(work: $0, cause: cause(absent, absence, knowsCluster: replicaCount != nil)) }
     }
 
-    private static func cause(_ absent: [String], knowsCluster: Bool) -> String {
+    private static func cause(_ absent: [String], _ absence: (String) -> Absence, knowsCluster: Bool) -> String {
         guard knowsCluster else {
             return
                 "this node does not know its cluster yet; it has to meet its seeds, so take those that are gone out of cluster.seeds on every node"
         }
         guard !absent.isEmpty else { return "every replica has to be synced, and most clocks have to agree" }
-        let names: String = absent.sorted().prefix(10).joined(separator: ", ") + (absent.count > 10 ? " and more" : "")
-        return "start \(names), or run 'auto-cluster-sync evict' for each that is gone for good"
+        return Absence.allCases.compactMap { kind -> String? in
+            let names: [String] = absent.filter { absence($0) == kind }.sorted()
+            let list: String = names.prefix(10).joined(separator: ", ") + (names.count > 10 ? " and more" : "")
+            return names.isEmpty ? nil : kind.remedy(for: list)
+        }.joined(separator: "; ")
     }
 }
 
@@ -62,7 +68,7 @@ extension ReplicationEngine {
         return Stall.all(
             absent: replicas.filter { !table.has($0.nodeID) }.map(\.name),
             replicaCount: knowsCluster ? replicas.count + 1 : nil, nextExpiry: sweep.nextExpiry,
-            wallMilliseconds: wallMilliseconds)
+            wallMilliseconds: wallMilliseconds, absence: absence(of:))
     }
 
     /// Runs with each regular heartbeat. Reports a lasting stall once, and its end.

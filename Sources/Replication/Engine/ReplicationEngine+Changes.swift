@@ -7,6 +7,7 @@ extension ReplicationEngine {
         guard !rows.isEmpty else { return [] }
         let effects = own.number(rows).flatMap { send($0, skipping: []) }
         stats.sentRows += rows.count
+        unshared.noteCommit(rowCount: rows.count, head: own.head, at: now)
         // A heartbeat tells the head soon, in case the last message of a burst is lost.
         own.hastenHeartbeat(to: now + configuration.tailHeartbeatDelay)
         return effects

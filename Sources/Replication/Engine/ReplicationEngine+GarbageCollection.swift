@@ -136,6 +136,10 @@ extension ReplicationEngine {
             .milliseconds(gc.wallMilliseconds - $0.sinceMilliseconds) >= configuration.gcInterval * 3
         }
         defer { gc.reportedHoldups = Set(lasting.map(\.replica.nodeID)) }
-        return lasting.filter { !gc.reportedHoldups.contains($0.replica.nodeID) }.map { .emit(.heldUp($0)) }
+        return lasting.filter { !gc.reportedHoldups.contains($0.replica.nodeID) }.map { holdup in
+            var holdup: Holdup = holdup
+            holdup.mayBeGone = absence(of: holdup.replica.name) == .down
+            return .emit(.heldUp(holdup))
+        }
     }
 }

@@ -76,6 +76,8 @@ extension ReplicationEngine {
         guard node != own.id.origin, table.has(node) else { return [] }
         heardAt = now
         if isFresh, heartbeat.wallMilliseconds > 0 { clocks.note(node, heartbeat.wallMilliseconds, at: now) }
+        if heartbeat.summary == summary { unshared.noteCompared(asOf: now, at: now) }
+        for told in heartbeat.others where told.stream == own.id { unshared.noteStored(upTo: told.head, at: now) }
         var effects: [Effect] = []
         if let cluster = heartbeat.cluster {
             if own.givesWay(to: cluster) {

@@ -19,6 +19,7 @@ extension ReplicationEngine {
         guard let handOver, handOver.end == nil else { return [] }
         let mark = gc.state.mark
         if let end = handOver.verdict(table, own: summary, mark: mark, isAlone: otherReplicas.isEmpty, at: now) {
+            if end == .safe { unshared.noteCompared(asOf: now, at: now) }
             return endHandOver(end)
         }
         let heirs = ranked(peers, at: now)

@@ -65,6 +65,7 @@ extension ReplicationEngine {
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
         }
         effects += syncWalkFinished(with: node, outcome, since: walk.began, summary, at: now)
+        if outcome.isHandedOver { unshared.noteCompared(asOf: walk.began, at: now) }
         if walk.reason == .handOver, outcome.isHandedOver { effects += endHandOver(.safe) }
         noteGap(node, at: now)
         if outcome.isComplete, let start, start.origin == node {

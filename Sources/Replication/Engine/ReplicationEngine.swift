@@ -43,6 +43,11 @@ package struct ReplicationEngine: Sendable {
     /// Why the node serves no clients although it may be ready; `nil`: there is no such reason.
     package internal(set) var closure: Closure?
 
+    /// The writes that only this node may have.
+    package internal(set) var unshared: UnsharedWrites = UnsharedWrites()
+    /// See `MembershipEngine.dialOutOnly`. It changes only the advice for the operator.
+    package var dialOutOnly: [String] = []
+
     let configuration: ReplicationConfiguration
     var generator: SeededGenerator
     var own: OwnStream

@@ -14,6 +14,8 @@ package struct Holdup: Hashable, Sendable {
     package let cause: Cause
     /// Since when, in milliseconds since 1970.
     package let sinceMilliseconds: Int64
+    /// `false`: the fault may be the network's, so an eviction is no remedy.
+    package var mayBeGone: Bool = true
 }
 
 extension GCState {

@@ -1,6 +1,7 @@
 internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSRuntime
+internal import AutoClusterSyncNode
 
 /// The answer of `/health/info`, for people.
 struct StatusText {
@@ -16,15 +17,22 @@ struct StatusText {
         var table = TextTable("MEMBER", "ADDRESS", "STATE", "RTT", "LAG", "CLOCK", "FINGERPRINT")
         for member in members { table.add(row(member)) }
         let waiting = waiting.map { "  " + terminal.paint($0) }
-        return [heading, ""] + table.takeLines(for: terminal) + declarations.map { terminal.paint($0, .warning) }
+        let head: [String] =
+            [heading, ""] + table.takeLines(for: terminal) + isolation.map { terminal.paint($0, .bad) }
+        return head + declarations.map { terminal.paint($0, .warning) }
             + backup + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
     }
 
     /// After a restart, a node knows a member that is down only from its roster.
     private var members: [JSONObject] {
         let met = info.objects("members")
+        let callers: [String] = info.strings("dial_out_only")
         let absent = Set(info.object("collection").strings("roster")).subtracting(met.map(Self.name))
-        return (met + absent.map { JSONObject([("name", .string($0)), ("status", "down")]) })
+        return
+            (met
+            + absent.map {
+                JSONObject([("name", .string($0)), ("status", callers.contains($0) ? "dials out" : "down")])
+            })
             .sorted { Self.name($0) < Self.name($1) }
     }
 
@@ -59,6 +67,24 @@ struct StatusText {
         if whole == info.string("fingerprint") { return Cell("\(short) equal", .good) }
         guard let since = member.string("differs_since") else { return Cell("\(short) awaits a heartbeat", .faint) }
         return Cell("\(short) differs since \(Self.date(since))", .warning)
+    }
+
+    private var isolation: [String] {
+        var lines: [String] = []
+        let cutOff: JSONObject = info.object("cut_off")
+        if let since = cutOff.string("since"), let count = cutOff.integer("unshared_writes") {
+            let isBound: Bool = cutOff.boolean("at_least") == true
+            let writes: String = (isBound ? "at least " : "") + count.counted("write")
+            let clause: String = isBound && count == 0 ? "" : ", with \(writes) that no other node is known to have"
+            lines.append("Cut off from all other replicas since \(Self.date(since))\(clause).")
+        }
+        let names: [String] = info.strings("dial_out_only").map {
+            $0 == info.string("node_name") ? "\($0) (this node)" : $0
+        }
+        if !names.isEmpty {
+            lines += ["Can only dial out: \(names.joined(separator: ", ")).", Isolation.dialOutRemedy + "."]
+        }
+        return lines.isEmpty ? [] : [""] + lines
     }
 
     /// What differs from this node's declarations of collections: other nodes, stored values, and tables.

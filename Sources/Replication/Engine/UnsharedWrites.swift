@@ -1,0 +1,44 @@
+internal import DequeModule
+package import Transport
+
+/// Counts the rows that clients of this start have written, and that no peer is known to have. It only observes.
+package struct UnsharedWrites: Sendable {
+    /// Commits that are told apart. Older ones count as shared only together with a later one.
+    static let limit: Int = 1_024
+    /// A peer that gets the writes shows that within this time.
+    private static let usualDelay: Duration = .seconds(3)
+
+    /// Whether a peer has had all of this node's data since the start, so the writes of earlier starts too.
+    package private(set) var hasCompared: Bool = false
+    private var written: Int = 0
+    private var shared: Int = 0
+    /// The unshared commits, each with the stream's head and with `written` after it.
+    private var commits: Deque<(head: UInt64, written: Int, at: EngineInstant)> = []
+    private var progressAt: EngineInstant = .zero
+
+    /// A row counts once for each write.
+    package var count: Int { written - shared }
+
+    /// Whether writes wait, and no peer has shown one of them for longer than usual.
+    package func isStuck(at now: EngineInstant) -> Bool { count > 0 && now - progressAt > Self.usualDelay }
+
+    mutating func noteCommit(rowCount: Int, head: UInt64, at now: EngineInstant) {
+        if count == 0 { progressAt = now }
+        written += rowCount
+        if commits.count == Self.limit { commits.removeFirst() }
+        commits.append((head, written, now))
+    }
+
+    /// A peer has stored this node's stream up to `head`.
+    mutating func noteStored(upTo head: UInt64, at now: EngineInstant) {
+        while let first = commits.first, first.head <= head {
+            (shared, progressAt) = (commits.removeFirst().written, now)
+        }
+    }
+
+    /// A peer has all data that this node had at `instant`.
+    mutating func noteCompared(asOf instant: EngineInstant, at now: EngineInstant) {
+        hasCompared = true
+        if let last = commits.last(where: { $0.at <= instant }) { noteStored(upTo: last.head, at: now) }
+    }
+}
