@@ -160,6 +160,10 @@ cluster:
   # node resolves host names again at every attempt, tries again for ever, and skips its own address.
   seeds:
 
+  # lan, or wan for slow or metered lines: under a tenth of the idle traffic, and a failure shows after a minute. Unless
+  # they are set, wan makes collection_interval 60, and join_timeout 1 for a node with data.
+  profile: lan
+
   # true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced.
   # Use it for the first start of a new cluster, and remove it afterwards. false: a new, empty database waits for its
   # seeds up to join_timeout, since they may hold data, and is not synced before each of them or a synced member has
