@@ -36,7 +36,7 @@ package struct MembershipEngine: Sendable {
         case relay(UInt32)
         case suspicion(String)
         case confirmation
-        /// The next push/pull. `settling` is the interval after it. It doubles from the start on until it reaches the
+        /// The next push/pull. `settling` is the interval after it. It grows from the start on until it reaches the
         /// regular interval.
         case pushPull(settling: Duration)
         case sweep
@@ -94,6 +94,7 @@ package struct MembershipEngine: Sendable {
     var joiner: SeedJoiner
     var serf: SerfLayer
     var vivaldi: Vivaldi
+    var dialOuts: DialOutWatch = DialOutWatch()
     /// The effects of the present input.
     private var effects: [Effect] = []
     private var answers = RateWindow(every: .seconds(1))

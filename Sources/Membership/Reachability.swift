@@ -5,12 +5,11 @@ internal import Transport
 /// An incoming ping shows that they do, since it was sent to the announced address. If no ping comes, while other nodes
 /// answer this node's dials and do not list it as alive, then none of them reaches it.
 struct Reachability: Sendable {
-    /// How long pings may be missing. Each member is normally probed several times in this period.
-    private static let patience: Duration = .seconds(5)
     private static let maxSightings = 4
 
     /// Since when other nodes have answered while no ping came.
     private var silentSince: EngineInstant?
+    private var answeredAt: EngineInstant = .zero
     /// No other node reaches this one. Stays set after a change of address, until a ping comes.
     private(set) var isLost = false
     /// The address that this node announces now has had its time, and no ping came.
@@ -20,6 +19,9 @@ struct Reachability: Sendable {
 
     /// Whether other nodes answer, and it is not known yet whether they reach this one.
     var isInDoubt: Bool { silentSince != nil }
+
+    /// Whether no other node reaches this one, although one has answered it lately.
+    func onlyDialsOut(at now: EngineInstant) -> Bool { isLost && now - answeredAt < DialOutWatch.lifeMemory }
 
     /// Call when this node announces another address.
     mutating func moved() { (silentSince, isInVain, sightings) = (nil, false, []) }
@@ -32,13 +34,14 @@ struct Reachability: Sendable {
 
     /// Notes the answer of a dialled node. `isListed`: it lists this node as alive. Returns `true` when it becomes
     /// certain that no other node reaches this one.
-    mutating func answered(isListed: Bool, at now: EngineInstant) -> Bool {
+    mutating func answered(isListed: Bool, patience: Duration, at now: EngineInstant) -> Bool {
+        answeredAt = now
         guard !isListed, !isInVain else { return false }
         guard let since = silentSince else {
             silentSince = now
             return false
         }
-        guard now - since >= Self.patience else { return false }
+        guard now - since >= patience else { return false }
         defer { (isLost, isInVain) = (true, true) }
         return !isLost
     }

@@ -71,7 +71,7 @@ struct ReplicationLog {
         case .obstructed(let peer, let obstacle):
             guard let repeats = repeated.note("obstacle \(peer.nodeID)", at: now) else { return }
             logger.log(
-                .warning, "Something has kept this node for 10 s from what a peer has: it is not synced",
+                .warning, "Something has kept this node from what a peer has: it is not synced",
                 [
                     .peerAddress: peer.address, .peerID: peer.nodeID, .reason: obstacle.description, .repeats: repeats,
                 ])
@@ -92,7 +92,10 @@ struct ReplicationLog {
         case .closed(let closure): note(closure)
         case .heldUp(let holdup):
             logger.log(
-                .warning, "Tombstones wait for a member: bring it back, or run 'auto-cluster-sync evict' with its name",
+                .warning,
+                holdup.mayBeGone
+                    ? "Tombstones wait for a member: bring it back, or run 'auto-cluster-sync evict' with its name"
+                    : "Tombstones wait for a member that this node cannot reach",
                 [
                     .peerName: holdup.replica.name, .cause: holdup.cause.rawValue,
                     .since: Timestamp.format(holdup.sinceMilliseconds),
