@@ -58,12 +58,16 @@ struct HybridClockTests {
         }
     }
 
-    @Test("the bound is moved once a second, not at each write")
-    func reservesSeldom() {
+    @Test("the bound is moved once a second, not at each write or merge", arguments: [false, true])
+    func reservesSeldom(onlyMerges: Bool) {
         var clock = HybridClock(bound: .zero)
         var writes = 0
         for wall in 5_000..<(15_000 as Int64) {
-            _ = clock.next(reading(wall))
+            if onlyMerges {
+                clock.observe(HybridTime(milliseconds: wall - 3), at: reading(wall))
+            } else {
+                _ = clock.next(reading(wall))
+            }
             if clock.reserve() != nil { writes += 1 }
         }
         #expect((8...11).contains(writes))

@@ -34,7 +34,6 @@ package struct HybridClock: Sendable {
     /// A time for a write. It is later than the times issued before, and later than `stored`, the greatest stamp of the
     /// written row. When the counter of a millisecond is used up, the clock runs ahead of the wall.
     package mutating func next(_ wall: WallReading, after stored: HybridTime = .zero) -> HybridTime {
-        wallMilliseconds = wall.milliseconds
         let wallTime = HybridTime(milliseconds: min(wall.stampMilliseconds, Stamp.maxMilliseconds))
         if wall.isConfirmed, wall.lead(of: latest) > Self.maxLeadMilliseconds { latest = .zero }
         observe(stored, at: wall)
@@ -52,6 +51,7 @@ package struct HybridClock: Sendable {
 
     /// Notes a time from another node: times issued from now on are later. A time that is ahead of the wall is ignored.
     package mutating func observe(_ time: HybridTime, at wall: WallReading) {
+        wallMilliseconds = wall.milliseconds
         if !wall.isAhead(time) { latest = max(latest, time) }
     }
 
