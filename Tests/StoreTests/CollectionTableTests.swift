@@ -33,6 +33,49 @@ struct CollectionTableTests {
         #expect(shop.store.summary == summary)
     }
 
+    @Test("an update writes only the indexes of the columns that it changes")
+    func updatedIndexes() async throws {
+        let layout = try Shop.layout(["note": .integer, "x": .integer, "y": .integer], indexes: [["x"], ["y"]])
+        let shop = try Shop(layout, clock: TestClock()) { $0.minUnsavedRows = 1_000 }
+        try await shop.write(.create, "a", ["note": .integer(10), "x": .integer(10), "y": .integer(10)])
+        var pages: [Int64] = []
+        for (value, names) in zip(Int64(11)..., [["note"], ["note", "x"], ["note", "x", "y"]]) {
+            let before = shop.store.fileSizes.log
+            let values = Dictionary(uniqueKeysWithValues: names.map { ($0, FieldValue.Content.integer(value)) })
+            try await shop.write(.patch, "a", values)
+            pages.append((shop.store.fileSizes.log - before) / 4_120)
+        }
+        #expect(pages == [2, 3, 4])
+    }
+
+    @Test("the table and its indexes follow each kind of update, also where the row is not as the record")
+    func kindsOfUpdates() async throws {
+        let names = ["p", "q", "r", "s"]
+        let fields: KeyValuePairs<String, FieldType> = [
+            "p": .integer, "q": .integer, "r": .integer, "s": .integer, "note": .integer,
+        ]
+        let shop = try Shop(Shop.layout(fields, indexes: names.map { [$0] }))
+        try await shop.write(.create, "a")
+        var expected = ["NULL", "NULL", "NULL", "NULL"]
+        let faults = ["", "UPDATE products SET p = -1", "DELETE FROM products"]
+        for changed in Int64(0)..<48 {
+            try await shop.store.write { (core) throws(StoreError) in
+                try core.database.connection.execute(faults[Int(changed) / 16])
+            }
+            var values: [String: FieldValue.Content] = ["note": .integer(changed)]
+            for place in names.indices where changed >> place & 1 == 1 {
+                (values[names[place]], expected[place]) = (.integer(changed), "\(changed)")
+            }
+            try await shop.write(.patch, "a", values)
+            #expect(
+                try shop.rows("SELECT p, q, r, s, note FROM products") == [
+                    expected.joined(separator: "|") + "|\(changed)"
+                ])
+        }
+        #expect(try shop.rows("PRAGMA integrity_check") == ["ok"])
+        #expect(try shop.rows("SELECT count(*) FROM acs_edits") == ["0"])
+    }
+
     @Test("writes of other programs become writes of the columns that differ", arguments: [false, true])
     func outsideWrites(whileClosed: Bool) async throws {
         let shop = try await filled()

@@ -3,6 +3,9 @@ internal import ACSReplication
 /// The ordinary table of one collection: a row for each living record, and a column for each declared field. For the
 /// thread of its connection. Writes run within the caller's transaction.
 final class CollectionTable {
+    /// Further kinds of updates replace their rows.
+    private static let maxUpdateCount: Int = 8
+
     let layout: CollectionLayout
     /// The key from which `fill` goes on; `nil`: the table has all records.
     var fillPlace: String?
@@ -11,9 +14,16 @@ final class CollectionTable {
     /// These two grow with the columns, and so are prepared at their first use.
     private var put: PreparedQuery?
     private var madeReader: TableReader?
+    private let columns: [CollectionLayout.Column]
+    /// The places of the columns that some index has, without the id.
+    private let indexed: [Int]
+    /// By the places of the indexed columns that they leave alone.
+    private var updates: [[Int]: PreparedQuery] = [:]
 
     init(_ layout: CollectionLayout, on connection: borrowing Connection) throws(StoreError) {
         self.layout = layout
+        columns = layout.columns
+        indexed = columns.enumerated().dropFirst().filter { layout.indexes.joined().contains($1) }.map { $0.offset }
         putMany = MultiRowStatement(columnCount: layout.columns.count) { Self.replace(in: layout, $0) }
         delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
     }
@@ -37,9 +47,34 @@ final class CollectionTable {
         return new
     }
 
-    /// Makes the row with this id show the record. `nil` and a tombstone remove it.
-    func show(_ record: UserRecord?, id: String) throws(StoreError) {
+    /// SQLite rewrites each index that has an assigned column, so the columns in `kept` are only compared. The statement
+    /// then misses a row that another program has changed there, or that the table lacks.
+    private func preparedUpdate(keeping kept: [Int]) throws(StoreError) -> PreparedQuery? {
+        if let update = updates[kept] { return update }
+        let names: [String] = columns.map(\.quoted)
+        let assigned: [String] = names.indices.dropFirst().filter { !kept.contains($0) }.map {
+            "\(names[$0]) = ?\($0 + 1)"
+        }
+        guard !assigned.isEmpty, updates.count < Self.maxUpdateCount else { return nil }
+        let sql: String =
+            "UPDATE OR REPLACE \(layout.quoted) SET \(assigned.joined(separator: ", ")) WHERE id = ?1"
+            + kept.map { " AND +\(names[$0]) IS ?\($0 + 1)" }.joined()
+        updates[kept] = try PreparedQuery(sql, beside: delete)
+        return updates[kept]
+    }
+
+    /// Writes the row without the indexes whose columns are the same in both records. Returns whether it has.
+    private func update(from old: UserRecord, to new: UserRecord, id: String) throws(StoreError) -> Bool {
+        let kept: [Int] = indexed.filter { old.content(of: columns[$0]) == new.content(of: columns[$0]) }
+        guard !kept.isEmpty, let update = try preparedUpdate(keeping: kept) else { return false }
+        try bind(new, id: id, to: update.statement, at: 1)
+        return try update.statement.updatedCount() == 1
+    }
+
+    /// Makes the row with this id show the record. `nil` and a tombstone remove it. `old`: what the row probably shows.
+    func show(_ record: UserRecord?, after old: UserRecord? = nil, id: String) throws(StoreError) {
         guard let record, !record.isDeleted else { return _ = try delete.run(id) }
+        if let old, !old.isDeleted, !indexed.isEmpty, try update(from: old, to: record, id: id) { return }
         let put: PreparedQuery = try preparedPut()
         try bind(record, id: id, to: put.statement, at: 1)
         try put.statement.run()

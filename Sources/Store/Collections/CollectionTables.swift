@@ -107,7 +107,7 @@ final class CollectionTables {
             if (new?.isDeleted ?? true) != (old?.isDeleted ?? true) { haveFiguresChanged = true }
             return
         }
-        try table.show(new, id: key.id)
+        try table.show(new, after: old, id: key.id)
         guard table.isFilled(at: key) else { return }
         try countMistyped(table.mistypedCount(in: new) - table.mistypedCount(in: old), in: table)
     }

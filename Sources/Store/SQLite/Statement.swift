@@ -74,6 +74,12 @@ struct Statement: ~Copyable {
         return sqlite3_last_insert_rowid(sqlite3_db_handle(handle))
     }
 
+    /// Runs an UPDATE, resets it, and returns the number of rows that it has met.
+    func updatedCount() throws(StoreError) -> Int {
+        try run()
+        return Int(sqlite3_changes(sqlite3_db_handle(handle)))
+    }
+
     /// Ignores the result code, which repeats the error that `step` has thrown.
     func reset() { sqlite3_reset(handle) }
 
