@@ -8,11 +8,13 @@ public import Transport
 /// Signals that the thread has not seen yet are combined into one. The thread must call `take` before it reads the work
 /// that other threads have left: work that is added later then wakes it again.
 ///
-/// `@unchecked Sendable`: `lock` guards the mutable state, and the descriptor is closed once.
+/// `@unchecked Sendable`: `lock` guards the mutable state. `isClosed` changes under both locks, and only once.
 public final class Wakeup: @unchecked Sendable {
     /// The eventfd to wait for; readable after a signal.
     public let descriptor: CInt
     private let lock = NSLock()
+    /// Keeps the descriptor open during a write. Under `lock`, the thread would wake only to wait for that lock.
+    private let writing: NSLock = NSLock()
     private var isPending = false
     private var isClosed = false
 
@@ -26,10 +28,14 @@ public final class Wakeup: @unchecked Sendable {
 
     /// Wakes the thread. May be called from any thread; never waits. Does nothing after `close`.
     public func signal() {
-        lock.lock()
-        defer { lock.unlock() }
-        if isPending || isClosed { return }
-        isPending = true
+        let isFirst: Bool = lock.withLock {
+            defer { isPending = true }
+            return !isPending
+        }
+        guard isFirst else { return }
+        writing.lock()
+        defer { writing.unlock() }
+        if isClosed { return }
         var one: UInt64 = 1
         // Writing fails only when the counter is full, and then the thread is awake anyway.
         _ = Glibc.write(descriptor, &one, 8)
@@ -40,13 +46,15 @@ public final class Wakeup: @unchecked Sendable {
         lock.lock()
         defer { lock.unlock() }
         guard isPending, !isClosed else { return }
-        isPending = false
         var count: UInt64 = 0
-        _ = Glibc.read(descriptor, &count, 8)
+        // A signal that is not written yet stays pending, and wakes the thread again.
+        isPending = Glibc.read(descriptor, &count, 8) < 0
     }
 
     /// Closes the descriptor, which no thread may wait for any more. May be called more than once.
     public func close() {
+        writing.lock()
+        defer { writing.unlock() }
         lock.lock()
         defer { lock.unlock() }
         if isClosed { return }
