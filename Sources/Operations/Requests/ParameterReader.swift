@@ -40,7 +40,7 @@ struct ParameterReader {
                 PercentEncoding.decode(
                     String(decoding: $0.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }, as: UTF8.self)[...].utf8)
             }
-            let location = "query.\(String(Substring(item.name)).prefix(100))"
+            var location: String { "query.\(String(Substring(item.name)).prefix(100))" }
             guard texts.count == 2 else {
                 faults.add("invalid percent-encoding", at: location, nil)
                 return nil
