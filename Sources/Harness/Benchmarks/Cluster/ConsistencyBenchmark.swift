@@ -25,6 +25,9 @@ struct ConsistencyBenchmark: Sendable {
             try withCluster("live", LiveQueryBenchmark.declaration) { (cluster) throws(BenchmarkError) in
                 try live.run(on: cluster, progress)
             },
+            try withCluster("beside", LiveQueryBenchmark.declaration) { (cluster) throws(BenchmarkError) in
+                try live.runNeighbours(on: cluster, progress)
+            },
             try withCluster("expiry", ExpiryBenchmark.declaration) { (cluster) throws(BenchmarkError) in
                 try expiry.run(on: cluster, progress)
             },

@@ -45,8 +45,67 @@ struct LiveQueryBenchmark {
             "/events/readings?snapshot=true&sensor=\(sensors.lowerBound + $0 % sensors.count)"
         }
         let readers = try QueryReaders(port: node.httpPort, paths: paths, clock: clock)
+        let (written, elapsed): (Int, Double) = try write(to: writer, sensors: sensors, clock: clock)
+        let expected: Int = written * count / sensors.count
+        // Missing events are a figure, and no failure.
+        _ = try? waitUntil(Self.graceSeconds, "all events", pause: 10_000) {
+            readers.delayMilliseconds.count >= expected
+        }
+        let delays = readers.delayMilliseconds
+        let percentiles = Percentiles(delays)
+        return [
+            Double(written) / elapsed, Double(delays.count) / Double(max(1, expected)), percentiles.p50,
+            percentiles.p99, before, node.figures.peakMegabytes,
+        ]
+    }
+
+    /// The delay of one reader, alone and beside others.
+    func runNeighbours(on cluster: TestedCluster, _ progress: (String) -> Void) throws(BenchmarkError)
+        -> BenchmarkReport.Table
+    {
+        let otherCount: Int = Self.readerCount - 1
+        var table: BenchmarkReport.Table = BenchmarkReport.Table(
+            "One live query beside others", subject: "other readers",
+            columns: ["p50, of alone", "p50 ms", "p99 ms", "changes/s"], goals: [.less, .less, .less, nil],
+            note: """
+                One node takes \(Self.changesPerSecond) creates a second for \(seconds.short) s, and the timed reader on \
+                another node follows them all. Each idle reader has a filter of its own, which matches nothing. The busy \
+                ones share \(Self.filterCount) filters, and each record matches one of these.
+                """)
+        // A node learns late that a reader has gone, so each crowd gets another node.
+        let rows: [(name: String, node: Int, sensors: [Int])] = [
+            ("none", 1, []), ("\(otherCount) idle", 1, (1...otherCount).map { -$0 }),
+            ("\(otherCount) busy", 2, (0..<otherCount).map { $0 % Self.filterCount }),
+        ]
+        var alone: Double?
+        for (name, node, sensors) in rows {
+            progress("one live query, other readers: \(name)")
+            let (port, clock): (UInt16, Stopwatch) = (cluster.nodes[node].httpPort, Stopwatch())
+            let others: QueryReaders = try QueryReaders(
+                port: port, paths: sensors.map { "/events/readings?sensor=\($0)" }, clock: clock)
+            defer { extendLifetime(others) }
+            let reader: QueryReaders = try QueryReaders(
+                port: port, paths: ["/events/readings?sensor:gte=0"], clock: clock)
+            let (written, elapsed): (Int, Double) = try write(
+                to: cluster.nodes[0], sensors: 0..<Self.filterCount, clock: clock)
+            try waitUntil(30, "all events of the timed reader", pause: 10_000) {
+                reader.delayMilliseconds.count >= written
+            }
+            let delays: Percentiles = Percentiles(reader.delayMilliseconds)
+            alone = alone ?? delays.p50
+            let ratio: Double? = alone.flatMap { alone in delays.p50.map { $0 / alone } }
+            table.add(name, [ratio, delays.p50, delays.p99, Double(written) / elapsed])
+            _ = try cluster.untilEqual(count: 0, within: 60)
+        }
+        return table
+    }
+
+    /// Creates records for these sensors in turn, at a steady rate. Returns their number, and the time.
+    private func write(to node: MeasuredNode, sensors: Range<Int>, clock: Stopwatch) throws(BenchmarkError)
+        -> (count: Int, seconds: Double)
+    {
         let writers = (0..<Self.writerCount).map { index in
-            SteadyWriter(port: writer.httpPort, perSecond: Self.changesPerSecond / Self.writerCount) { number in
+            SteadyWriter(port: node.httpPort, perSecond: Self.changesPerSecond / Self.writerCount) { number in
                 let sensor = sensors.lowerBound + (number * Self.writerCount + index) % sensors.count
                 let body = #"{"sensor":\#(sensor),"sent":\#(Int(clock.seconds * 1e6))}"#
                 return HTTPRequestText.write("POST", "/api/readings", body)
@@ -61,17 +120,8 @@ struct LiveQueryBenchmark {
         }
         usleep(UInt32(seconds * 1e6))
         let written = writers.reduce(0) { $0 + $1.stop() }
-        let (elapsed, expected) = (stopwatch.seconds, written * count / sensors.count)
+        let elapsed: Double = stopwatch.seconds
         for writer in writers { _ = try writer.latencyMilliseconds() }
-        // Missing events are a figure, and no failure.
-        _ = try? waitUntil(Self.graceSeconds, "all events", pause: 10_000) {
-            readers.delayMilliseconds.count >= expected
-        }
-        let delays = readers.delayMilliseconds
-        let percentiles = Percentiles(delays)
-        return [
-            Double(written) / elapsed, Double(delays.count) / Double(max(1, expected)), percentiles.p50,
-            percentiles.p99, before, node.figures.peakMegabytes,
-        ]
+        return (written, elapsed)
     }
 }
