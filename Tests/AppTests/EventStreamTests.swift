@@ -1,3 +1,4 @@
+import ACSRuntime
 import ACSTestSupport
 import HTTPTypes
 import NIOConcurrencyHelpers
@@ -107,6 +108,59 @@ struct EventStreamTests {
         }
     }
 
+    @Test("Events wake only the readers that get them; the others outlast the ring, and miss nothing")
+    func wakesOnlyMatching() async throws {
+        try await serve(hasViews: true) { server in
+            let quiet = [try await server.reader("Accept-Language: q"), try await server.reader("Accept-Language: q")]
+            let busy = try await server.reader("Accept-Language: x")
+            for count in 1...8 {
+                server.stream.send([Note(text: String(repeating: "x", count: 60_000) + "<\(count)>")])
+                try await busy.gets("<\(count)>")
+            }
+            let figures = await server.stream.figures
+            // A round that the system interrupts may wake all three.
+            #expect((8...12).contains(figures.wakes) && figures.cutReaders == 0)
+            server.stream.send([Note(text: "x"), Note(text: "q1"), Note(text: "x")])
+            for reader in quiet {
+                try await reader.gets("q1")
+                #expect(reader.text.fields("data") == ["{}", #""q1""#])
+            }
+            server.stream.reset()
+            for reader in quiet { try await reader.gets("event: reset") }
+        }
+    }
+
+    @Test("A crowd rests after a write and keeps its news meanwhile; a reader with another filter does not wait for it")
+    func restingCrowd() {
+        var (readers, texts, askedCount) = (EventReaders(), [String](), 0)
+        let seats = (0...1_000).map { _ in AtomicFlag() }
+        let all = seats.enumerated().map { index, seat in
+            let wanted = index == 0 ? "q" : "x"
+            return readers.add(ObjectIdentifier(seat), Arguments(), Bell(), key: Array(wanted.utf8)) {
+                askedCount += 1
+                return texts.contains(wanted)
+            }
+        }
+        var head = 0
+        let start = ContinuousClock.now
+        func round(_ new: [String], at milliseconds: Int) -> EventReaders.Round {
+            (texts, head) = (new, head + new.count)
+            return readers.wake(
+                for: head - new.count...head, isForAll: false, tail: 0, at: start + .milliseconds(milliseconds))
+        }
+        #expect(round(["z"], at: 0).wokenCount == 0 && askedCount == 2 && all.allSatisfy { $0.position == 1 })
+        #expect(round(["x"], at: 10).wokenCount == 1_000 && all.map(\.position).prefix(2) == [2, 1])
+        for reader in all { reader.position = head }
+        let resting = round(["x", "q"], at: 20)
+        #expect(resting.wokenCount == 1 && resting.hasNewsLeft && all[1].position == 2)
+        #expect(round(["z"], at: 259).wokenCount == 0 && all[1].position == 2)
+        let last = round([], at: 260)
+        #expect(last.wokenCount == 1_000 && !last.hasNewsLeft)
+        for seat in seats.dropFirst() { readers.remove(ObjectIdentifier(seat)) }
+        askedCount = 0
+        #expect(round(["x"], at: 600).wokenCount == 0 && askedCount == 1)
+    }
+
     @Test("One client takes half of the seats; readers that have gone free their seats, and then the ring")
     func seats() async throws {
         try await serve { server in
@@ -139,12 +193,25 @@ struct EventStreamTests {
         }
     }
 
-    private func serve(_ tokens: AccessTokens? = nil, _ body: (Server) async throws -> Void) async throws {
+    /// The notes that begin with `start`.
+    private static func view(of start: String) -> EventView<Note> {
+        EventView(
+            beginsWithSnapshot: false, key: Array(start.utf8), wantsAny: { $0.contains { $0.text.hasPrefix(start) } },
+            name: { $0.text.hasPrefix(start) ? $0.name : nil }, snapshot: { { nil } })
+    }
+
+    /// `hasViews`: a reader's `Accept-Language` chooses its view.
+    private func serve(_ tokens: AccessTokens? = nil, hasViews: Bool = false, _ body: (Server) async throws -> Void)
+        async throws
+    {
         var limits = EventLimits(HTTPLimits())
         (limits.ringBytes, limits.readerCount) = (256 << 10, 6)
         (limits.keepAlive, limits.retention) = (.milliseconds(50), .zero)
-        let stream = EventStream<Note>(limits)
-        let api = API(title: "", version: "", endpoints: [Endpoint(.events) { try stream.response(to: $0) }])
+        let stream = EventStream<Note>(limits, hasViews: hasViews)
+        let endpoint = Endpoint(.events) {
+            try stream.response(to: $0, view: $0.headers[.acceptLanguage].map { Self.view(of: $0) })
+        }
+        let api = API(title: "", version: "", endpoints: [endpoint])
         let listening = ListeningPort()
         let server = HTTPServer(api, port: 0, tokens: tokens, logger: .silent) { listening.announce($0) }
         let group = ServiceGroup(services: [server, stream], logger: .silent)

@@ -51,6 +51,22 @@ struct LiveQueryTests {
         #expect(copy.summaries.dropFirst(3) == ["created gum", "updated gum", "left tea", "deleted gum"])
     }
 
+    @Test("filters that differ only in the bytes of one letter each get their own records")
+    func similarFilters() async throws {
+        let cluster = try TestCluster(1, transport: "udp")
+        try cluster.declare("{products: {fields: {name: string}}}")
+        try await cluster.startAll()
+        let copies = ["%C3%A9", "e%CC%81"].map {
+            LiveCopy("/events/products?name=\($0)", of: cluster[0].client, in: cluster.directory)
+        }
+        for copy in copies { try await wait(for: "ready", at: copy, of: cluster) }
+        for (index, name) in ["\u{e9}", "e\u{301}"].enumerated() {
+            _ = try await cluster[0].client.send("PUT", "/api/products/p\(index)", #"{"name": "\#(name)"}"#)
+            try await wait(for: "created p\(index)", at: copies[index], of: cluster)
+        }
+        #expect(copies.map(\.summaries) == [["ready", "created p0"], ["ready", "created p1"]])
+    }
+
     @Test("Last-Event-ID resumes on the same node, and any other id begins anew with a snapshot")
     func resuming() async throws {
         let cluster = try await start(2)

@@ -3,6 +3,8 @@ internal import NIOCore
 
 /// The bounds and the times of an `EventStream`.
 package struct EventLimits: Sendable {
+    static let leastPause: Duration = .milliseconds(10)
+
     /// The memory of the events from which readers can resume. Half as much may wait to enter the ring.
     var ringBytes = 8 << 20
     /// The size of the `SharedRoom` of readers. One client may take half of it.
@@ -22,9 +24,13 @@ package struct EventLimits: Sendable {
     /// The places of readers.
     package func makeSeats() -> SharedRoom { SharedRoom(maximum: readerCount) }
 
-    /// The pause after a round of writes. A write costs about the same for one event as for a hundred. So the pause keeps
-    /// all readers together at about 4,000 writes a second. The first event after a silence does not wait.
-    func pause(for readerCount: Int) -> Duration { max(.milliseconds(10), .microseconds(250) * readerCount) }
+    /// The least time between two writes to readers with the same filter. A write costs about the same for one event as
+    /// for a hundred. So these readers together get at most 4,000 writes a second.
+    static func rest(of readerCount: Int) -> Duration { .microseconds(250) * readerCount }
+
+    /// The pause after a round that has woken so many readers. It keeps all readers of a stream at 20,000 writes a
+    /// second. The first event after a silence does not wait.
+    static func pause(after wokenCount: Int) -> Duration { max(leastPause, .microseconds(50) * wokenCount) }
 }
 
 /// The counts of an `EventStream`.
@@ -33,6 +39,8 @@ package struct EventFigures: Sendable, Equatable {
     package var readers = 0
     /// Events that have entered the ring since the start.
     package var events = 0
+    /// How often events have woken a reader since the start.
+    package var wakes: Int = 0
     /// Readers that were cut off since the start, because the ring had dropped their next event.
     package var cutReaders = 0
 

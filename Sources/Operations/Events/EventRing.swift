@@ -110,7 +110,9 @@ struct EventRing<Event: ServerEvent> {
     }
 
     private func piece(after position: Int) -> Piece? {
-        guard (tail..<head).contains(position) else { return nil }
+        guard position < head, position >= tail else { return nil }
+        // Most readers want the newest piece.
+        if let last = pieces.last, last.start <= position { return last }
         var (low, high) = (0, pieces.count - 1)
         while low < high {
             let middle = (low + high + 1) / 2

@@ -8,15 +8,6 @@ internal import ServiceLifecycle
 /// A reader has only a position in the shared `EventRing`. The stream cuts a reader off when the ring drops its next
 /// event. A stream that has had no reader for some time has no ring and no timer, and discards events at once.
 package actor EventStream<Event: ServerEvent>: Service {
-    private struct Reader {
-        let arguments: Arguments
-        let bell: Bell
-        var position: Int
-        var isCommentDue = false
-        var isSnapshotDue = false
-        var isWithinSnapshot: Bool = false
-    }
-
     /// A place among the readers. The answer owns the seat, so an answer that is never sent frees it too.
     private final class Seat: Sendable {
         private let share: SharedRoom.Share
@@ -32,9 +23,15 @@ package actor EventStream<Event: ServerEvent>: Service {
     /// What a reader with a view sends next.
     private enum Step {
         case text(ByteBuffer)
-        case pieces([EventPiece<Event>])
+        /// `isLast`: the bell rings for whatever follows.
+        case pieces([EventPiece<Event>], isLast: Bool)
         /// `reset`, the view's snapshot, and then this `ready`.
         case snapshot(ready: ByteBuffer)
+    }
+
+    /// The events that are entering the ring, for the filters of the readers.
+    private final class Round {
+        var events: [Event] = []
     }
 
     private enum Phase {
@@ -43,6 +40,9 @@ package actor EventStream<Event: ServerEvent>: Service {
         case ended
     }
 
+    /// A step ends with the piece that passes this size.
+    private static var stepBytes: Int { 90 << 10 }
+
     private let limits: EventLimits
     private let seats: SharedRoom
     private let hasViews: Bool
@@ -50,7 +50,8 @@ package actor EventStream<Event: ServerEvent>: Service {
     private let firstReader = Bell()
     private var phase = Phase.idle
     private var ring: EventRing<Event>
-    private var readers: [ObjectIdentifier: Reader] = [:]
+    private var readers: EventReaders = EventReaders()
+    private let round: Round = Round()
     private var lastLeft = ContinuousClock.now
     /// The current counts.
     package private(set) var figures = EventFigures()
@@ -94,6 +95,7 @@ package actor EventStream<Event: ServerEvent>: Service {
                     if let view {
                         while let step = await self.nextStep(id) {
                             try await Self.send(step, of: view, to: &writer)
+                            if case .pieces(_, isLast: true) = step { break }
                         }
                     } else {
                         while let bytes = await self.read(id) { try await writer.write(bytes) }
@@ -119,7 +121,7 @@ package actor EventStream<Event: ServerEvent>: Service {
         guard !view.hasEnded() else { throw TokenWithdrawn() }
         switch step {
         case .text(let text): try await writer.write(text)
-        case .pieces(let pieces):
+        case .pieces(let pieces, _):
             let text = view.text(of: pieces)
             if text.readableBytes > 0 { try await writer.write(text) }
         case .snapshot(let ready):
@@ -146,7 +148,7 @@ package actor EventStream<Event: ServerEvent>: Service {
             }
         }
         enter(.ended)
-        readers.keys.forEach(remove)
+        readers.all.keys.forEach(remove)
     }
 
     private func enter(_ new: Phase) {
@@ -176,46 +178,49 @@ package actor EventStream<Event: ServerEvent>: Service {
         if !isSnapshotDue {
             ring.write(position == nil ? StreamEvent.reset : .ready, at: position ?? ring.head, to: &bytes)
         }
-        readers[id] = Reader(
-            arguments: arguments, bell: bell, position: position ?? ring.head, isSnapshotDue: isSnapshotDue)
-        figures.readers = readers.count
+        let reader: EventReaders.Reader = readers.add(id, arguments, bell, key: view?.key ?? []) {
+            [round, wantsAny = view?.wantsAny] in wantsAny?(round.events) ?? !round.events.isEmpty
+        }
+        (reader.position, reader.isSnapshotDue) = (position ?? ring.head, isSnapshotDue)
+        figures.readers = readers.all.count
         bell.ring()
         return bytes
     }
 
     /// The next bytes of a reader; `nil`: there are none now.
     private func read(_ id: ObjectIdentifier) -> ByteBuffer? {
-        guard let index = readers.index(forKey: id) else { return nil }
-        defer { readers.values[index].isCommentDue = false }
-        if let bytes = ring.read(after: &readers.values[index].position) { return bytes }
-        return readers.values[index].isCommentDue ? ByteBuffer(staticString: ":\n\n") : nil
+        guard let reader = readers.all[id] else { return nil }
+        defer { reader.isCommentDue = false }
+        if let bytes = ring.read(after: &reader.position) { return bytes }
+        return reader.isCommentDue ? ByteBuffer(staticString: ":\n\n") : nil
     }
 
     /// The same for a reader with a view. A snapshot is read after its position was taken, so it misses no change.
     private func nextStep(_ id: ObjectIdentifier) -> Step? {
-        guard let index = readers.index(forKey: id) else { return nil }
-        var pieces: [EventPiece<Event>] = []
-        while !readers.values[index].isSnapshotDue, pieces.count < 4,
-            let piece = ring.readEvents(after: &readers.values[index].position)
-        {
+        guard let reader = readers.all[id] else { return nil }
+        var (pieces, byteCount): ([EventPiece<Event>], Int) = ([], 0)
+        while !reader.isSnapshotDue, byteCount < Self.stepBytes, let piece = ring.readEvents(after: &reader.position) {
             pieces.append(piece)
-            readers.values[index].isSnapshotDue = piece.items.isEmpty
+            byteCount += piece.bytes.readableBytes
+            reader.isSnapshotDue = piece.items.isEmpty
         }
-        readers.values[index].isWithinSnapshot = readers.values[index].isSnapshotDue
-        if readers.values[index].isSnapshotDue {
-            (readers.values[index].isSnapshotDue, readers.values[index].position) = (false, ring.head)
+        reader.isWithinSnapshot = reader.isSnapshotDue
+        if reader.isSnapshotDue {
+            (reader.isSnapshotDue, reader.position) = (false, ring.head)
             var ready = ByteBuffer()
             ring.write(StreamEvent.ready, at: ring.head, to: &ready)
             return .snapshot(ready: ready)
         }
-        guard pieces.isEmpty else { return .pieces(pieces) }
-        defer { readers.values[index].isCommentDue = false }
-        return readers.values[index].isCommentDue ? .text(ByteBuffer(staticString: ":\n\n")) : nil
+        guard pieces.isEmpty else {
+            return .pieces(pieces, isLast: reader.position == ring.head && !reader.isCommentDue)
+        }
+        defer { reader.isCommentDue = false }
+        return reader.isCommentDue ? .text(ByteBuffer(staticString: ":\n\n")) : nil
     }
 
     private func remove(_ id: ObjectIdentifier) {
-        readers.removeValue(forKey: id)?.bell.finish()
-        (figures.readers, lastLeft) = (readers.count, .now)
+        readers.remove(id)
+        (figures.readers, lastLeft) = (readers.all.count, .now)
     }
 
     // MARK: Tasks
@@ -223,32 +228,39 @@ package actor EventStream<Event: ServerEvent>: Service {
     private func publish() async {
         for await _ in inbox.bell.rings {
             guard let batch = inbox.take() else { continue }
+            let start: Int = ring.head
             if batch.hasGap { ring.appendReset() }
             ring.append(batch.events)
             figures.events += batch.events.count
-            for (id, reader) in readers {
-                reader.bell.ring()
-                guard reader.position < ring.tail else { continue }
+            round.events = batch.events
+            let outcome: EventReaders.Round = readers.wake(
+                for: start...ring.head, isForAll: batch.hasGap, tail: ring.tail, at: .now)
+            round.events = []
+            figures.wakes += outcome.wokenCount
+            for id in outcome.overtaken {
+                let client: Client? = readers.all[id]?.arguments.client
                 figures.cutReaders += 1
                 remove(id)
-                reader.arguments.client.cut()
+                client?.cut()
             }
-            try? await Task.sleep(for: limits.pause(for: readers.count))
+            if outcome.hasNewsLeft { inbox.bell.ring() }
+            // While all readers rest, a round would only cut the ring into small pieces.
+            try? await Task.sleep(for: max(outcome.rest, EventLimits.pause(after: outcome.wokenCount)))
         }
     }
 
     private func keepTime() async {
         for await _ in firstReader.rings {
             while phase == .recording, (try? await Task.sleep(for: limits.keepAlive)) != nil {
-                for (id, reader) in readers {
+                for (id, reader) in readers.all {
                     if !reader.arguments.isStillAllowed() {
                         remove(id)
                         if reader.isWithinSnapshot { reader.arguments.client.cut() }
                     }
-                    readers[id]?.isCommentDue = true
+                    reader.isCommentDue = true
                     reader.bell.ring()
                 }
-                if readers.isEmpty, lastLeft + limits.retention <= .now { enter(.idle) }
+                if readers.all.isEmpty, lastLeft + limits.retention <= .now { enter(.idle) }
             }
         }
     }

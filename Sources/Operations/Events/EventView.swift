@@ -7,36 +7,42 @@ package struct EventView<Event: ServerEvent>: Sendable {
     package typealias Snapshot = @Sendable () -> @Sendable () async throws -> ByteBuffer?
 
     let beginsWithSnapshot: Bool
+    let key: [UInt8]
     let snapshot: Snapshot
     /// Whether the view has lost its meaning. The answer then ends at the next event, `reset` or comment.
     package var hasEnded: @Sendable () -> Bool = { false }
     /// For an event whose common data this reader may not see: the data that it gets.
     package var ownData: @Sendable (Event) -> ByteBuffer? = { _ in nil }
+    let wantsAny: @Sendable ([Event]) -> Bool
     private let name: @Sendable (Event) -> StaticString?
 
     /// - Parameters:
     ///   - beginsWithSnapshot: for a reader that does not resume.
+    ///   - key: views with the same key must get the same events. The stream asks only one of them whom to wake.
+    ///   - wantsAny: whether `name` gives one of these events a name.
     ///   - name: the name of an event for this reader; `nil`: the reader does not get it.
     package init(
-        beginsWithSnapshot: Bool, name: @escaping @Sendable (Event) -> StaticString?, snapshot: @escaping Snapshot
+        beginsWithSnapshot: Bool, key: [UInt8], wantsAny: @escaping @Sendable ([Event]) -> Bool,
+        name: @escaping @Sendable (Event) -> StaticString?, snapshot: @escaping Snapshot
     ) {
-        (self.beginsWithSnapshot, self.name, self.snapshot) = (beginsWithSnapshot, name, snapshot)
+        (self.beginsWithSnapshot, self.key, self.name, self.snapshot) = (beginsWithSnapshot, key, name, snapshot)
+        self.wantsAny = wantsAny
     }
 
     /// The reader's events among these.
     func text(of pieces: [EventPiece<Event>]) -> ByteBuffer {
         var text = ByteBuffer()
         for piece in pieces {
-            for index in piece.items.indices {
-                guard let name = name(piece.items[index].event) else { continue }
-                text.writeString("id: \(piece.idPrefix)\(piece.items[index].position)\nevent: ")
+            for item in piece.items {
+                guard let name = name(item.event) else { continue }
+                text.writeString("id: \(piece.idPrefix)\(item.position)\nevent: ")
                 text.writeStaticString(name)
                 text.writeStaticString("\ndata: ")
-                if let own = ownData(piece.items[index].event) {
+                if let own = ownData(item.event) {
                     text.writeImmutableBuffer(own)
                     text.writeStaticString("\n\n")
                 } else {
-                    text.writeBytes(piece.bytes.readableBytesView[piece.items[index].data])
+                    text.writeBytes(piece.bytes.readableBytesView[item.data])
                 }
             }
         }

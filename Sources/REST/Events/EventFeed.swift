@@ -48,6 +48,7 @@ final class EventFeed: Sendable {
             let other = await records.figures
             sum.readers += other.readers
             sum.events += other.events
+            sum.wakes += other.wakes
             sum.cutReaders += other.cutReaders
             return sum
         }

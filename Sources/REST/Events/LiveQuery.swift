@@ -14,6 +14,8 @@ final class LiveQuery: Sendable {
     private let node: Node
     private let filter: RecordFilter
     private let wantsSnapshot: Bool
+    /// All that `filter` was made of, as bytes: Swift takes texts for equal that a filter tells apart.
+    private let key: [UInt8]
     /// For a reader that follows only its own records: the place of the owner's column, and its subject.
     private let owner: (place: Int, subject: String)?
 
@@ -25,10 +27,18 @@ final class LiveQuery: Sendable {
         owner = Owner(arguments.caller, declaration, \.readers).flatMap { owner in
             declaration.layout.columns.firstIndex(of: owner.column).map { ($0, owner.subject) }
         }
+        let texts: [String] =
+            ["\(UInt(bitPattern: ObjectIdentifier(resource)))", owner.map { "=" + $0.subject } ?? ""]
+            + arguments.query.filter { $0.name != "snapshot" }.flatMap { [$0.name, $0.value] }
+        // No text of UTF-8 has this byte.
+        key = texts.flatMap { Array($0.utf8) + [0xff] }
     }
 
     var view: EventView<ChangeEvent> {
-        var view: EventView<ChangeEvent> = EventView(beginsWithSnapshot: wantsSnapshot, name: { self.name(of: $0) }) {
+        var view: EventView<ChangeEvent> = EventView(
+            beginsWithSnapshot: wantsSnapshot, key: key, wantsAny: { self.wantsAny(of: $0) },
+            name: { self.name(of: $0) }
+        ) {
             let rest = LockedBox(RecordParts(self.filter.snapshot))
             return { try await self.nextPart(of: rest) }
         }
@@ -47,6 +57,10 @@ final class LiveQuery: Sendable {
     private func isGivenAway(_ event: ChangeEvent) -> Bool {
         guard let owner, let new = event.new else { return false }
         return FieldValue(new[owner.place]) != FieldValue(.string(owner.subject))
+    }
+
+    private func wantsAny(of events: [ChangeEvent]) -> Bool {
+        events.contains { $0.resource === resource && filter.transition(from: $0.old, to: $0.new) != nil }
     }
 
     private func name(of event: ChangeEvent) -> StaticString? {
