@@ -20,6 +20,8 @@ class Cluster(ABC):
     name: str
     # What holds when the system has answered a write.
     promise: str
+    # Whether `create_request` is answered only when two nodes have the write.
+    waits_for_majority: bool = False
 
     def __init__(self, program: str, directory: Path) -> None:
         self.program = program

@@ -4,6 +4,7 @@ from pathlib import Path
 
 from . import protobuf
 from .cluster import JOINER, NODES, Cluster
+from .creates import NUMBER
 from .grpc import GRPCClient, with_prefix
 from .load import Request
 from .processes import HOST, free_port
@@ -16,8 +17,6 @@ MOVE_LEADER = "/etcdserverpb.Maintenance/MoveLeader"
 MEMBER_ADD, MEMBER_REMOVE = "/etcdserverpb.Cluster/MemberAdd", "/etcdserverpb.Cluster/MemberRemove"
 MAX_TXN_OPERATIONS = 128
 PREFIX = "products/"
-# h2load repeats one body, and etcd makes no ids. So the timed writes go to one key, where each adds a stored revision.
-REPEATED_KEY = "repeated"
 
 
 def _key(record_id: str, fields: Fields) -> str:
@@ -39,6 +38,7 @@ class Etcd(Cluster):
     name = "etcd"
     promise = ("The write is on the disks of two members, in one order with all other writes. "
                "Reads are linearizable by default; those measured here are serializable, and may be stale.")
+    waits_for_majority = True
 
     def __init__(self, program: str, directory: Path) -> None:
         super().__init__(program, directory)
@@ -66,9 +66,7 @@ class Etcd(Cluster):
             self._call(0, TXN, b"".join(protobuf.encode({2: operation}) for operation in operations))
 
     def count(self, node: int) -> int | None:
-        key_count = self._call(node, RANGE, _range(PREFIX, is_count_only=True)).integer(4)
-        version = self._call(node, RANGE, _range(REPEATED_KEY)).message(2).integer(4)
-        return key_count + version
+        return self._call(node, RANGE, _range(PREFIX, is_count_only=True)).integer(4)
 
     def create(self, record_id: str) -> None:
         self._call(0, PUT, _put(_key(record_id, NEW), NEW))
@@ -77,7 +75,7 @@ class Etcd(Cluster):
         return self._call(node, RANGE, _range(_key(record_id, NEW))).integer(4) == 1
 
     def create_request(self) -> Request:
-        return Request(self._ports[0], PUT, 200, with_prefix(_put(REPEATED_KEY, NEW)), is_grpc=True)
+        return Request(self._ports[0], PUT, 200, with_prefix(_put(_key(NUMBER, NEW), NEW)), is_grpc=True)
 
     def page_request(self, category: str) -> Request:
         return Request(self._ports[0], RANGE, 200, with_prefix(self._page_range(category)), is_grpc=True)

@@ -17,6 +17,16 @@ def with_prefix(message: bytes) -> bytes:
     return b"\0" + len(message).to_bytes(4) + message
 
 
+def repeated_call(path: str, body: bytes) -> bytes:
+    """The frames for creates.c. As with gRPC's libraries, later calls refer to the header fields of the first one."""
+    fields = _header_fields(path)
+    # Literal fields with indexing, and indexed fields, of which the newest is number 62 (RFC 7541, section 6).
+    first = b"".join(b"\x40" + field for field in fields)
+    later = bytes(0x80 | 62 + age for age in reversed(range(len(fields))))
+    headers = [_frame(HEADERS, END_HEADERS, 0, block) for block in [first, later]]
+    return b"".join([*headers, _frame(DATA, END_STREAM, 0, body)])
+
+
 class GRPCClient:
     """Requests and answers must fit a stream's first window of 64 KiB."""
 
@@ -48,10 +58,9 @@ class GRPCClient:
         return answer[5:]
 
     def _request(self, path: str, body: bytes) -> bytes:
-        headers = {":method": "POST", ":scheme": "http", ":path": path, ":authority": HOST, **REQUEST_HEADERS}
         # Literal fields without indexing (RFC 7541, section 6.2.2).
-        block = "".join(f"\0{chr(len(name))}{name}{chr(len(value))}{value}" for name, value in headers.items())
-        frames = [_frame(HEADERS, END_HEADERS, self._stream_id, block.encode())]
+        block = b"".join(b"\0" + field for field in _header_fields(path))
+        frames = [_frame(HEADERS, END_HEADERS, self._stream_id, block)]
         for start in range(0, len(body), MAX_FRAME_BYTES):
             end = start + MAX_FRAME_BYTES
             frames.append(_frame(DATA, END_STREAM if end >= len(body) else 0, self._stream_id, body[start:end]))
@@ -75,6 +84,11 @@ class GRPCClient:
         self._received_bytes += len(data)
         is_last = kind == RST_STREAM or (kind in (DATA, HEADERS) and bool(flags & END_STREAM))
         return data, is_last and stream_id == self._stream_id
+
+
+def _header_fields(path: str) -> list[bytes]:
+    headers = {":method": "POST", ":scheme": "http", ":path": path, ":authority": HOST, **REQUEST_HEADERS}
+    return [f"{chr(len(name))}{name}{chr(len(value))}{value}".encode() for name, value in headers.items()]
 
 
 def _frame(kind: int, flags: int, stream_id: int, payload: bytes) -> bytes:

@@ -1,4 +1,4 @@
-"""Repeats requests with h2load, which speaks both HTTP/1.1 and the HTTP/2 of gRPC."""
+"""Repeats reads with h2load, which speaks both HTTP/1.1 and the HTTP/2 of gRPC."""
 import re
 from collections import Counter
 from collections.abc import Sequence
@@ -35,22 +35,19 @@ class LoadClient:
     def version(self) -> str:
         return output_of([self.program, "--version"]).strip().rpartition("/")[2]
 
-    def run(self, request: Request, connection_count: int, seconds: float) -> Load:
-        """Each connection has one request under way. Fails unless every answer has the request's status."""
-        return self._run([request], connection_count, seconds, "h2load")
-
     def run_apart(self, cycles: Sequence[Sequence[Request]], seconds: float) -> Load:
         """Each cycle gets a connection of its own. h2load has one body, so only the paths of a cycle count."""
         with ThreadPoolExecutor(len(cycles)) as pool:
-            runs = [pool.submit(self._run, cycle, 1, seconds, f"h2load-{index}") for index, cycle in enumerate(cycles)]
+            runs = [pool.submit(self._run, cycle, seconds, f"h2load-{index}") for index, cycle in enumerate(cycles)]
         loads = [run.result() for run in runs]
         answer_count = sum(load.answer_count for load in loads)
         return Load(answer_count, sum(load.body_bytes for load in loads), answer_count / seconds)
 
-    def _run(self, cycle: Sequence[Request], connection_count: int, seconds: float, name: str) -> Load:
+    def _run(self, cycle: Sequence[Request], seconds: float, name: str) -> Load:
+        """One request is under way at a time. Fails unless every answer has the request's status."""
         request, log, body = cycle[0], self.directory / f"{name}.log", self.directory / f"{name}.body"
         log.unlink(missing_ok=True)
-        command = [self.program, f"--clients={connection_count}", "--max-concurrent-streams=1",
+        command = [self.program, "--clients=1", "--max-concurrent-streams=1",
                    f"--duration={round(seconds * 1000)}ms", f"--log-file={log}"]
         if request.body:
             body.write_bytes(request.body)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from .cluster import JOINER, NODES, Cluster
+from .creates import CreateClient
 from .load import LoadClient, Request
 from .ours import Ours
 from .processes import Failure, wait_until
@@ -19,6 +20,7 @@ PAGE_CATEGORIES = 2 * PAGE_CONNECTIONS
 WARM_UP_SECONDS = 0.5
 # The servers are at rest when all of them together use less than this share of one core.
 REST_CORES = 0.2
+ROWS = ["create", "majority", "visible", "page", "sync", "memory"]
 
 
 @dataclass(frozen=True)
@@ -26,26 +28,35 @@ class Settings:
     round_count: int
     turn_seconds: float
     record_count: int
+    # Some of `ROWS`.
+    rows: Sequence[str]
 
 
 class Measurements:
-    def __init__(self, ours: Ours, couchdb: Cluster, etcd: Cluster, client: LoadClient, settings: Settings) -> None:
-        self._ours, self._couchdb, self._etcd = ours, couchdb, etcd
-        self._client, self._settings = client, settings
+    def __init__(
+        self, ours: Ours, rivals: Sequence[Cluster], writer: CreateClient, reader: LoadClient, settings: Settings
+    ) -> None:
+        self._ours, self._rivals = ours, rivals
+        self._writer, self._reader, self._settings = writer, reader, settings
         self._catalogue = Catalogue(settings.record_count)
-        self._clusters = [ours, couchdb, etcd]
+        self._clusters = [ours, *rivals]
         self._patience_seconds = 120 + settings.record_count / 500
 
     def run(self) -> list[Row]:
         """The creates come last, since they leave each system with another number of records."""
-        idle = self._memory("memory per node, idle and empty")
+        chosen = self._settings.rows
+        memory = [self._memory("memory per node, idle and empty")] if "memory" in chosen else []
         for cluster in self._clusters:
             print(f"loading {self._catalogue.count:,} records into {cluster.name}", file=sys.stderr)
             cluster.fill(self._catalogue)
             self._drain(cluster, self._catalogue.count)
-        sync, pages, visible = self._first_sync(), self._pages(), self._visible()
-        creates = [self._creates(count, is_majority) for is_majority in [False, True] for count in [1, 64]]
-        return [*creates, visible, pages, sync, idle, self._memory("memory per node, after the work")]
+        steps = {"sync": self._first_sync, "page": self._pages, "visible": self._visible}
+        others = [measure() for name, measure in steps.items() if name in chosen]
+        creates = [self._creates(count, is_majority=name == "majority")
+                   for name in ["create", "majority"] if name in chosen for count in [1, 64]]
+        if memory:
+            memory.append(self._memory("memory per node, after the work"))
+        return [*creates, *reversed(others), *memory]
 
     def _turns(self, row: Row, clusters: Sequence[Cluster]) -> Iterator[tuple[int, Cluster]]:
         """Each round begins with another system."""
@@ -87,7 +98,8 @@ class Measurements:
     def _creates(self, connection_count: int, is_majority: bool) -> Row:
         connections = "1 connection" if connection_count == 1 else f"{connection_count} connections"
         row = Row(f"create on {'a majority' if is_majority else 'one disk'}, {connections}", "creates/s")
-        for round_index, cluster in self._turns(row, [self._ours, self._etcd if is_majority else self._couchdb]):
+        rivals = [rival for rival in self._rivals if rival.waits_for_majority == is_majority]
+        for round_index, cluster in self._turns(row, [self._ours, *rivals]):
             request = self._ours.majority_request() if is_majority and cluster is self._ours else (
                 cluster.create_request())
             if round_index == 0:
@@ -98,10 +110,9 @@ class Measurements:
 
     def _write(self, cluster: Cluster, request: Request, connection_count: int, seconds: float) -> float:
         before = cluster.count(0) or 0
-        load = self._client.run(request, connection_count, seconds)
-        # gRPC reports an error with the status 200, so only the count proves a success.
-        self._drain(cluster, before + load.answer_count)
-        return load.per_second
+        answer_count = self._writer.run(request, connection_count, seconds)
+        self._drain(cluster, before + answer_count)
+        return answer_count / seconds
 
     def _visible(self) -> Row:
         row = Row("POST until visible on all three, p50", "ms")
@@ -138,8 +149,8 @@ class Measurements:
                 sizes.append(page_bytes)
             cycles = [requests[first::PAGE_CONNECTIONS] for first in range(PAGE_CONNECTIONS)]
             if round_index == 0:
-                self._client.run_apart(cycles, WARM_UP_SECONDS)
-            load = self._client.run_apart(cycles, self._settings.turn_seconds)
+                self._reader.run_apart(cycles, WARM_UP_SECONDS)
+            load = self._reader.run_apart(cycles, self._settings.turn_seconds)
             if load.body_bytes < load.answer_count * min(sizes):
                 raise Failure(f"{cluster.name} answered with short pages under load")
             row.add(cluster.name, load.per_second)

@@ -30,15 +30,16 @@ def wait_until(what: str, condition: Callable[[], bool], seconds: float, pause_s
         time.sleep(pause_seconds)
 
 
-def output_of(command: Sequence[str], seconds: float = 30) -> str:
+def output_of(command: Sequence[str], seconds: float = 30, given: bytes = b"") -> str:
     """Runs a command to its end. `subprocess.run` kills the command at the deadline, and on Ctrl-C."""
     try:
-        result = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=seconds)
+        result = subprocess.run(command, input=given, capture_output=True, timeout=seconds)
     except (OSError, subprocess.TimeoutExpired) as error:
         raise Failure(f"{command[0]}: {error}") from error
     if result.returncode != 0:
-        raise Failure(f"{command[0]} ended with status {result.returncode}: {result.stderr.strip()}")
-    return result.stdout
+        cause = result.stderr.decode(errors="replace").strip()
+        raise Failure(f"{command[0]} ended with status {result.returncode}: {cause}")
+    return result.stdout.decode()
 
 
 _given_ports: set[int] = set()

@@ -9,8 +9,8 @@ from .results import Results, number
 
 START_MARK, END_MARK = "<!-- rivals -->", "<!-- /rivals -->"
 RATIOS = "A ratio above 1 means that auto-cluster-sync is ahead by that factor."
-UNEQUAL = ("etcd is called through gRPC. Its creates add revisions to one key, and its page is a range of keys with a "
-           "limit, since it has no filters. CouchDB's page comes from a view, which its writes do not update.")
+UNEQUAL = ("etcd is called through gRPC. Its page is a range of keys with a limit, since it has no filters. "
+           "CouchDB's page comes from a view, which its writes do not update.")
 
 
 def terminal(results: Results) -> str:
