@@ -18,12 +18,17 @@ struct BenchTransportsCommand: AsyncParsableCommand {
 
             --details adds more sizes of messages and clusters, and baselines in C. That takes about 4 minutes, and \
             one with --quick. --payloads and --endpoints imply --details. --json and --against measure the details too.
+
+            With --rtt or --loss, as in '--rtt 80ms --loss 1%', it measures writes, a first sync and idle bytes on such a \
+            network. That takes one to two minutes. It delays and drops real packets in network namespaces of its own, \
+            and needs root, or user namespaces and /dev/net/tun.
             """,
         helpNames: CommandLineNames.help)
 
     @Flag(help: "Also shows all tables, the baselines and the method.") var details = false
     @Flag(help: "Fewer and shorter rounds.") var quick = false
     @OptionGroup var choice: BenchTransportChoice
+    @OptionGroup var line: BenchLineOptions
     @Option(
         help: ArgumentHelp(
             "Bytes of a message, besides 200. (default: 64,200,1024,16384,65536)", valueName: "bytes,bytes,…"))
@@ -32,14 +37,21 @@ struct BenchTransportsCommand: AsyncParsableCommand {
         help: ArgumentHelp(
             "Endpoints of broadcasts, the sender included. (default: 2,4,8,16)", valueName: "number,number,…"))
     var endpoints: String?
-    @Option(help: "Seconds for each figure in each round. (default: 0.2, with --quick 0.1)") var seconds: Double?
-    @Option(help: "How often all is measured, in turn. (default: 7, with --quick 5; the details 3)") var rounds: Int?
+    @Option(
+        help:
+            "Seconds for each figure in each round. (default: 0.2, with --quick 0.1) On an emulated network, for the idle bytes. (default: 60, with --quick 10)"
+    ) var seconds: Double?
+    @Option(
+        help:
+            "How often all is measured, in turn. (default: 7, with --quick 5; the details 3; an emulated network 5, with --quick 2)"
+    ) var rounds: Int?
     @OptionGroup var databases: BenchDirectory
     @OptionGroup var output: BenchOutput
 
     private var showsDetails: Bool { details || payloads != nil || endpoints != nil }
 
     func run() async throws {
+        if let plan = try makeLinePlan() { return try await run(plan) }
         let plan = try makePlan()
         let candidates = try Self.candidates(choice.plugins())
         let directory = try databases.checked()
@@ -56,6 +68,38 @@ struct BenchTransportsCommand: AsyncParsableCommand {
         }
     }
 
+    private func run(_ plan: LinePlan) async throws {
+        let directory: String = try databases.checked()
+        let machine: Machine = Machine(directory: directory, version: BuildInfo.version)
+        let standard: String = TransportRegistry.current.standard.kind
+        try await output.report("transports") { [details] _ in
+            TerminalProgress.warn("Measuring \(plan.transports.joined(separator: ", ")): \(plan.network).")
+            var report: BenchmarkReport = try await LineBenchmark.report(
+                plan, on: machine, fleet: Fleet(in: directory), standard: standard)
+            report.showsDetails = details
+            return report
+        }
+    }
+
+    private func makeLinePlan() throws -> LinePlan? {
+        guard var plan = try line.plan() else { return nil }
+        guard payloads == nil, endpoints == nil else {
+            throw ValidationError("--payloads and --endpoints are for loopback, and do not go with --rtt or --loss")
+        }
+        plan.transports = try choice.plugins().map(\.kind)
+        plan.rounds = try checkedRounds() ?? (quick ? 2 : plan.rounds)
+        plan.idleSeconds = seconds ?? (quick ? 10 : plan.idleSeconds)
+        guard (1...3_600).contains(plan.idleSeconds) else {
+            throw ValidationError("--seconds must be 1 to 3600 on an emulated network")
+        }
+        return plan
+    }
+
+    private func checkedRounds() throws -> Int? {
+        guard rounds.map((1...100).contains) ?? true else { throw ValidationError("--rounds must be 1 to 100") }
+        return rounds
+    }
+
     func makePlan() throws -> TransportsPlan {
         let payloads = try Self.numbers(
             payloads ?? (quick ? "200,16384" : "64,200,1024,16384,65536"), "payloads", TransportsPlan.payloadLimits)
@@ -63,7 +107,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
             endpoints ?? (quick ? "2,8" : "2,4,8,16"), "endpoints", TransportsPlan.endpointLimits)
         let seconds = seconds ?? (quick ? 0.1 : 0.2)
         guard (0.02...60).contains(seconds) else { throw ValidationError("--seconds must be 0.02 to 60") }
-        guard rounds.map((1...100).contains) ?? true else { throw ValidationError("--rounds must be 1 to 100") }
+        let rounds: Int? = try checkedRounds()
         // Programs read the detailed tables from the JSON.
         let needsDetails = showsDetails || output.json != nil || output.against != nil
         return TransportsPlan(

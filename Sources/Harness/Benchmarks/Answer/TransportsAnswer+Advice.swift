@@ -5,8 +5,9 @@ extension TransportsAnswer {
     /// The measures in which some transports lead, in words.
     private typealias Strengths = [(transports: [String], measures: [String])]
 
-    /// Two sentences. Real nodes decide the first; the second is about the transports alone.
+    /// On loopback, two sentences. Real nodes decide the first; the second is about the transports alone.
     var advice: [String] {
+        if let line { return advice(on: line) }
         guard transports.count > 1 else {
             let (write, burst) = (figures(.writeP50).first?.grouped ?? "-", figures(.burst).first?.grouped ?? "-")
             return [
@@ -14,7 +15,10 @@ extension TransportsAnswer {
                 "A write is on three nodes after \(write) ms (p50), and a burst reaches \(burst) creates/s.",
             ]
         }
-        return [adviceFromNodes, adviceFromMessages]
+        return [
+            adviceFromNodes(by: [.writeP50: "write latency", .burst: "bursts"], place: "On real nodes"),
+            adviceFromMessages,
+        ]
     }
 
     /// What speaks for the built-in transports, whatever the run shows; `nil` unless both were measured.
@@ -23,26 +27,27 @@ extension TransportsAnswer {
         return "Speed aside: zmq if UDP is blocked or other programs subscribe; udp for Serf agents or above 100 nodes."
     }
 
-    private var adviceFromNodes: String {
-        let measures: KeyValuePairs<Measure, String> = [.writeP50: "write latency", .burst: "bursts"]
+    /// The choice that follows from these measures. `place` begins the sentence.
+    func adviceFromNodes(by measures: KeyValuePairs<Measure, String>, place: String) -> String {
         let leads = measures.compactMap { self[$0.key]?.lead }
         let strengths = strengths(in: measures)
         guard leads.contains(where: \.isLarge), let first = strengths.first else {
             let choice = transports.contains(standard) ? "keep \(standard), the default" : "take any of them"
             if leads.contains(.equal(isNoisy: true)) {
-                return "The rounds on real nodes disagree too much to show a winner, so \(choice), or measure again."
+                return
+                    "The rounds \(place.lowercased()) disagree too much to show a winner, so \(choice), or measure again."
             }
             guard !strengths.isEmpty else {
-                return "On real nodes the transports are about equally fast, so \(choice)."
+                return "\(place) the transports are about equally fast, so \(choice)."
             }
-            return "On real nodes the transports are close, so \(choice); \(words(strengths))."
+            return "\(place) the transports are close, so \(choice); \(words(strengths))."
         }
         guard strengths.count == 1 else {
             let choices = strengths.map { "\($0.transports.listed("or")) for \($0.measures.listed())" }
-            return "On real nodes it depends on your load: take \(choices.joined(separator: ", or "))."
+            return "\(place) it depends on your load: take \(choices.joined(separator: ", or "))."
         }
         return
-            "For speed take \(first.transports.listed("or")), which leads on real nodes in \(first.measures.listed())."
+            "For speed take \(first.transports.listed("or")), which leads \(place.lowercased()) in \(first.measures.listed())."
     }
 
     private var adviceFromMessages: String {

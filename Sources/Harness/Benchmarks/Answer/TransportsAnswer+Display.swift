@@ -30,7 +30,7 @@ extension TransportsAnswer {
         }
         let run = """
             auto-cluster-sync \(machine.version) on \(machine.cores) cores (\(machine.processor)), \
-            \(machine.fileSystem), loopback; \(rounds) round\(rounds == 1 ? "" : "s")
+            \(machine.fileSystem), \(self.line?.network ?? "loopback"); \(rounds) round\(rounds == 1 ? "" : "s")
             """
         let blocks = [run.wrapped()] + sections.map { $0.map(line).joined() } + [advice.map { $0.wrapped() }.joined()]
         return blocks.joined(separator: "\n") + (otherReasons?.wrapped() ?? "")
@@ -39,7 +39,8 @@ extension TransportsAnswer {
     /// The leads of all measures. A single transport has none, and shows the latency of its writes.
     var chart: Chart {
         guard transports.count > 1 else {
-            let bars = [("p50", Measure.writeP50), ("p99", .writeP99)].map { name, measure in
+            let bars = [("p50", Measure.writeP50), line == nil ? ("p99", .writeP99) : ("p90", .writeP90)].map {
+                name, measure in
                 BarChart.Bar("\(transports.listed()), \(name)", self[measure]?.measured.first?.figure ?? 0)
             }
             return .bars(BarChart(title: "POST until visible on three nodes, ms", bars: bars))

@@ -4,10 +4,14 @@ package struct TransportsAnswer: Encodable, Sendable {
     enum Measure: String, Encodable, Sendable {
         case writeP50, writeP99, burst, burstCPU
         case roundTrip, throughput, encryptedThroughput, broadcast, messageCPU, bulk
+        case writeP90, largeWriteP50, largeWriteP90, majorityP50, writeTrips, largeWriteTrips, majorityTrips
+        case firstSync, firstSyncBytes, idle, wanIdle
 
         var goal: BenchmarkReport.Goal {
             switch self {
             case .writeP50, .writeP99, .burstCPU, .roundTrip, .messageCPU: .less
+            case .writeP90, .largeWriteP50, .largeWriteP90, .majorityP50, .writeTrips, .largeWriteTrips: .less
+            case .majorityTrips, .firstSync, .firstSyncBytes, .idle, .wanIdle: .less
             case .burst, .throughput, .encryptedThroughput, .broadcast, .bulk: .more
             }
         }
@@ -35,7 +39,7 @@ package struct TransportsAnswer: Encodable, Sendable {
         let rows: [Row]
     }
 
-    static let method = """
+    private static let loopbackMethod: String = """
         Real nodes are three processes for each transport, without a key, which sync every commit to the disk. A write \
         is timed from its POST until a GET finds it on both other nodes; the client polls without a pause. A burst goes \
         to one node over 64 connections, and ends when all three have it. Its CPU time is that of all three nodes. A \
@@ -52,6 +56,10 @@ package struct TransportsAnswer: Encodable, Sendable {
     let standard: String
     let rounds: Int
     let sections: [Section]
+    /// The emulated network; `nil` for loopback.
+    var line: LinePlan?
+
+    var method: String { line == nil ? Self.loopbackMethod : Self.lineMethod }
 
     subscript(measure: Measure) -> Row? { sections.flatMap(\.rows).first { $0.measure == measure } }
 

@@ -26,21 +26,18 @@ package final class Fleet: @unchecked Sendable {
 
     var directory: String { temporary.path }
 
-    /// Starts the program with `arguments`, and appends its output to the file `log`.
-    func start(_ arguments: [String], log: String) throws -> Process {
+    /// Starts the program with `arguments`, and appends its output to the file `log`. `output`: a file for the standard
+    /// output alone.
+    func start(_ arguments: [String], log: String, output: String? = nil) throws -> Process {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: executable)
         process.arguments = arguments
         process.currentDirectoryURL = URL(fileURLWithPath: directory)
         process.standardInput = FileHandle.nullDevice
-        if !FileManager.default.fileExists(atPath: log) {
-            _ = FileManager.default.createFile(atPath: log, contents: nil)
-        }
-        let handle = try FileHandle(forWritingTo: URL(fileURLWithPath: log))
-        // Foundation would keep the handle open for ever.
-        defer { try? handle.close() }
-        try handle.seekToEnd()
-        (process.standardOutput, process.standardError) = (handle, handle)
+        let handles: [FileHandle] = try ([log] + [output].compactMap(\.self)).map(Self.appending)
+        // Foundation would keep the handles open for ever.
+        defer { for handle in handles { try? handle.close() } }
+        (process.standardOutput, process.standardError) = (handles.last, handles.first)
         return try lock.withLock {
             guard !isEnded else { throw BenchmarkError.failed("interrupted") }
             try process.run()
@@ -89,6 +86,15 @@ package final class Fleet: @unchecked Sendable {
             if isFree(port) { ports.append(port) }
         }
         return ports
+    }
+
+    private static func appending(to path: String) throws -> FileHandle {
+        if !FileManager.default.fileExists(atPath: path) {
+            _ = FileManager.default.createFile(atPath: path, contents: nil)
+        }
+        let handle: FileHandle = try FileHandle(forWritingTo: URL(fileURLWithPath: path))
+        try handle.seekToEnd()
+        return handle
     }
 
     private static func isFree(_ port: UInt16) -> Bool {

@@ -21,6 +21,10 @@ final class MeasuredNode {
         var access: String = ""
         /// The value of `node.http.limits.connections`; `nil`: the default.
         var connectionLimit: Int?
+        /// The value of `cluster.profile`; empty for the default.
+        var profile: String = ""
+        /// On an emulated network, the site of each node by its port.
+        var sites: [UInt16: Site] = [:]
     }
 
     /// The fields of `/health/info` that the benchmarks use.
@@ -79,6 +83,7 @@ final class MeasuredNode {
 
     func start() throws(BenchmarkError) {
         connection = nil
+        try options.sites[port]?.enter()
         let path = "\(fleet.directory)/\(name).yaml"
         do {
             try configuration.write(toFile: path, atomically: false, encoding: .utf8)
@@ -123,6 +128,7 @@ final class MeasuredNode {
 
     /// Runs the command `import` with these arguments, and returns its seconds.
     func runImport(_ arguments: [String]) throws(BenchmarkError) -> Double {
+        try options.sites[port]?.enter()
         let stopwatch: Stopwatch = Stopwatch()
         let process: Process? = try? fleet.start(
             ["import", "--url", "http://127.0.0.1:\(httpPort)"] + arguments, log: logPath)
@@ -142,6 +148,7 @@ final class MeasuredNode {
                 return answer
             }
         }
+        try options.sites[port]?.enter()
         let new = try HTTPConnection(port: httpPort, isWaiting: true)
         let answer = try new.ask(request)
         connection = new
@@ -196,6 +203,8 @@ final class MeasuredNode {
         (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
     }
 
+    private func address(of port: UInt16) -> String { "\(options.sites[port]?.host ?? "127.0.0.1"):\(port)" }
+
     private var configuration: String {
         let limits = options.connectionLimit.map { ", limits: { connections: \($0) }" } ?? ""
         var text = """
@@ -207,9 +216,10 @@ final class MeasuredNode {
 
             """
         if let seeds = options.seeds {
-            let list = seeds.map { "\"127.0.0.1:\($0)\"" }.joined(separator: ", ")
-            text += "  transport: { kind: \(options.transport), bind_addr: \"127.0.0.1:\(port)\" }\n"
+            let list = seeds.map { "\"\(address(of: $0))\"" }.joined(separator: ", ")
+            text += "  transport: { kind: \(options.transport), bind_addr: \"\(address(of: port))\" }\n"
             text += "cluster:\n  seeds: [\(list)]\n"
+            if !options.profile.isEmpty { text += "  profile: \(options.profile)\n" }
             if !options.key.isEmpty { text += "  encrypt_key: \"\(options.key)\"\n" }
         }
         if !options.collections.isEmpty { text += "collections: \(options.collections)\n" }

@@ -51,7 +51,7 @@ extension BenchmarkReport {
         }
         return figure([answer.chart]) + "<table>\(rows.joined())</table>\n"
             + (answer.otherReasons.map { element("p", $0) } ?? "") + element("h2", "Method")
-            + element("p", TransportsAnswer.method)
+            + element("p", answer.method)
     }
 
     private func element(_ tag: String, _ text: String, _ style: String? = nil) -> String {

@@ -115,8 +115,11 @@ package struct BenchmarkReport: Encodable, Sendable {
         let list = facts.map { "- \($0): \($1)\n" }.joined()
         guard let answer else { return list + tables.map(\.text).joined() }
         let screen = answer.text(on: machine) + warnings.map { "Warning: \($0)".wrapped() }.joined()
+        let details: String = "\n" + list + "\n" + answer.method.wrapped()
+        // The only table of an emulated network repeats the answer.
+        guard answer.line == nil else { return screen + (showsDetails ? details : "") }
         guard showsDetails else { return screen + "--details adds more sizes, the baselines in C and the method.\n" }
-        return screen + "\n" + list + "\n" + TransportsAnswer.method.wrapped() + tables.map(\.plainText).joined()
+        return screen + details + tables.map(\.plainText).joined()
     }
 
     /// All plots as one picture.

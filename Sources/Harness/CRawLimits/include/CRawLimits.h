@@ -1,6 +1,7 @@
 #ifndef CRAWLIMITS_H
 #define CRAWLIMITS_H
 
+#include <poll.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -90,5 +91,29 @@ int64_t rl_tcp_round_trips(uint32_t payload_bytes, double seconds, double *sampl
 
 /// The same with a message from a DEALER to a ROUTER and back. `is_sealed`: with CURVE.
 int64_t rl_zmq_round_trips(uint32_t payload_bytes, int is_sealed, double seconds, double *samples, size_t capacity);
+
+// Network namespaces for an emulated network.
+
+/// Starts `program command subcommand argument` in a new session and an empty network namespace. If this process may not
+/// make one, the program also gets a user namespace in which it is root. Returns its pid. `*lifeline` is a socket, the other
+/// end of its standard input.
+int ns_start(const char *program, const char *command, const char *subcommand, const char *argument, int *lifeline);
+
+/// Moves the calling thread into a new network namespace, and returns a descriptor of it.
+int ns_create(void);
+
+/// Moves the calling thread into a network namespace. Its new sockets and processes belong there.
+int ns_enter(int space);
+
+/// Gives the calling thread's namespace its loopback interface, and a TUN device with this IPv4 address.
+/// Returns the device's descriptor, which does not block.
+int ns_open_device(uint32_t address);
+
+/// Adds the default route through that device, with this congestion control for TCP. Unlike the namespace's sysctl, a
+/// route may name one that is not in `tcp_allowed_congestion_control`. An unknown name gives -EINVAL.
+int ns_add_route(const char *congestion);
+
+/// poll(2) with a timeout in nanoseconds.
+int ns_poll(struct pollfd *entries, int count, int64_t nanoseconds);
 
 #endif
