@@ -19,6 +19,8 @@
 // Packets that wait in a device for the relay. The default of 500 would lose a part of TCP's bursts.
 #define QUEUE_PACKETS 20000
 
+static int bring_up(const char *name);
+
 static int write_file(const char *path, const char *text) {
     int file = open(path, O_WRONLY | O_CLOEXEC);
     if (file < 0) return -1;
@@ -47,7 +49,9 @@ int ns_start(const char *program, const char *command, const char *subcommand, c
     pid_t child = fork();
     if (child == 0) {
         if (setsid() >= 0 && dup2(input[0], STDIN_FILENO) >= 0 && isolate(user_map, group_map) == 0) {
-            execl(program, program, command, subcommand, argument, (char *)NULL);
+            // Foundation learns of a process's end through sockets on the loopback interface.
+            errno = -bring_up("lo");
+            if (errno == 0) execl(program, program, command, subcommand, argument, (char *)NULL);
         }
         code = errno;
         _exit(write(failure[1], &code, sizeof code) < 0 ? 2 : 1);

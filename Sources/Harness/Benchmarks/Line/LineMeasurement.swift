@@ -14,9 +14,11 @@ struct LineMeasurement {
     func run() throws -> [LineFindings] {
         let file: String = try plan.file ?? writeSampleFile()
         let collections: String = try declaration(of: file)
+        let key: String = Data((0..<32).map { _ in UInt8.random(in: 0...255) }).base64EncodedString()
         func start(_ name: String, profile: String = "", joinerCount: Int = 0) throws -> [FarCluster] {
             try plan.transports.map { transport in
-                let options = MeasuredNode.Options(transport: transport, collections: collections, profile: profile)
+                let options = MeasuredNode.Options(
+                    transport: transport, key: key, collections: collections, profile: profile)
                 return try FarCluster("\(transport)-\(name)", options, joinerCount: joinerCount, plan, in: fleet)
             }
         }

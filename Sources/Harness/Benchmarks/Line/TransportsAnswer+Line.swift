@@ -2,7 +2,7 @@ internal import ACSRuntime
 
 extension TransportsAnswer {
     static let lineMethod: String = """
-        Each node is a process in a network namespace of its own, without a key, and syncs every commit to the disk. A \
+        Each node is a process in a network namespace of its own, with a key, and syncs every commit to the disk. A \
         relay holds each IP packet between nodes for half the round trip, and drops packets at random. It does not limit \
         the bandwidth. The client's requests are not delayed. A write creates a record with 40 or 4,000 random letters, \
         and is timed until a GET finds it on both other nodes, or with w=majority until its answer. A first sync lasts \

@@ -94,7 +94,7 @@ int64_t rl_zmq_round_trips(uint32_t payload_bytes, int is_sealed, double seconds
 
 // Network namespaces for an emulated network.
 
-/// Starts `program command subcommand argument` in a new session and an empty network namespace. If this process may not
+/// Starts `program command subcommand argument` in a new session and a new network namespace. If this process may not
 /// make one, the program also gets a user namespace in which it is root. Returns its pid. `*lifeline` is a socket, the other
 /// end of its standard input.
 int ns_start(const char *program, const char *command, const char *subcommand, const char *argument, int *lifeline);
