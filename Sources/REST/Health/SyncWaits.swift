@@ -9,7 +9,11 @@ internal import AutoClusterSyncNode
 extension NodeCore {
     /// What keeps this node from a proof that it is synced.
     func syncWaits(at moment: Moment) -> [String] {
-        awaitedSeeds(at: moment).map(\.sentence) + replication.awaited.map { $0.sentence(replication.absence(of:)) }
+        let load: String? = replication.syncProgress(moment.summary).map {
+            "the first sync, which has \($0.rowCount) of \($0.totalCount) rows"
+        }
+        return (load.map { [$0] } ?? []) + awaitedSeeds(at: moment).map(\.sentence)
+            + replication.awaited.map { $0.sentence(replication.absence(of:)) }
     }
 }
 
