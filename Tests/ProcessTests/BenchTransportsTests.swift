@@ -46,7 +46,7 @@ final class BenchTransportsTests: SingleNode {
             "bench transports --rtt 60ms --loss 1% --congestion reno --records a.csv --seconds 2 --rounds 1 "
                 + "--directory . --json a.json")
         #expect(text.contains("60 ms round trip, 1 % loss each way, TCP with reno"), "\(text)")
-        #expect(text.split(separator: "\n").count <= 24, "\(text)")
+        #expect(text.split(separator: "\n").count <= 26, "\(text)")
         let report = try JSONDecoder().decode(Report.self, from: Data(contentsOf: directory.appending(path: "a.json")))
         // No machine is faster than the line, and no compression goes below the 15 random bytes of a UUID.
         let least = ["writeTrips": 0.5, "largeWriteTrips": 0.5, "majorityTrips": 1, "firstSyncBytes": 0.003, "idle": 1]

@@ -20,7 +20,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
             one with --quick. --payloads and --endpoints imply --details. --json and --against measure the details too.
 
             With --rtt or --loss, as in '--rtt 80ms --loss 1%', it measures writes, a first sync and idle bytes on such a \
-            network. That takes one to two minutes. It delays and drops real packets in network namespaces of its own, \
+            network. That takes about two minutes. It delays and drops real packets in network namespaces of its own, \
             and needs root, or user namespaces and /dev/net/tun.
             """,
         helpNames: CommandLineNames.help)
@@ -43,7 +43,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
     ) var seconds: Double?
     @Option(
         help:
-            "How often all is measured, in turn. (default: 7, with --quick 5; the details 3; an emulated network 5, with --quick 2)"
+            "How often all is measured, in turn. (default: 7, with --quick 5; the details 3; an emulated network 5, with --quick 3)"
     ) var rounds: Int?
     @OptionGroup var databases: BenchDirectory
     @OptionGroup var output: BenchOutput
@@ -87,7 +87,7 @@ struct BenchTransportsCommand: AsyncParsableCommand {
             throw ValidationError("--payloads and --endpoints are for loopback, and do not go with --rtt or --loss")
         }
         plan.transports = try choice.plugins().map(\.kind)
-        plan.rounds = try checkedRounds() ?? (quick ? 2 : plan.rounds)
+        plan.rounds = try checkedRounds() ?? (quick ? 3 : plan.rounds)
         plan.idleSeconds = seconds ?? (quick ? 10 : plan.idleSeconds)
         guard (1...3_600).contains(plan.idleSeconds) else {
             throw ValidationError("--seconds must be 1 to 3600 on an emulated network")

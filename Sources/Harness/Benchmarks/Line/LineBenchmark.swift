@@ -49,7 +49,9 @@ package enum LineBenchmark {
         // Held for good by the thread that ends the process.
         let ending: NSLock = NSLock()
         try SystemThread.start("lifeline") {
-            _ = getchar()
+            // A wait in stdio would hold a lock that the end of the process needs.
+            var byte: UInt8 = 0
+            while read(STDIN_FILENO, &byte, 1) < 0, errno == EINTR {}
             ending.lock()
             fleet.endAll()
             unlink(planFile(in: directory).path)

@@ -6,8 +6,9 @@ package struct LinePlan: Codable, Sendable {
     static let sampleRecordCount: Int = 10_000
     /// Writes of each kind in a round.
     static let writesPerRound: Int = 4
-    /// Seconds between the start of a cluster and the count of its idle bytes. The news of the joins has ended by then.
-    static let settlingSeconds: Double = 10
+    /// Seconds between the start of a cluster and the count of its idle bytes. With `wan`, the exchanges of a start take
+    /// half a minute. A shorter count waits only for its own length.
+    static let settlingSeconds: Double = 35
 
     /// The kinds to measure.
     package var transports: [String] = []

@@ -105,6 +105,9 @@ package struct BenchmarkReport: Encodable, Sendable {
         if let answer, answer.rounds == 1, answer.transports.count > 1 {
             warnings.append("One round shows no spread, so any difference may be chance.")
         }
+        if let line = answer?.line, line.idleSeconds < LinePlan.settlingSeconds {
+            warnings.append("The idle bytes of so short a run include traffic of the start, and are too high.")
+        }
         return warnings
     }
 
