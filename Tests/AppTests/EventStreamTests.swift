@@ -156,6 +156,9 @@ struct EventStreamTests {
         #expect(round(["z"], at: 259).wokenCount == 0 && all[1].position == 2)
         let last = round([], at: 260)
         #expect(last.wokenCount == 1_000 && !last.hasNewsLeft)
+        #expect(round(["x"], at: 270).hasNewsLeft)
+        readers.endRests()
+        #expect(round([], at: 280).wokenCount == 1_000)
         for seat in seats.dropFirst() { readers.remove(ObjectIdentifier(seat)) }
         askedCount = 0
         #expect(round(["x"], at: 600).wokenCount == 0 && askedCount == 1)

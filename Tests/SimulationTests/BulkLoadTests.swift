@@ -35,6 +35,19 @@ struct BulkLoadTests {
         #expect(world.violations == [])
     }
 
+    @Test("a loading node knows how many of the rows it has, and a loaded one tells no progress")
+    func progress() throws {
+        let world = world(.memory)
+        func progress() -> SyncProgress? {
+            world.nodes[2].process?.core.replication.syncProgress(world.nodes[2].replica.summary)
+        }
+        world.start(2)
+        world.awaitLoad(of: 100)
+        let partial = try #require(progress())
+        #expect((100..<400).contains(partial.rowCount) && partial.totalCount == 400)
+        #expect(world.reach(within: .seconds(5)) { $0.isSynced(2) } && progress() == nil)
+    }
+
     @Test("a node whose donors are evicted builds its indexes before it opens", arguments: StoreKind.allCases)
     func alone(store: StoreKind) {
         let world = world(store)

@@ -62,6 +62,11 @@ struct EventReaders {
         if reader.audience.readerCount == 0 { audiences[reader.audience.key] = nil }
     }
 
+    /// Lets the next round wake all readers that have news.
+    func endRests() {
+        for audience in audiences.values { audience.restsUntil = nil }
+    }
+
     /// Wakes the readers that have news and do not rest. Those without news move past the round's events, so the ring does
     /// not overtake them.
     ///

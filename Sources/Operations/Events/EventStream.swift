@@ -226,6 +226,8 @@ package actor EventStream<Event: ServerEvent>: Service {
     // MARK: Tasks
 
     private func publish() async {
+        // The events since the last round that woke all readers with news.
+        var backlogBytes: Int = 0
         for await _ in inbox.bell.rings {
             guard let batch = inbox.take() else { continue }
             let start: Int = ring.head
@@ -233,6 +235,9 @@ package actor EventStream<Event: ServerEvent>: Service {
             ring.append(batch.events)
             figures.events += batch.events.count
             round.events = batch.events
+            // The ring must not overtake readers that only rest.
+            backlogBytes += batch.events.reduce(0) { $0 + $1.byteCount }
+            if backlogBytes > limits.ringBytes / 8 { readers.endRests() }
             let outcome: EventReaders.Round = readers.wake(
                 for: start...ring.head, isForAll: batch.hasGap, tail: ring.tail, at: .now)
             round.events = []
@@ -243,7 +248,7 @@ package actor EventStream<Event: ServerEvent>: Service {
                 remove(id)
                 client?.cut()
             }
-            if outcome.hasNewsLeft { inbox.bell.ring() }
+            if outcome.hasNewsLeft { inbox.bell.ring() } else { backlogBytes = 0 }
             // While all readers rest, a round would only cut the ring into small pieces.
             try? await Task.sleep(for: max(outcome.rest, EventLimits.pause(after: outcome.wokenCount)))
         }

@@ -60,10 +60,18 @@ struct FarCluster {
         return stopwatch.seconds * 1_000
     }
 
-    /// The same until the answer to a create with `w=majority`. A node that gives up answers too.
+    /// The same until a majority has confirmed a create. After a 202, that is when another node shows the record.
     func millisecondsUntilMajority(_ number: Int, text: String) throws(BenchmarkError) -> Double {
         let stopwatch: Stopwatch = Stopwatch()
-        try create(number, text: text, query: "?w=majority")
+        if try !create(number, text: text, query: "?w=majority") {
+            let others: [MeasuredNode] = (1..<nodes.count).map { nodes[(number + $0) % nodes.count] }
+            try waitUntil(Self.patienceSeconds, "a write on a second node") { () throws(BenchmarkError) in
+                for node in others where try node.ask(HTTPRequestText.get("/api/written/\(number)")).status == 200 {
+                    return true
+                }
+                return false
+            }
+        }
         return stopwatch.seconds * 1_000
     }
 
@@ -82,24 +90,28 @@ struct FarCluster {
 
     /// Starts the empty node of this round. Returns the seconds and the bytes on its line until it serves all records.
     func firstSync(round: Int) throws(BenchmarkError) -> (seconds: Double, byteCount: Int) {
-        let (joiner, fingerprint) = (joiners[round], try nodes[0].info().fingerprint)
+        let joiner: MeasuredNode = joiners[round]
         let stopwatch: Stopwatch = Stopwatch()
         try joiner.start()
         defer { joiner.wipe() }
         try waitUntil(Self.syncSeconds, "the first sync of \(joiner.name)", pause: 10_000) {
             () throws(BenchmarkError) in
             guard try joiner.isReady() else { return false }
-            return try joiner.info().fingerprint == fingerprint
+            // A collection of tombstones may change the donor's fingerprint meanwhile.
+            return try joiner.info().fingerprint == nodes[0].info().fingerprint
         }
         return (stopwatch.seconds, network.byteCount(ofSite: nodes.count + round))
     }
 
-    private func create(_ number: Int, text: String, query: String) throws(BenchmarkError) {
+    /// Returns whether the write has met its concern.
+    @discardableResult
+    private func create(_ number: Int, text: String, query: String) throws(BenchmarkError) -> Bool {
         let node: MeasuredNode = nodes[number % nodes.count]
         let body: String = #"{"id":"\#(number)","text":"\#(text)"}"#
         let status: Int = try node.ask(HTTPRequestText.write("POST", "/api/written" + query, body)).status
         guard status == 201 || status == 202 else {
             throw .node("\(node.name) answered \(status) to a POST", log: node.logEnd)
         }
+        return status == 201
     }
 }

@@ -23,7 +23,10 @@ package enum LineBenchmark {
         try JSONEncoder().encode(plan).write(to: planFile(in: fleet.directory))
         var lifeline: Int32 = -1
         let worker: pid_t = ns_start(fleet.executable, "bench", workerCommand, fleet.directory, &lifeline)
-        guard worker > 0 else { throw Site.forbidden(code: -worker) }
+        if [EPERM, EACCES, ENOSPC, EINVAL].contains(-worker) { throw Site.forbidden(code: -worker) }
+        guard worker > 0 else {
+            throw BenchmarkError.failed("the process that measures cannot start: \(String(cString: strerror(-worker)))")
+        }
         defer { close(lifeline) }
         try await withTaskCancellationHandler {
             try await Blocking.run {
