@@ -109,7 +109,7 @@ package struct MembershipConfiguration: Hashable, Sendable {
         (minimumSuspicion, suspicionMultiplier) = (.seconds(30), 2)
         (pushPullInterval, pushPullGrowth) = (.seconds(600), 16)
         (joining.maxSeedBackOff, joining.maxMemberBackOff) = (.seconds(10), .seconds(10))
-        joining.restartTimeout = .seconds(1)
+        joining.restartTimeout = .seconds(2)
     }
 
     /// All invalid settings. Empty if the engine can run with this configuration.
@@ -181,7 +181,7 @@ package struct JoinConfiguration: Hashable, Sendable {
     package var disabled: Set<Switch> = []
     /// Longest wait for an answer at the start. After it the node starts alone. Default 10 s.
     package var joinTimeout: Duration = .seconds(10)
-    /// A shorter wait for a node with data; `nil`: it waits as long as others.
+    /// A shorter wait for a node with data that gets no answer; `nil`: it waits as long as others.
     package var restartTimeout: Duration?
     /// Set by the operator: if all other nodes refuse connections, this node starts as the first of its cluster.
     package var isBootstrap = false

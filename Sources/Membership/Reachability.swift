@@ -35,6 +35,8 @@ struct Reachability: Sendable {
     /// Notes the answer of a dialled node. `isListed`: it lists this node as alive. Returns `true` when it becomes
     /// certain that no other node reaches this one.
     mutating func answered(isListed: Bool, patience: Duration, at now: EngineInstant) -> Bool {
+        // A line that was down meanwhile could bring no ping.
+        if now - answeredAt > DialOutWatch.lifeMemory, !isInVain { silentSince = nil }
         answeredAt = now
         guard !isListed, !isInVain else { return false }
         guard let since = silentSince else {

@@ -66,7 +66,12 @@ struct StartWatch: Sendable {
     mutating func decision(
         _ targets: [JoinTarget], hasMembers: Bool, mayHaveMembers: Bool, vacant: [PeerAddress], at now: EngineInstant
     ) -> StartDecision? {
-        guard let deadline else { return nil }
+        guard var deadline else { return nil }
+        // The short wait of a restart is for a node that nobody answers.
+        if mayHaveMembers, !configuration.isBootstrap, deadline < startedAt + configuration.joinTimeout {
+            deadline = startedAt + configuration.joinTimeout
+            self.deadline = deadline
+        }
         let isShutOut = !hasData && !hasMembers && !configuration.isBootstrap && targets.contains(where: \.hasMismatch)
         guard !isShutOut, !isHeldBack(by: targets) else {
             // Another node has this node's name or identity, or has data that this node cannot get. This is checked

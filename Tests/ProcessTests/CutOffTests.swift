@@ -22,7 +22,6 @@ struct CutOffTests {
                 try await client.get("/health/info").text.contains("cut_off")
             }
             let status = try cluster.directory.command("status \(client.urlOption)")
-            #expect(!status.contains("evict"))
             return String(try #require(status.split(separator: "\n").first { $0.hasPrefix("Cut off") }))
         }
         try await cluster[0].create("shared", "x")

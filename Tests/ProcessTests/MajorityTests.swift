@@ -60,6 +60,6 @@ struct MajorityTests {
         let client = cluster[0].client
         #expect(try await client.send("PUT", "/api/notes/a", "{}").status == 201)
         let status = try cluster.directory.command("status \(client.urlOption)")
-        #expect(status.contains("or start node-2, node-3") && !status.contains("evict"))
+        #expect(status.contains("start node-2, node-3, or run 'auto-cluster-sync evict'"))
     }
 }

@@ -116,7 +116,7 @@ struct ProfileTests {
         #expect(try !replication(world, 1).isCutOff && replication(world, 1).absence(of: "node-0") == .down)
         world.kill(0)
         world.start(0)
-        #expect(world.reach(within: .milliseconds(1_200)) { $0.isServing(0) })
+        #expect(world.reach(within: .milliseconds(2_200)) { $0.isServing(0) })
         #expect(world.holds(seconds: 20) { $0.nodes[0].process?.core.replication.isSynced == false })
         #expect(try replication(world, 0).isCutOff && !replication(world, 0).unshared.hasCompared)
         world.mend([0])
@@ -124,6 +124,17 @@ struct ProfileTests {
         world.run(seconds: 2)
         #expect(try !replication(world, 0).isCutOff && replication(world, 0).unshared.hasCompared)
         #expect(world.nodes.allSatisfy { $0.process?.core.membership.dialOutOnly == [] })
+    }
+
+    @Test("A restarted node whose peers answer slowly gets the missed writes before it serves")
+    func slowRestart() {
+        let world = world([.wan, .wan, .wan], .udp, roundTrip: 800)
+        world.kill(0)
+        #expect(world.write(.create(text: "x"), key: "missed", on: 1))
+        world.run(seconds: 5)
+        world.start(0)
+        #expect(world.reach(within: .seconds(20), every: .milliseconds(10)) { $0.isServing(0) })
+        #expect(world.haveAll("missed"))
     }
 
     @Test("Under steady writes on all nodes, only those of the last seconds count as unshared")

@@ -31,7 +31,7 @@ package struct Isolation: Hashable, Sendable {
         guard core.replication.hasOtherReplicas else { return }
         let unshared: UnsharedWrites = core.replication.unshared
         let earlier: UnsharedNote? = unshared.hasCompared ? nil : earlier
-        (isCutOff, isCountComplete) = (core.replication.isCutOff, unshared.hasCompared)
+        (isCutOff, isCountComplete) = (core.replication.isCutOff, unshared.isComplete)
         unsharedCount = unshared.count + (earlier?.count ?? 0)
         isStuck = earlier != nil || unshared.isStuck(at: moment.time)
         let heard: Int64 =

@@ -134,7 +134,7 @@ package struct SettingsTable: Sendable {
             Setting(
                 "cluster.profile", .profile, default: "lan",
                 "lan, or wan for slow or metered lines: under a tenth of the idle traffic, and a failure shows after a minute. Unless they "
-                    + "are set, wan makes collection_interval 60, and join_timeout 1 for a node with data."
+                    + "are set, wan makes collection_interval 60, and join_timeout 2 for a node with data."
             ) { $0.cluster.profile = $1 },
             Setting(
                 "cluster.bootstrap", .flag, default: "false",

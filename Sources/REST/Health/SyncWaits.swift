@@ -49,7 +49,7 @@ extension Awaited {
         case .replica(let name):
             switch absence(name) {
             case .down: "the member \(name), which is down: start it, or evict it"
-            case .cutOff: "the member \(name), which is down or out of reach"
+            case .cutOff: "the member \(name), which is down or out of reach: evict it only if it is gone for good"
             case .oneWay: "the member \(name), which is out of reach"
             }
         case .comparison(let name): "a comparison with \(name)"

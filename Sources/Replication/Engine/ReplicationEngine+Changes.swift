@@ -16,6 +16,7 @@ extension ReplicationEngine {
     /// Commits were dropped before `committed` got them. They take a number that no pull brings, so peers walk.
     package mutating func commitsDropped(at now: EngineInstant) {
         own.skipNumber()
+        unshared.noteUncounted(at: now)
         own.hastenHeartbeat(to: now + configuration.tailHeartbeatDelay)
     }
 
@@ -201,7 +202,8 @@ extension ReplicationEngine {
         guard !table.isEmpty else { return [] }
         if let pieces = pieces(of: message) {
             stats.sentMessages += 1
-            return pieces.map { .broadcast($0, BroadcastOptions(skipping: skipping)) }
+            // Repetitions would multiply the bytes of large changes. A pull brings what is lost.
+            return pieces.map { .broadcast($0, BroadcastOptions(skipping: skipping, isRepeated: pieces.count == 1)) }
         }
         var targets = peers.map(\.address).filter { !skipping.contains($0) }
         // In a large cluster a push goes to some peers, and they relay it.

@@ -31,7 +31,7 @@ package enum Absence: Hashable, Sendable, CaseIterable {
     package func remedy(for names: String) -> String {
         switch self {
         case .down: "start \(names), or run 'auto-cluster-sync evict' for each that is gone for good"
-        case .cutOff: "check this node's network, or start \(names)"
+        case .cutOff: "check this node's network. If it works, " + Absence.down.remedy(for: names)
         case .oneWay: "let \(names) and this node reach each other"
         }
     }

@@ -29,6 +29,8 @@ extension ReplicationEngine {
     func hearsAll(at now: EngineInstant) -> Bool {
         guard isSynced, !isLarge, uses(.witnesses) else { return false }
         let freshness: Duration = freshness
+        // A peer with the profile `lan` relies on its own bound.
+        let usualDifference: Duration = usualDifference / (idleInterval == nil ? configuration.silenceFactor : 1)
         return peers.allSatisfy { peer in
             let state = table.state(peer.nodeID)
             let gapSince = streams[peer.nodeID]?.gapSince

@@ -15,6 +15,10 @@ package struct UnsharedWrites: Sendable {
     /// The unshared commits, each with the stream's head and with `written` after it.
     private var commits: Deque<(head: UInt64, written: Int, at: EngineInstant)> = []
     private var progressAt: EngineInstant = .zero
+    private var uncountedAt: EngineInstant?
+
+    /// Whether `count` has all unshared writes.
+    package var isComplete: Bool { hasCompared && uncountedAt == nil }
 
     /// A row counts once for each write.
     package var count: Int { written - shared }
@@ -29,6 +33,9 @@ package struct UnsharedWrites: Sendable {
         commits.append((head, written, now))
     }
 
+    /// Some commits are missing from `count`.
+    mutating func noteUncounted(at now: EngineInstant) { uncountedAt = now }
+
     /// A peer has stored this node's stream up to `head`.
     mutating func noteStored(upTo head: UInt64, at now: EngineInstant) {
         while let first = commits.first, first.head <= head {
@@ -39,6 +46,7 @@ package struct UnsharedWrites: Sendable {
     /// A peer has all data that this node had at `instant`.
     mutating func noteCompared(asOf instant: EngineInstant, at now: EngineInstant) {
         hasCompared = true
+        if let uncountedAt, uncountedAt <= instant { self.uncountedAt = nil }
         if let last = commits.last(where: { $0.at <= instant }) { noteStored(upTo: last.head, at: now) }
     }
 }
