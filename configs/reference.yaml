@@ -161,7 +161,7 @@ cluster:
   seeds:
 
   # lan, or wan for slow or metered lines: under a tenth of the idle traffic, and a failure shows after a minute. Unless
-  # they are set, wan makes collection_interval 60, and join_timeout 2 for a node with data.
+  # they are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data.
   profile: lan
 
   # true: no seed has data. If no other node answers within two seconds, this node begins the cluster, and is synced.

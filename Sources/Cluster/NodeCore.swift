@@ -49,8 +49,7 @@ package struct NodeCore: Sendable {
             configuration: replication, nodeID: local.nodeID, start: start, seed: seed.replication)
         self.keys = KeyEngine(keys, name: local.name)
         founding = ClusterFounding(name: local.cluster?.name, membership.joining, at: now)
-        replicationExchanges = ReplicationExchanges(
-            node: local.nodeID, maxServedWalks: replication.maxServedWalks, walkLimit: replication.walkLimit)
+        replicationExchanges = ReplicationExchanges(node: local.nodeID, replication)
     }
 
     // MARK: - State

@@ -29,8 +29,7 @@ struct ReplicationExchanges: Sendable {
     private let node: NodeID
     private let maxServedWalks: Int
     private let walkLimit: WalkLimit
-    /// A peer's busy disk may need some of the patience. If a donor takes longer, this node turns to another one.
-    private var talks = Conversations<Talk>(on: .replication, patience: .seconds(10))
+    private var talks: Conversations<Talk>
     private var pushes = PushQueues()
     private var servedWalks: Set<ExchangeID> = []
     /// Exchanges that wait for a merge.
@@ -39,9 +38,9 @@ struct ReplicationExchanges: Sendable {
     private var began: [ExchangeID: EngineInstant] = [:]
     private(set) var traffic = ExchangeTraffic()
 
-    init(node: NodeID, maxServedWalks: Int, walkLimit: WalkLimit) {
-        (self.node, self.walkLimit) = (node, walkLimit)
-        self.maxServedWalks = maxServedWalks
+    init(node: NodeID, _ configuration: ReplicationConfiguration) {
+        (self.node, walkLimit, maxServedWalks) = (node, configuration.walkLimit, configuration.maxServedWalks)
+        talks = Conversations(on: .replication, patience: configuration.exchangeTimeout)
     }
 
     func peer(of id: ExchangeID) -> PeerAddress? { talks[id]?.peer }

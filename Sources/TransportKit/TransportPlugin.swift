@@ -96,7 +96,8 @@ public struct TransportSettings: Sendable {
     /// Finds the end of the first message in a byte stream of the membership channel. Needed only by a transport that
     /// sends these messages without a length in front.
     public var membershipStreamEnd: StreamFraming.Finder
-    /// With `wan`, a transport should send little of its own while it is idle. Peers may have another profile.
+    /// With `wan`, a transport should send little while it is idle, and let an exchange stall for 100 s.
+    /// Peers may have another profile.
     public var profile: NetworkProfile = .lan
 
     /// Settings for a node at `bindAddress`.

@@ -10,6 +10,7 @@ extension TransportPlugin {
         configuration.cluster = settings.cluster
         configuration.keyring = settings.keyring.current
         configuration.membershipStreamEnd = settings.membershipStreamEnd
+        if settings.profile == .wan { configuration.idleTimeout = .seconds(120) }
         let transport = try UDPTransport.bind(configuration)
         settings.keyring.follow { [weak transport] in transport?.setKeyring($0) }
         return transport

@@ -105,7 +105,7 @@ enum SocketKind {
     /// For all sockets of the profile `wan`. Probes and heartbeats test a link between the pings: the system closes it when a
     /// frame is not confirmed within 20 s. A time to live would make the peer close the connection before the next ping.
     static let meteredPings: [Option] = [
-        Option(name: ZMQ_HEARTBEAT_IVL, value: 60_000), Option(name: ZMQ_HEARTBEAT_TIMEOUT, value: 30_000),
+        Option(name: ZMQ_HEARTBEAT_IVL, value: 60_000), Option(name: ZMQ_HEARTBEAT_TIMEOUT, value: 120_000),
         Option(name: ZMQ_HEARTBEAT_TTL, value: 0), Option(name: ZMQ_TCP_MAXRT, value: 20_000),
     ]
 

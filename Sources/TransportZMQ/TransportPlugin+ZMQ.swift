@@ -26,6 +26,7 @@ extension TransportPlugin {
         configuration.publishAdvertiseAddress = settings.addresses[publishAdvertiseAddress.name]
         configuration.cluster = settings.cluster
         configuration.profile = settings.profile
+        if settings.profile == .wan { configuration.idleTimeout = .seconds(120) }
         configuration.keyring = settings.keyring.current
         let transport = try ZMQTransport.bind(configuration)
         settings.keyring.follow { [weak transport] in transport?.setKeyring($0) }

@@ -39,7 +39,7 @@ struct ConfigurationTests {
         func read(_ text: String) throws -> Settings { try readSettings(text).finished(hostName: "machine") }
         let plain = try read("cluster: { seeds: [a:1], profile: wan }")
         #expect(plain.database.gcInterval == .seconds(60) && plain.cluster?.restartTimeout == .seconds(2))
-        #expect(plain.cluster?.joinTimeout == .seconds(10))
+        #expect(plain.cluster?.joinTimeout == .seconds(10) && plain.cluster?.syncTimeout == .seconds(120))
         let set = try read(
             "node: { database: { collection_interval: 10 } }\ncluster: { join_timeout: 10, seeds: [a:1], profile: wan }"
         )

@@ -48,6 +48,22 @@ struct BulkLoadTests {
         #expect(world.reach(within: .seconds(5)) { $0.isSynced(2) } && progress() == nil)
     }
 
+    @Test("with the profile wan, a load outlasts pages that take 20 s", arguments: [NetworkProfile.lan, .wan])
+    func slowPages(profile: NetworkProfile) {
+        let world = world(.memory)
+        for index in 0..<3 { world.nodes[index].profile = profile }
+        for index in 0..<2 {
+            world.kill(index)
+            world.start(index)
+        }
+        world.run(seconds: 10)
+        world.start(2)
+        world.awaitLoad(of: 100)
+        for index in 0..<2 { world.pause(index, for: .seconds(20)) }
+        #expect(world.reach(within: .seconds(60)) { $0.isSynced(2) && $0.areEqual })
+        #expect((world.nodes[2].process?.core.replication.stats.failedWalks == 0) == (profile == .wan))
+    }
+
     @Test("a node whose donors are evicted builds its indexes before it opens", arguments: StoreKind.allCases)
     func alone(store: StoreKind) {
         let world = world(store)

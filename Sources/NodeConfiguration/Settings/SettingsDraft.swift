@@ -30,8 +30,9 @@ package struct SettingsDraft: Sendable, Equatable {
     var rpcAddress: HostAndPort?
     var rpcAuth: AccessToken?
     var seeds: [HostAndPort]?
-    /// The defaults of these two depend on the profile.
+    /// The defaults of these three depend on the profile.
     var joinTimeout: Duration?
+    var syncTimeout: Duration?
     var gcInterval: Duration?
     /// The file with the cluster key. `readKeyFile` puts the key into `cluster`.
     var keyFile: String?
@@ -61,6 +62,7 @@ package struct SettingsDraft: Sendable, Equatable {
         cluster.bindAddress = bindAddress ?? cluster.bindAddress
         cluster.seeds = seeds ?? []
         cluster.joinTimeout = joinTimeout ?? cluster.joinTimeout
+        cluster.syncTimeout = syncTimeout ?? ReplicationConfiguration(cluster.profile).syncTimeout
         if joinTimeout == nil {
             cluster.restartTimeout = MembershipConfiguration(cluster.profile).joining.restartTimeout
         }

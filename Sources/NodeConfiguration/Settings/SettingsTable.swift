@@ -134,7 +134,7 @@ package struct SettingsTable: Sendable {
             Setting(
                 "cluster.profile", .profile, default: "lan",
                 "lan, or wan for slow or metered lines: under a tenth of the idle traffic, and a failure shows after a minute. Unless they "
-                    + "are set, wan makes collection_interval 60, and join_timeout 2 for a node with data."
+                    + "are set, wan makes collection_interval 60, sync_timeout 120, and join_timeout 2 for a node with data."
             ) { $0.cluster.profile = $1 },
             Setting(
                 "cluster.bootstrap", .flag, default: "false",
@@ -150,7 +150,7 @@ package struct SettingsTable: Sendable {
                 "cluster.sync_timeout", .seconds, default: "30",
                 "Seconds that the first sync may stand still. Then the node opens, and says that it is not synced. A new node with a part "
                     + "of the data stays closed."
-            ) { $0.cluster.syncTimeout = $1 },
+            ) { $0.syncTimeout = $1 },
             Setting(
                 "cluster.member_retention", .longSeconds, default: "null",
                 "Seconds after which a member that is down is evicted, so that tombstones no longer wait for it: 7d is a week. The running "

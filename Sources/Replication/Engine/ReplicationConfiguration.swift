@@ -59,6 +59,9 @@ package struct ReplicationConfiguration: Hashable, Sendable {
     package var walkLimit: WalkLimit = WalkLimit()
     /// How long the first sync may make no progress. After that the node opens and says that it is not synced.
     package var syncTimeout: Duration = .seconds(30)
+    /// Time for a peer to send or take one message of an exchange. Its busy disk or a slow line may need some of that. If
+    /// a donor takes longer, this node turns to another one.
+    package var exchangeTimeout: Duration = .seconds(10)
     /// How long a joined node without any peer waits before it opens without a donor. Also the longest time, from the
     /// first peer on, that the first sync waits for a heartbeat from each peer before it begins.
     package var donorWait: Duration = .milliseconds(500)
@@ -102,5 +105,6 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         // Membership must fail a crashed peer before its silence becomes an obstacle.
         (silenceFactor, obstaclePatience) = (10, .seconds(100))
         (pullTimeout, donorWait, gcInterval) = (.milliseconds(600), .seconds(1), .seconds(60))
+        (exchangeTimeout, syncTimeout) = (.seconds(100), .seconds(120))
     }
 }
