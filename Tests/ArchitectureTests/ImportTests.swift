@@ -120,8 +120,8 @@ struct ImportTests {
         arguments: ["Membership", "Replication", "Cluster"])
     func purity(module: String) throws {
         for line in try Sources.lines(of: module) {
-            for word in ["await ", "Task", "ContinuousClock", "SuspendingClock", "Lock", "Mutex", "actor "] {
-                #expect(!line.code.contains(word), "\(line)")
+            for word in ["await ", "Task", "ContinuousClock", "SuspendingClock", "Lock", "Mutex", " actor "] {
+                #expect(!" \(line.code)".contains(word), "\(line)")
             }
             #expect(!Self.asksForTime(line.code), "\(line)")
             #expect(!line.code.contains(".random(") || line.code.contains("using:"), "\(line)")

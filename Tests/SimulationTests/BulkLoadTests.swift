@@ -1,4 +1,5 @@
 import ACSCluster
+import ACSMembership
 import ACSReplication
 @testable import ACSSimulation
 import Testing
@@ -50,16 +51,19 @@ struct BulkLoadTests {
 
     @Test("with the profile wan, a load outlasts pages that take 20 s", arguments: [NetworkProfile.lan, .wan])
     func slowPages(profile: NetworkProfile) {
-        let world = world(.memory)
-        for index in 0..<3 { world.nodes[index].profile = profile }
-        for index in 0..<2 {
-            world.kill(index)
-            world.start(index)
-        }
-        world.run(seconds: 10)
+        var options = WorldOptions()
+        (options.nodeCount, options.faults.smallPages) = (3, 1)
+        (options.membership, options.replication) = (.init(.wan), .init(.wan))
+        options.replication.exchangeTimeout = ReplicationConfiguration(profile).exchangeTimeout
+        let world = World(options, seed: 1)
+        world.fillTwo(400)
+        let before = world.stats.exchangeBytes
         world.start(2)
-        world.awaitLoad(of: 100)
-        for index in 0..<2 { world.pause(index, for: .seconds(20)) }
+        #expect(world.reach(within: .seconds(5), every: .microseconds(20)) { $0.stats.exchangeBytes > before + 10_000 })
+        world.cut([2])
+        world.run(seconds: 20)
+        #expect(!world.isServing(2))
+        world.mend([2])
         #expect(world.reach(within: .seconds(60)) { $0.isSynced(2) && $0.areEqual })
         #expect((world.nodes[2].process?.core.replication.stats.failedWalks == 0) == (profile == .wan))
     }

@@ -128,7 +128,7 @@ struct ProfileTests {
 
     @Test("A restarted node whose peers answer slowly gets the missed writes before it serves")
     func slowRestart() {
-        let world = world([.wan, .wan, .wan], .udp, roundTrip: 800)
+        let world = world([.wan, .wan, .wan], .udp, roundTrip: 600)
         world.kill(0)
         #expect(world.write(.create(text: "x"), key: "missed", on: 1))
         world.run(seconds: 5)

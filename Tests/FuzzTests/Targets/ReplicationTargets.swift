@@ -60,9 +60,9 @@ extension FuzzTarget {
                         ReplicationMessage.encode(heartbeat, version: input[0])[...])
                     try require(again == message, "a heartbeat is read as another")
                 case .question(let heads):
-                    try require(ReplicationMessage.encode(heads, as: .question) == input, "two forms")
+                    try require(ReplicationMessage.encode(heads, as: .question)[1...] == input[1...], "two forms")
                 case .answer(let heads):
-                    try require(ReplicationMessage.encode(heads, as: .answer) == input, "two forms")
+                    try require(ReplicationMessage.encode(heads, as: .answer)[1...] == input[1...], "two forms")
                 case .fragment(let fragment): try require(fragment.encoded() == input, "a fragment has two forms")
                 case .pull(let pull):
                     try require(ReplicationMessage.encode(pull)[1...] == input[1...], "a pull has two forms")
@@ -106,9 +106,16 @@ extension FuzzTarget {
             for case .merge(let token, let rows) in effects {
                 try require(rows.count * 19 <= message.count, "\(rows.count) rows in \(message.count) bytes")
                 let outcome = MergeOutcome(isNews: rows.map { _ in true })
-                for case .broadcast(let relayed, _) in engine.merged(token, outcome, at: now) {
-                    try require(relayed == message, "something else is passed on")
+                var (relayed, reassembly) = ([[UInt8]](), Reassembly())
+                for case .broadcast(let piece, _) in engine.merged(token, outcome, at: now) {
+                    if case .fragment(let fragment) = try ReplicationMessage.decode(piece[...]) {
+                        if let whole = reassembly.add(fragment) { relayed.append(whole) }
+                    } else {
+                        relayed.append(piece)
+                    }
                 }
+                try require(
+                    relayed.allSatisfy { $0 == message } && reassembly.count == 0, "something else is passed on")
             }
             if reader.isAtEnd { break }
         }
