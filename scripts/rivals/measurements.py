@@ -15,7 +15,7 @@ from .records import PAGE_SIZE, Catalogue
 from .results import Row
 
 PAGE_CONNECTIONS = 16
-# Our node keeps its last answer to a list. So each connection alternates between two categories of its own.
+# Each connection alternates between two categories of its own, so that no system can repeat its last answer.
 PAGE_CATEGORIES = 2 * PAGE_CONNECTIONS
 WARM_UP_SECONDS = 0.5
 # The servers are at rest when all of them together use less than this share of one core.
