@@ -176,17 +176,16 @@ struct CrowdTests {
     @Test("A connection is kept for the idle time, also where a client may stall for less", arguments: [false, true])
     func idle(isSecure: Bool) async throws {
         var limits = HTTPLimits()
-        // Long enough for this client to ask in time, on a busy machine too.
         (limits.idleTimeout, limits.stallTimeout) = (.seconds(10), .seconds(4))
         let secure = try SecureServer()
         let client = try secure.client("http/1.1")
         try await withServer(limits: limits, tls: isSecure ? secure.context : nil) { port, _ in
-            try await RawConnection.with(port: port, tls: isSecure ? client : nil) { connection in
-                try await connection.send(Self.health)
+            let start = ContinuousClock.now
+            try await RawConnection.with(port: port, tls: isSecure ? client : nil, opening: Self.health.utf8) {
+                connection in
                 #expect(try await connection.receive(until: "ready\"}") != nil)
-                let start = ContinuousClock.now
-                #expect(try await connection.receiveAll().isEmpty)
-                #expect(ContinuousClock.now - start > .seconds(5))
+                let rest = try await connection.receiveAll()
+                #expect(rest.isEmpty && ContinuousClock.now - start >= .seconds(10))
             }
         }
     }

@@ -22,8 +22,7 @@ struct HTTP2ServerTests {
     func idleHTTP2() async throws {
         var limits = HTTPLimits.short
         limits.stallTimeout = .seconds(2)
-        try await secure.withHTTP2(limits: limits) { connection in
-            try await connection.send(HTTP2Frames.opening())
+        try await secure.withHTTP2(limits: limits, opening: HTTP2Frames.opening()) { connection in
             #expect(try await connection.receive { HTTP2Frames.first(.goAway, in: $0)?.errorCode == 0 })
             // It does not answer the ping that came with it.
             try await connection.receiveAll()
@@ -37,9 +36,8 @@ struct HTTP2ServerTests {
         var limits = HTTPLimits.short
         // Long enough for the head to come in time, on a busy machine too.
         (limits.idleTimeout, limits.stallTimeout) = (.seconds(40), .seconds(8))
-        try await secure.withHTTP2(service, limits: limits) { connection in
-            try await connection.send(
-                HTTP2Frames.opening(window: 0) + HTTP2Frames.head("GET", "/todos", stream: 1, end: true))
+        let opening = HTTP2Frames.opening(window: 0) + HTTP2Frames.head("GET", "/todos", stream: 1, end: true)
+        try await secure.withHTTP2(service, limits: limits, opening: opening) { connection in
             #expect(try await connection.receive { HTTP2Frames.first(.headers, in: $0)?.stream == 1 })
             #expect(try await connection.receive { HTTP2Frames.first(.resetStream, in: $0)?.stream == 1 })
             #expect(service.pageCount < 79)
@@ -104,9 +102,8 @@ struct HTTP2ServerTests {
 
     @Test("A body that is not sent, or drips, is given up; the connection goes on")
     func slowBodies() async throws {
-        var limits = HTTPLimits.short
-        // Long enough for this client to go on in time, on a busy machine too.
-        (limits.idleTimeout, limits.stallTimeout) = (.seconds(3), .seconds(8))
+        var limits = HTTPLimits()
+        (limits.bodyTimeout, limits.lingerTimeout) = (.milliseconds(500), .milliseconds(100))
         try await secure.withHTTP2(limits: limits) { connection in
             try await connection.send(
                 HTTP2Frames.opening() + HTTP2Frames.head("POST", "/todos", stream: 1, end: false))

@@ -13,6 +13,8 @@ import Testing
 
 @Suite("The HTTP server", .timeLimit(.minutes(1)))
 struct HTTPApplicationTests {
+    private static let post = "POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n"
+
     @Test("Port 0 takes a free one and tells which; requests follow each other on one connection")
     func keepAlive() async throws {
         try await withServer { port, _ in
@@ -88,8 +90,7 @@ struct HTTPApplicationTests {
         (limits.bodyTimeout, limits.idleTimeout, limits.lingerTimeout) = (body, idle, .milliseconds(100))
         try await withServer(limits: limits) { port, _ in
             for begun in ["", "{"] {
-                try await RawConnection.with(port: port) { connection in
-                    try await connection.send("POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n\(begun)")
+                try await RawConnection.with(port: port, opening: (Self.post + begun).utf8) { connection in
                     let answer = try await connection.receiveAll()
                     #expect(answer.hasPrefix("HTTP/1.1 408") && answer.contains("Connection: close"), "\(answer)")
                 }
@@ -171,25 +172,24 @@ struct HTTPApplicationTests {
         }
     }
 
-    @Test("Clients that say nothing, stop in the middle, or drip are cut off")
+    @Test("Clients that say nothing, or stop in the middle, are cut off")
     func slowClients() async throws {
-        var limits = HTTPLimits()
-        (limits.idleTimeout, limits.stallTimeout) = (.seconds(1), .milliseconds(2500))
-        (limits.bodyTimeout, limits.lingerTimeout) = (.milliseconds(500), .milliseconds(100))
         // With the default limits, the waits below would pass their deadlines.
-        try await withServer(limits: limits) { port, _ in
-            let post = "POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n"
-            for text in ["", "GET /health", "GET /todos HTTP/1.1\r\nX: ", post, post + "{"] {
-                try await RawConnection.with(port: port) { connection in
-                    // On a busy machine the server may have given this client up before it says anything.
-                    if !text.isEmpty { try? await connection.send(text) }
-                    let answer = try await connection.receiveAll()
-                    #expect(!answer.contains(" 200 "))
-                }
+        try await withServer(limits: .short) { port, _ in
+            for text in ["", "GET /health", "GET /todos HTTP/1.1\r\nX: ", Self.post, Self.post + "{"] {
+                let answer = try await RawConnection.with(port: port, opening: text.utf8) { try await $0.receiveAll() }
+                #expect(!answer.contains(" 200 "))
             }
-            try await RawConnection.with(port: port) { connection in
-                try await connection.send(post)
-                try await eventually("a client that drips is told so") {
+        }
+    }
+
+    @Test("A client that drips its body is told so")
+    func drippingClient() async throws {
+        var limits = HTTPLimits()
+        limits.bodyTimeout = .milliseconds(500)
+        try await withServer(limits: limits) { port, _ in
+            try await RawConnection.with(port: port, opening: Self.post.utf8) { connection in
+                try await eventually("the answer is 408") {
                     try? await connection.send(" ")
                     return connection.text.hasPrefix("HTTP/1.1 408")
                 }
@@ -202,12 +202,11 @@ struct HTTPApplicationTests {
         let service = MemoryTodoService()
         service.fill(20_000, text: String(repeating: "x", count: 500))
         var limits = HTTPLimits()
-        // Long enough for this client to ask in time, on a busy machine too.
         limits.stallTimeout = .seconds(2)
         try await withServer(service, limits: limits) { port, _ in
-            try await RawConnection.with(port: port) { connection in
-                try await connection.send("GET /todos HTTP/1.1\r\nHost: x\r\n\r\n")
-                #expect(try await stops { service.pageCount } < 79)
+            try await RawConnection.with(port: port, opening: "GET /todos HTTP/1.1\r\nHost: x\r\n\r\n".utf8) { _ in
+                let count = try await stops { service.pageCount }
+                #expect((1..<79).contains(count))
             }
         }
     }

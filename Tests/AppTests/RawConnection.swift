@@ -31,11 +31,15 @@ struct RawConnection: Sendable {
     ///   - source: an address of this machine, so that one test can have several clients.
     ///   - tls: what is sent and received goes over TLS.
     ///   - receiveBufferBytes: what the system takes for this connection; `nil`: what it likes.
+    ///   - opening: what the event loop sends as soon as it has connected. Beside tests that compute, a test's task may
+    ///     wait for a thread until a server with short limits has given it up.
     init(
-        port: Int, source: String = "127.0.0.1", tls: NIOSSLContext? = nil, receiveBufferBytes: Int? = nil
+        port: Int, source: String = "127.0.0.1", tls: NIOSSLContext? = nil, receiveBufferBytes: Int? = nil,
+        opening: some Sequence<UInt8> = []
     ) async throws {
         let inbox = NIOLockedValueBox(Inbox())
         self.inbox = inbox
+        let opening = ByteBuffer(bytes: opening)
         var bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .bind(to: try SocketAddress(ipAddress: source, port: 0))
             .channelInitializer { channel in
@@ -44,7 +48,7 @@ struct RawConnection: Sendable {
                         let handler = try NIOSSLClientHandler(context: tls, serverHostname: nil)
                         try channel.pipeline.syncOperations.addHandler(handler)
                     }
-                    try channel.pipeline.syncOperations.addHandler(Receiver(inbox: inbox))
+                    try channel.pipeline.syncOperations.addHandler(Receiver(inbox: inbox, opening: opening))
                 }
             }
         if let receiveBufferBytes {
@@ -56,10 +60,10 @@ struct RawConnection: Sendable {
     /// Runs `body` with a connection that is closed afterwards.
     static func with<Value: Sendable>(
         port: Int, source: String = "127.0.0.1", tls: NIOSSLContext? = nil, receiveBufferBytes: Int? = nil,
-        _ body: @Sendable (RawConnection) async throws -> Value
+        opening: some Sequence<UInt8> = [], _ body: @Sendable (RawConnection) async throws -> Value
     ) async throws -> Value {
         let connection = try await RawConnection(
-            port: port, source: source, tls: tls, receiveBufferBytes: receiveBufferBytes)
+            port: port, source: source, tls: tls, receiveBufferBytes: receiveBufferBytes, opening: opening)
         defer { connection.close() }
         return try await body(connection)
     }
@@ -125,8 +129,13 @@ struct RawConnection: Sendable {
         typealias OutboundIn = ByteBuffer
 
         private let inbox: NIOLockedValueBox<Inbox>
+        private let opening: ByteBuffer
 
-        init(inbox: NIOLockedValueBox<Inbox>) { self.inbox = inbox }
+        init(inbox: NIOLockedValueBox<Inbox>, opening: ByteBuffer) { (self.inbox, self.opening) = (inbox, opening) }
+
+        func channelActive(context: ChannelHandlerContext) {
+            if opening.readableBytes > 0 { context.channel.writeAndFlush(opening, promise: nil) }
+        }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             let buffer = unwrapInboundIn(data)

@@ -32,20 +32,20 @@ struct SecureServer {
         return try NIOSSLContext(configuration: configuration)
     }
 
-    /// Runs `body` with a connection that has agreed on HTTP/2 and said nothing yet.
+    /// Runs `body` with a connection that has agreed on HTTP/2 and said nothing but `opening` yet.
     func withHTTP2(
-        _ service: MemoryTodoService = MemoryTodoService(), limits: HTTPLimits = HTTPLimits(),
+        _ service: MemoryTodoService = MemoryTodoService(), limits: HTTPLimits = HTTPLimits(), opening: [UInt8] = [],
         _ body: @escaping @Sendable (RawConnection) async throws -> Void
     ) async throws {
         let client = try client("h2")
         try await withServer(service, limits: limits, tls: context) { port, _ in
-            try await RawConnection.with(port: port, tls: client, body)
+            try await RawConnection.with(port: port, tls: client, opening: opening, body)
         }
     }
 }
 
 extension HTTPLimits {
-    /// For tests of clients that leave something undone. Long enough for those to begin in time on a busy machine.
+    /// For tests of clients that leave something undone. What those do say belongs into their `opening`.
     static var short: Self {
         var limits = HTTPLimits()
         (limits.idleTimeout, limits.stallTimeout) = (.seconds(1), .milliseconds(2500))

@@ -45,8 +45,7 @@ struct SecureServerTests {
         (limits.idleTimeout, limits.stallTimeout) = (.hours(1), .hours(1))
         try await withServer(limits: limits, tls: secure.context) { port, _ in
             for bytes in [[], [0x16], [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3]] as [[UInt8]] {
-                try await RawConnection.with(port: port) { connection in
-                    if !bytes.isEmpty { try? await connection.send(bytes) }
+                try await RawConnection.with(port: port, opening: bytes) { connection in
                     let answer = try await connection.receiveAll()
                     #expect(answer.isEmpty)
                 }
@@ -75,16 +74,15 @@ struct SecureServerTests {
         let client = try secure.client("http/1.1")
         try await withServer(service, limits: limits, tls: secure.context) { port, _ in
             for text in ["", "GET /health", "POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n{"] {
-                try await RawConnection.with(port: port, tls: client) { connection in
-                    if !text.isEmpty { try? await connection.send(text) }
+                try await RawConnection.with(port: port, tls: client, opening: text.utf8) { connection in
                     let answer = try await connection.receiveAll()
                     #expect(!answer.contains(" 200 "))
                 }
             }
-            try await RawConnection.with(port: port, tls: client) { connection in
-                try await connection.send("GET /todos HTTP/1.1\r\nHost: x\r\n\r\n")
+            let list = "GET /todos HTTP/1.1\r\nHost: x\r\n\r\n"
+            try await RawConnection.with(port: port, tls: client, opening: list.utf8) { _ in
                 let count = try await stops { service.pageCount }
-                #expect(count < 79)
+                #expect((1..<79).contains(count))
             }
         }
     }
