@@ -37,6 +37,7 @@ struct ColumnSurvey {
         }
         guard !columns.isEmpty else { throw RecordFault("the input has no header and no records") }
         notes = reader.notes + reader.doubts
+        if isTable { noteHeader(reading) }
         try noteIDs(reading)
         try noteValues()
     }
@@ -59,6 +60,16 @@ struct ColumnSurvey {
             places[column.heading] = columns.count
             columns.append((column, TypeGuess(decimalMark: reading.decimalMark)))
         }
+    }
+
+    /// Above nothing but words, a header looks like any other row.
+    private mutating func noteHeader(_ reading: FileReading) {
+        guard reading.dialect.headerLine == nil, names.idHeading == nil, count > 0,
+            columns.allSatisfy({ $0.guess.type == .string }), !notes.contains(where: { $0.contains("--header") })
+        else { return }
+        notes.append(
+            "Read the row with \(RecordFault.quote(columns[0].column.heading)) as the header. Use --header none if the "
+                + "table has no header.")
     }
 
     private mutating func noteIDs(_ reading: FileReading) throws(RecordFault) {

@@ -31,6 +31,8 @@ struct TypeGuess {
     private var spellings: [Double: String] = [:]
     /// Two cells with the value of one number.
     private var twins: (String, String)?
+    /// The first cells such as 1.9 and 1.10. Programs write fractions in one of these ways, but versions have both.
+    private var fractions: (short: String?, padded: String?) = (nil, nil)
     /// A cell such as 1.250, and whether others have no point, or one that separates no thousands.
     private var points: (doubtful: String?, hasNone: Bool, hasDecimal: Bool) = (nil, false, false)
     private var hasOnlyBits: Bool = true
@@ -65,6 +67,10 @@ struct TypeGuess {
             return type == .number
                 ? "has the type number, in which \(pair) are equal. Declare it as string if they differ."
                 : "has the type string, since \(pair) would be one number. Declare it as number if they are equal."
+        }
+        if type == .number, let short = fractions.short, let padded = fractions.padded {
+            return "has the type number, in which \(RecordFault.quote(padded)) loses its last zero, beside "
+                + "\(RecordFault.quote(short)). Declare it as string if these are versions."
         }
         let count: Int = kinds.values.reduce(0) { $0 + $1.count }
         guard type == .string || type == .json, kinds[.code] == nil, count > 0, 2 * (kinds[.other]?.count ?? 0) <= count
@@ -144,6 +150,11 @@ struct TypeGuess {
         } else if !points.hasDecimal {
             let isDoubtful: Bool = decimalMark == nil && DecimalMark.comma.separatesThousands(in: text)
             if isDoubtful { points.doubtful = points.doubtful ?? text } else { points.hasDecimal = true }
+        }
+        if hasPoint, decimalMark != .comma {
+            let isPadded: Bool = rest.last == UInt8(ascii: "0")
+            if rest.count == 2 { fractions.short = fractions.short ?? text }
+            if rest.count == 3, isPadded, !text.hasSuffix("00") { fractions.padded = fractions.padded ?? text }
         }
         compareSpelling(plain, of: number)
     }

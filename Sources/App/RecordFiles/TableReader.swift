@@ -22,6 +22,9 @@ struct TableReader {
         }
     }
 
+    /// The words with which a spreadsheet's row of sums begins.
+    private static let totals: Set<String> = ["total", "totals", "grand total", "sum", "summe", "gesamt", "totaal"]
+
     let separator: UInt8
     /// Whether `1.250` may be a whole number.
     let suggestsDecimalComma: Bool
@@ -38,6 +41,8 @@ struct TableReader {
     private var oddRows: [Oddity: Int] = [:]
     /// The number of cells in the last row, empty ones included; `nil` below a header.
     private var lastWidth: Int?
+    /// The first cell of the last record that is not empty.
+    private var lastLabel: (text: String, line: Int)?
     /// Whether the file is as `CSVForm` has written it, so that `""` is an empty text.
     private var isExport: Bool = false
     /// The same, also after a spreadsheet has saved it. Texts that look like formulas have an apostrophe before them.
@@ -70,7 +75,12 @@ struct TableReader {
     }
 
     /// Sentences on the rows so far.
-    var doubts: [String] { Oddity.allCases.compactMap { kind in oddRows[kind].map(kind.note) } }
+    var doubts: [String] {
+        let notes: [String] = Oddity.allCases.compactMap { kind in oddRows[kind].map(kind.note) }
+        guard let (text, line) = lastLabel, !isExport, Self.totals.contains(text.prefix { $0 != ":" }.lowercased())
+        else { return notes }
+        return notes + ["Read line \(line) as a record, though it looks like a row of totals. If so, remove it."]
+    }
 
     mutating func next() throws -> Record? {
         while let (row, line, size) = try nextRow() {
@@ -114,6 +124,7 @@ struct TableReader {
                 note(.short, line)
             }
             if input.line > line + (row.hasLineEnd ? 1 : 0) { note(.multiline, line) }
+            lastLabel = cells.first { !$0.isEmpty }.map { ($0, line) }
             let fields = zip(columns, row.cells.indices).map { Record.Field(name: $0, value: value(at: $1, in: row)) }
             return Record(fields: fields, line: line, size: size)
         }
