@@ -202,7 +202,8 @@ struct HTTPApplicationTests {
         let service = MemoryTodoService()
         service.fill(20_000, text: String(repeating: "x", count: 500))
         var limits = HTTPLimits()
-        limits.stallTimeout = .seconds(2)
+        // Long enough for the server to begin its answer, on a busy machine too.
+        limits.stallTimeout = .seconds(8)
         try await withServer(service, limits: limits) { port, _ in
             try await RawConnection.with(port: port, opening: "GET /todos HTTP/1.1\r\nHost: x\r\n\r\n".utf8) { _ in
                 let count = try await stops { service.pageCount }

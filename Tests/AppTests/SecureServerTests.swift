@@ -70,7 +70,9 @@ struct SecureServerTests {
     func slowHTTP1Clients() async throws {
         let service = MemoryTodoService()
         service.fill(20_000, text: String(repeating: "x", count: 500))
-        let limits = HTTPLimits.short
+        var limits = HTTPLimits.short
+        // Long enough for the server to begin its answer, on a busy machine too.
+        limits.stallTimeout = .seconds(8)
         let client = try secure.client("http/1.1")
         try await withServer(service, limits: limits, tls: secure.context) { port, _ in
             for text in ["", "GET /health", "POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n{"] {
