@@ -8,6 +8,8 @@ struct ColumnSurvey {
     private(set) var count: Int = 0
     /// What was left out or guessed, as sentences.
     private(set) var notes: [String] = []
+    /// Those of the notes that are about single rows.
+    private(set) var doubts: [String] = []
     private var columns: [(column: ColumnNames.Column, guess: TypeGuess)] = []
     private var places: [String: Int] = [:]
     private var names: ColumnNames
@@ -36,7 +38,7 @@ struct ColumnSurvey {
             }
         }
         guard !columns.isEmpty else { throw RecordFault("the input has no header and no records") }
-        notes = reader.notes + reader.doubts
+        (notes, doubts) = (reader.notes + reader.doubts, reader.doubts)
         if isTable { noteHeader(reading) }
         try noteIDs(reading)
         try noteValues()
@@ -64,12 +66,14 @@ struct ColumnSurvey {
 
     /// Above nothing but words, a header looks like any other row.
     private mutating func noteHeader(_ reading: FileReading) {
-        guard reading.dialect.headerLine == nil, names.idHeading == nil, count > 0,
-            columns.allSatisfy({ $0.guess.type == .string }), !notes.contains(where: { $0.contains("--header") })
+        let headings: [String] = columns.map(\.column.heading).filter { !$0.hasPrefix("column ") }
+        guard reading.dialect.headerLine == nil, count > 0, let first = headings.first, names.idHeading == nil,
+            !headings.contains(where: { $0.lowercased() == "id" }), columns.allSatisfy({ $0.guess.type == .string }),
+            !notes.contains(where: { $0.contains("--header none") })
         else { return }
         notes.append(
-            "Read the row with \(RecordFault.quote(columns[0].column.heading)) as the header. Use --header none if the "
-                + "table has no header.")
+            "Read the row with \(RecordFault.quote(first)) as the header. Use --header none if the table has no header."
+        )
     }
 
     private mutating func noteIDs(_ reading: FileReading) throws(RecordFault) {

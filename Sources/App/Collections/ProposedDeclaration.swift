@@ -43,7 +43,12 @@ struct ProposedDeclaration {
             notes.append("Not carried over: \(rules.joined(separator: "; ")).")
         }
         var file: CollectionFile = try CollectionFile(source, into: try declaration)
-        while try file.next() != nil { if file.count.isMultiple(of: 10_000) { progress(file.count) } }
+        do {
+            while try file.next() != nil { if file.count.isMultiple(of: 10_000) { progress(file.count) } }
+        } catch let fault as RecordFault where !survey.doubts.isEmpty {
+            // An odd row may be the cause.
+            throw RecordFault("\(fault). \(survey.doubts.joined(separator: " "))")
+        }
         guard file.count == survey.count, file.ignored.isEmpty else {
             throw RecordFault(
                 "the records can be found in two ways. Name the header and the separator of a table with --header and "

@@ -152,9 +152,10 @@ struct TypeGuess {
             if isDoubtful { points.doubtful = points.doubtful ?? text } else { points.hasDecimal = true }
         }
         if hasPoint, decimalMark != .comma {
-            let isPadded: Bool = rest.last == UInt8(ascii: "0")
             if rest.count == 2 { fractions.short = fractions.short ?? text }
-            if rest.count == 3, isPadded, !text.hasSuffix("00") { fractions.padded = fractions.padded ?? text }
+            if (3...4).contains(rest.count), rest.last == UInt8(ascii: "0"), number != number.rounded() {
+                fractions.padded = fractions.padded ?? text
+            }
         }
         compareSpelling(plain, of: number)
     }

@@ -41,8 +41,9 @@ struct TableReader {
     private var oddRows: [Oddity: Int] = [:]
     /// The number of cells in the last row, empty ones included; `nil` below a header.
     private var lastWidth: Int?
-    /// The first cell of the last record that is not empty.
-    private var lastLabel: (text: String, line: Int)?
+    /// The last record so far, unless it is the first.
+    private var lastRow: (cells: ArraySlice<String>, line: Int)?
+    private var hasRecords: Bool = false
     /// Whether the file is as `CSVForm` has written it, so that `""` is an empty text.
     private var isExport: Bool = false
     /// The same, also after a spreadsheet has saved it. Texts that look like formulas have an apostrophe before them.
@@ -77,9 +78,14 @@ struct TableReader {
     /// Sentences on the rows so far.
     var doubts: [String] {
         let notes: [String] = Oddity.allCases.compactMap { kind in oddRows[kind].map(kind.note) }
-        guard let (text, line) = lastLabel, !isExport, Self.totals.contains(text.prefix { $0 != ":" }.lowercased())
-        else { return notes }
+        guard let (cells, line) = lastRow, !isExport, Self.looksLikeTotals(cells) else { return notes }
         return notes + ["Read line \(line) as a record, though it looks like a row of totals. If so, remove it."]
+    }
+
+    private static func looksLikeTotals(_ cells: ArraySlice<String>) -> Bool {
+        let label: String = cells.first { !$0.isEmpty } ?? ""
+        return totals.contains(label.lowercased().split { $0 == ":" || $0 == " " }.joined(separator: " "))
+            && cells.contains { $0.utf8.contains(where: \.isDecimalDigit) }
     }
 
     mutating func next() throws -> Record? {
@@ -124,7 +130,7 @@ struct TableReader {
                 note(.short, line)
             }
             if input.line > line + (row.hasLineEnd ? 1 : 0) { note(.multiline, line) }
-            lastLabel = cells.first { !$0.isEmpty }.map { ($0, line) }
+            (lastRow, hasRecords) = (hasRecords ? (cells, line) : nil, true)
             let fields = zip(columns, row.cells.indices).map { Record.Field(name: $0, value: value(at: $1, in: row)) }
             return Record(fields: fields, line: line, size: size)
         }

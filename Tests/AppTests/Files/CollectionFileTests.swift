@@ -78,6 +78,10 @@ struct CollectionFileTests {
         Form("Ann,Oslo\nBob,Bern\n", "Ann='Bob' Oslo='Bern'", note: "the row with 'Ann' as the header"),
         Form("id,n\na,5\nTotal:,5\n", "n=5 id='a'", "n=5 id='Total:'", note: "line 3 as a record, though it looks"),
         Form("id,n\nsum,5\nmean,2\n", "n=5 id='sum'", "n=2 id='mean'"),
+        Form("id,n\na,5\nsum:2,2\n", "n=5 id='a'", "n=2 id='sum:2'"),
+        Form("id,use\nmax,finds one\nsum,adds up\n", "use='finds one' id='max'", "use='adds up' id='sum'"),
+        Form("My list\n\nAnn,Oslo\nBob,Bern\n", "Ann='Bob' Oslo='Bern'", note: "the row with 'Ann' as the header"),
+        Form(",city\nAnn,Oslo\n", "column_1='Ann' city='Oslo'", note: "the row with 'city' as the header"),
         Form("1,Oslo\n", "column_1=1 column_2='Oslo' id='1'", options: "--header none --id column_1"),
         Form("id,2025,2026\n1,2,3\n", "f_2025=2 f_2026=3 id='1'"),
         Form("# by shop, today\nid,name\n1,Tea\n# end\n", first, note: "Ignored 1 line above the header in line 2"),
@@ -124,6 +128,7 @@ struct CollectionFileTests {
         Form("id,v\n1,3.1\n2,3.10\n", "v='3.1' id='1'", "v='3.10' id='2'", note: "'3.1' and '3.10'"),
         Form("id,v\n1,1.9\n2,1.10\n", "v=1.9 id='1'", "v=1.1 id='2'", note: "'1.10' loses its last zero"),
         Form("id,v\n1,3.20\n2,3.11\n3,3.8\n", "v=3.2 id='1'", "v=3.11 id='2'", "v=3.8 id='3'", note: "versions"),
+        Form("id,v\n1,1.9\n2,1.100\n", "v=1.9 id='1'", "v=1.1 id='2'", note: "'1.100' loses"),
         Form("id,p\n1,1.90\n2,1.10\n", "p=1.9 id='1'", "p=1.1 id='2'"),
         Form("id,p\n1,3.5\n2,3.50\n", "p=3.5 id='1'", "p=3.5 id='2'", note: "'3.5' and '3.50' are equal"),
         Form(#"[{"id": 1, "p": 3.2999999999999998223}]"#, "p=3.2999999999999998223 id='1'"),
@@ -171,6 +176,12 @@ struct CollectionFileTests {
     func refusal(text: String, message: String) {
         let fault: String = TestFile.fault(text)
         #expect(fault.hasPrefix(message), "\(fault)")
+    }
+
+    @Test("declare names a row of totals that it refuses for the lack of an id")
+    func totalsWithoutID() {
+        let fault = TestFile.fault("id,item,n\n1,a,5\n2,b,6\n,Total,11\n")
+        #expect(fault.hasPrefix("line 4, id: the id is missing") && fault.contains("row of totals"), "\(fault)")
     }
 
     @Test("declare refuses a value above the limit, and takes a header and a value below theirs")
