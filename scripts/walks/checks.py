@@ -36,7 +36,7 @@ CONTRAST = """(() => {
 def check(claim, holds, seen=""):
     print(("  ok    " if holds else "  FAULT ") + claim + ("" if holds else f": {seen}"), flush=True)
     if not holds:
-        FAULTS.append(claim)
+        FAULTS.append(f"{claim}: {seen}")
 
 
 def expect(claim, look, wanted):
@@ -118,5 +118,5 @@ def take_steps(steps, *arguments):
         print(step.__name__, flush=True)
         step(*arguments)
         if FAULTS:
-            sys.exit(f"faults in the step {step.__name__}: {len(FAULTS)}")
+            sys.exit("\n  ".join([f"the step {step.__name__} failed:", *FAULTS]))
     print(f"everything holds ({time.monotonic() - start:.0f} s)")
