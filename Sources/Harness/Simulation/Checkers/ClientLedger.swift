@@ -140,7 +140,11 @@ package struct ClientLedger: Sendable {
             func exempt<Value>(_ versions: inout [Version<Value>], _ stamp: (Row) -> Stamp) {
                 for (index, version) in versions.enumerated() where version.isAcknowledged {
                     func has(_ row: EncodedRow) -> Bool {
-                        version.field.flatMap { row.record?.settles($0) } ?? (stamp(row.todo) >= version.stamp)
+                        // A later create that never saw a delete does not hold it.
+                        if version.value as? Presence == .deleted, let record = row.record {
+                            return record.since >= version.stamp
+                        }
+                        return version.field.flatMap { row.record?.settles($0) } ?? (stamp(row.todo) >= version.stamp)
                     }
                     guard has(discarded), !held.contains(where: has) else { continue }
                     versions[index].isAcknowledged = false
