@@ -43,9 +43,10 @@ export function declarationDigest(info) {
     return info?.members.find(({ name }) => name === info.node_name)?.declaration;
 }
 
-/** A link to the page of another living member, if the member has announced a web address. */
+/** A link to the page of another member that has announced a web address. Most suspects live, so they keep theirs. */
 export function memberLink(member, info) {
-    const hasPage = member.name !== info.node_name && isAlive(member) && /^https?:\/\//.test(member.http);
+    const mayLive = isAlive(member) || member.status === "suspect";
+    const hasPage = member.name !== info.node_name && mayLive && /^https?:\/\//.test(member.http);
     return hasPage ? make("a", { href: member.http }, member.name) : undefined;
 }
 

@@ -16,7 +16,9 @@ export class RecordAccess {
     #token;
     /** The names of the collections that the role may read. The others get the node's general token. */
     #ofRole = new Set();
-    #lastRead;
+    /** How many reads of the collections have begun, and the latest one whose answer counts. */
+    #begunReads = 0;
+    #takenRead = 0;
 
     constructor(node, onChange) {
         Object.assign(this, { node, onChange });
@@ -50,12 +52,16 @@ export class RecordAccess {
         await this.read();
     }
 
-    /** A node may have other declarations and other tokens at any time. */
+    /**
+     * A node may have other declarations and other tokens at any time. An answer counts also while later reads are
+     * under way, since on a slow line they may follow each other without a pause.
+     */
     async read() {
         this.isStale = false;
-        const read = this.#lastRead = Promise.all([this.#list(), this.hasToken ? this.#list(this.#token) : undefined]);
-        const [general, role] = await read;
-        if (read !== this.#lastRead) return;
+        const [read, token] = [++this.#begunReads, this.#token];
+        const [general, role] = await Promise.all([this.#list(), this.hasToken ? this.#list(token) : undefined]);
+        if (read < this.#takenRead || token !== this.#token) return;
+        this.#takenRead = read;
         this.isStale = [general, role].some((list) => list?.fault && !list.fault.isDenial);
         if (this.isStale) return;
         if (role?.fault?.status === 401) [this.#token, this.wasRevoked] = [undefined, true];

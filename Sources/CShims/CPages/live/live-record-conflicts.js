@@ -27,7 +27,8 @@ export class RecordConflicts {
     #conflicts = [];
     #lastRead;
     #dueAt = 0;
-    #isResolving = false;
+    /** The keys of the disputes whose requests are under way. */
+    #resolving = new Set();
 
     /** `onWritten` gets the answer to the write of a lost value. */
     constructor(node, onWritten) {
@@ -97,9 +98,9 @@ export class RecordConflicts {
     }
 
     /** Without `loss`, the record stays as it is. */
-    async #resolve({ id, field }, loss) {
-        if (this.#isResolving) return;
-        this.#isResolving = true;
+    async #resolve({ key, id, field }, loss) {
+        if (this.#resolving.has(key)) return;
+        this.#resolving.add(key);
         const requests = this.#requests;
         patch(byID("conflicts-fault"));
         try {
@@ -112,7 +113,7 @@ export class RecordConflicts {
             byID("conflicts-fault").scrollIntoView({ block: "nearest" });
         }
         await this.#read();
-        this.#isResolving = false;
+        this.#resolving.delete(key);
     }
 
     /** A deleted record comes back as this node last showed it, or else with all its lost values. */

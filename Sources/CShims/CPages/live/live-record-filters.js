@@ -27,6 +27,8 @@ export class RecordFilters {
     conditions = {};
     sort = "";
     #name;
+    /** What the URL had when the inputs last agreed with it. */
+    #query;
     #typingTimer;
 
     constructor(onChange) {
@@ -39,7 +41,7 @@ export class RecordFilters {
 
     /** Makes the head of the table. */
     showColumns(name, columns) {
-        this.#name = name;
+        [this.#name, this.#query] = [name, undefined];
         const controls = (name, type) => [
             button(name, () => this.#toggleSort(name), { class: "quiet", title: `${name}: ${type}` }),
             make("input", {
@@ -53,6 +55,9 @@ export class RecordFilters {
 
     /** Takes the query of the URL. Returns whether the table asks for other records afterwards. */
     take(query) {
+        // The URL lags behind the typing.
+        if (`${query}` === this.#query) return false;
+        this.#query = `${query}`;
         const before = JSON.stringify([this.conditions, this.sort]);
         for (const input of this.#inputs) input.value = query.get(input.name) ?? "";
         const sort = query.get("_sort") ?? "";
@@ -75,7 +80,7 @@ export class RecordFilters {
         // The reader may have left the tab meanwhile.
         if (location.hash.split("?")[0] !== `#/${this.#name}`) return;
         const typed = [...this.#inputs.map(({ name, value }) => [name, value]), ["_sort", this.sort]];
-        const query = `${new URLSearchParams(typed.filter(([, value]) => value))}`;
+        const query = this.#query = `${new URLSearchParams(typed.filter(([, value]) => value))}`;
         history.replaceState(null, "", `#/${this.#name}${query && "?"}${query}`);
         this.#read();
         this.onChange();
