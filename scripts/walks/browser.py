@@ -6,6 +6,23 @@ PATIENCE_SECONDS = 30
 KEY_CODES = {"Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40,
              "Delete": 46, "n": 78, "/": 191}
 
+# Keeps the next click from all but the wanted element. `endClick()` tells whether that element got it.
+GUARD_CLICK = """(wanted) => {
+    const guard = new AbortController();
+    let hasReached = false;
+    window.endClick = () => (guard.abort(), hasReached);
+    const judge = (event) => {
+        if (!wanted()?.contains(event.target)) {
+            event.preventDefault();
+            event.stopImmediatePropagation();
+        } else if (event.type === "click") {
+            hasReached = true;
+            guard.abort();
+        }
+    };
+    for (const type of ["mousedown", "click"]) addEventListener(type, judge, { capture: true, signal: guard.signal });
+}"""
+
 
 def eventually(condition, seconds=PATIENCE_SECONDS):
     """The first true value of `condition`, or its false value at the deadline."""
@@ -133,10 +150,17 @@ class Tab:
         return place
 
     def click(self, selector):
-        """A real click, in the middle of an element."""
-        place = self.middle(selector)
-        for kind in ["mousePressed", "mouseReleased"]:
-            self.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place)
+        """A real click, in the middle of an element. The element may be disabled or behind a dialog for a while, or
+        move from under the pointer. Such a click reaches nothing, and is made again."""
+        def reaches():
+            place = self.middle(selector)
+            self.run(f"({GUARD_CLICK})(() => {element(selector)})")
+            for kind in ["mousePressed", "mouseReleased"]:
+                self.call("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **place)
+            return self.run("endClick()")
+
+        if not eventually(reaches):
+            raise SystemExit(f"no click reaches {selector}")
 
     def fill(self, selector, text):
         """Types over the content of a field."""

@@ -55,6 +55,12 @@ def members(walk):
            lambda: [figure for node in nodes[1:] for figure in page.members()[node.name]["figures"]],
            lambda figures: all(re.fullmatch(r"[-+]?[\d.]+\sm?s", figure) for figure in figures))
     expect("nothing waits", lambda: page.shown("#page-waits li"), ["Nothing pending."])
+    page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then(async (one) =>
+        url.endsWith("/health/info") ? new Response((await one.text()).replaceAll('"alive"', '"suspect"')) : one)""")
+    expect("a suspect keeps its link", lambda: [page.members()[nodes[1].name][cell] for cell in ["state", "link"]],
+           ["suspect", nodes[1].url + "/"])
+    page.run("window.fetch = realFetch")
+    expect_agreement(page, nodes)
     page.size(*TELEPHONE)
     check("a telephone shows the members in one line, and the first todo without scrolling", page.run("""
         document.getElementById("page-brief").offsetHeight < 40
@@ -149,11 +155,11 @@ def recovery(walk):
     orphan.expect_live()
     expect("the page has caught up without a reload", orphan.todos,
            lambda todos: "Missed by the dead node" in todos and "Water the plants" not in todos)
-    check("its banner is gone", orphan.text("#page-banner") == "", orphan.text("#page-banner"))
+    expect("its banner is gone", lambda: orphan.text("#page-banner"), "")
     check("the failed write offers a retry", orphan.shown("#page-trouble button") == ["Retry", "Dismiss"])
     orphan.click("#page-trouble button")
     watcher.expect("the retry adds the todo", ".todo", "Typed at a dead node")
-    check("and clears the message and the field", orphan.text("#page-trouble") + orphan.value("#page-new") == "")
+    expect("and clears the message and the field", lambda: orphan.text("#page-trouble") + orphan.value("#page-new"), "")
     for page in [watcher, orphan]:
         expect_agreement(page, walk.nodes)
     expect("nothing waits any more", lambda: watcher.shown("#page-waits li"), ["Nothing pending."])

@@ -2,6 +2,7 @@
 import json
 from typing import Any
 
+from .browser import element
 from .checks import MARKUP, check, check_looks, check_names, expect
 from .live_page import DESK, TELEPHONE, LivePage
 from .live_records import IDS
@@ -94,6 +95,10 @@ def undo(page: Any, node: Any) -> None:
     page.fill('[aria-label="Filter by tags"]', "")
 
 
+def choice(record: str, field: str, place: int) -> str:
+    return f"""{DISPUTES}[data-key='["{record}","{field}"]'] > :nth-child({place}) button"""
+
+
 def conflicts(page: Any, north: Any, south: Any) -> None:
     """The nodes run in turns, so neither sees the writes of the other."""
     expect("the other node has the undo", lambda: values(south, TEA, "price", "stock"), [250, 55])
@@ -113,10 +118,11 @@ def conflicts(page: Any, north: Any, south: Any) -> None:
     page.click("#page-conflicts-open")
     page.expect("a value has lost to a delete", DISPUTES, "price of cake deleted")
     glance(page, "conflicts")
-    for left, (record, field, choice) in zip([2, 1, 0], [("tea", "name", 2), ("tea", "price", 3), ("cake", "price", 3)],
-                                             strict=True):
-        page.click(f"""{DISPUTES}[data-key='["{record}","{field}"]'] > :nth-child({choice}) button""")
-        expect(f"the conflict of the {field} of {record} goes", lambda: len(page.shown(DISPUTES)), left)
+    page.run(f"[{element(choice('tea', 'name', 2))}, {element(choice('tea', 'price', 3))}].forEach(one => one.click())")
+    expect("two conflicts go, though the second choice came before the first answer",
+           lambda: len(page.shown(DISPUTES)), 1)
+    page.click(choice("cake", "price", 3))
+    expect("the last one goes", lambda: page.shown(DISPUTES), [])
     expect("the other node has the kept and the taken values",
            lambda: values(south, TEA, "name", "price") + values(south, CAKE, "name", "price"),
            ["Sencha", 270, "Cake", 450])

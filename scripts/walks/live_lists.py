@@ -49,6 +49,8 @@ def search(page: Any, node: Any) -> None:
     page.fill('[aria-label="Filter by country"]', "")
     page.run("document.activeElement.blur()")
     page.press("/")
+    # The page also looks at its URL when it has read the declarations again, which may be during the typing.
+    page.run("addEventListener('input', () => dispatchEvent(new Event('hashchange')), { once: true })")
     page.type("SAO brazil")
     expect("the URL has the search", lambda: page.run("location.hash"), "#/cities?_q=SAO+brazil&_sort=people")
     node.ask("PUT", "/api/cities/4", {"name": "São Gonçalo", "country": "Brazil", "people": 896_744})

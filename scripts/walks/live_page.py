@@ -51,6 +51,16 @@ class LivePage(Tab):
     def value(self, selector):
         return self.run(f"{element(selector)}.value")
 
+    def watch(self, selector):
+        """Returns a function for all texts that the element has had since. Some last only for a moment."""
+        texts = f"window[{json.dumps('texts of ' + selector)}]"
+        self.run(f"""((watched) => {{
+            {texts} = [];
+            new MutationObserver(() => {texts}.push(watched.textContent))
+                .observe(watched, {{ childList: true, characterData: true, subtree: true }});
+        }})({element(selector)})""")
+        return lambda: self.run(texts)
+
     def add(self, text):
         self.fill("#page-new", text)
         self.press("Enter")

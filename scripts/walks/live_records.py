@@ -208,7 +208,9 @@ def access(walk: Any) -> None:
         check("the tokens are only in the memory of the script", "the-token-of" not in kept)
         pathlib.Path(walk.stage.directory, "office.tokens").write_text(TOKENS["nobody"])
         node.process.send_signal(signal.SIGHUP)
-        # Each new order makes the page read, and so meet the refusal.
+        # Each new order makes the page read, and so meet the refusal. On this line the reads overlap.
+        page.call("Network.emulateNetworkConditions", offline=False, latency=200, downloadThroughput=-1,
+                  uploadThroughput=-1)
         sort = "document.querySelector('.on-collection #page-grid-head button')?.click()"
         expect("a revoked token is named", lambda: (page.run(sort), page.text("#page-denied"))[1],
                lambda text: "no longer accepts your token" in text)

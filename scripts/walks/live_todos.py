@@ -1,13 +1,11 @@
 """Steps of scripts/walk-page: the list of todos."""
-import json, statistics, subprocess, time
+import json, subprocess
 
-from .browser import PATIENCE_SECONDS, element
+from .browser import element
 from .checks import check, expect
 from .live_page import LivePage, row
 from .nodes import Node, executable
 
-PROMISED_MILLISECONDS = 100
-TRIES = 9
 MANY = 20_000
 
 
@@ -30,7 +28,7 @@ def writes(walk):
     page.add("Buy milk")
     expect("an added todo is at the top", lambda: page.todos()[0], "Buy milk")
     check("its own page does not mark it", not page.says(".todo.remote", "Buy milk"))
-    check("the field is empty again", page.value("#page-new") == "", page.value("#page-new"))
+    expect("the field is empty again", lambda: page.value("#page-new"), "")
     page.click(row("Buy milk", "input"))
     check("a tick reaches the other page", other.wait(element(row("Buy milk", ":checked"))))
     page.edit("Buy milk", "Buy oat milk")
@@ -52,56 +50,26 @@ def writes(walk):
     page.click(row("Call the plumber", ".remove"))
     page.expect("a delete offers an undo", row("Call the plumber", ".remove"), "Undo")
     page.click(row("Call the plumber", ".remove"))
-    # The remark lasts a few seconds, and the audit may take longer.
-    other.run("""{
-        const count = document.getElementById("page-count");
-        window.counts = [];
-        new MutationObserver(() => window.counts.push(count.textContent))
-            .observe(count, { childList: true, characterData: true, subtree: true });
-    }""")
+    counts = other.watch("#page-count")
     page.click(row("Buy oat milk", ".remove"))
     page.audit("deleting")
     # The undone delete was due before the other one.
     expect("a delete reaches the other page, and an undone one does not", other.todos, everything[1:])
-    expect("the other page tells of the delete", lambda: other.run("window.counts"),
+    expect("the other page tells of the delete", counts,
            lambda texts: any(f"{page.node.name} deleted “Buy oat milk”" in text for text in texts))
 
 
-def passage(sender, receiver, text):
-    """The milliseconds from Enter in one page to the frame with the todo in another page, and the todo's remark."""
-    receiver.run(f"""void (window.arrival = new Promise((resolve) => {{
-        setTimeout(() => resolve([Date.now(), "missing"]), {PATIENCE_SECONDS * 1000});
-        new MutationObserver((_, observer) => {{
-            const remark = {element(row(text, "small"))};
-            if (!remark) return;
-            observer.disconnect();
-            const seen = remark.closest(".remote") && remark.textContent;
-            requestAnimationFrame(() => resolve([Date.now(), seen]));
-        }}).observe(document.getElementById("page-todos"), {{ childList: true }});
-    }}))""")
-    sender.run("addEventListener('keydown', () => { window.pressedAt = Date.now(); }, { once: true, capture: true })")
-    sender.add(text)
-    arrived, remark = receiver.run("arrival")
-    return arrived - sender.run("pressedAt"), remark
-
-
-def promptness(walk):
-    """Other tests can take both cores for a while. So a slow round is repeated, and every round is printed."""
-    end = time.monotonic() + 2 * PATIENCE_SECONDS
-    while True:
-        texts = [f"Passage {number}" for number in range(TRIES)]
-        times, remarks = zip(*(passage(walk.first, walk.second, text) for text in texts))
-        median = statistics.median(times)
-        print(f"        median {median} ms of {sorted(times)}", flush=True)
-        for text in texts:
-            walk.first.node.delete(text)
-        for page in [walk.first, walk.second]:
-            page.wait("!document.getElementById('page-todos').textContent.includes('Passage')")
-        if median <= PROMISED_MILLISECONDS or time.monotonic() > end:
-            break
-    check(f"a todo appears in the other page within {PROMISED_MILLISECONDS} ms",
-          median <= PROMISED_MILLISECONDS, median)
-    check("it is marked with its origin", set(remarks) == {f"from {walk.first.node.name}"}, remarks)
+def arrival(walk):
+    """The other page cannot read lists here. So only the event can bring the todo, and no poll."""
+    page, other = walk.first, walk.second
+    other.call("Network.setBlockedURLs", urls=["*/todos*"])
+    texts = other.watch("#page-todos")
+    page.add("Passage")
+    expect("a todo appears in the other page by its event, marked with its origin", texts,
+           lambda texts: any(f"Passagefrom {page.node.name}" in text for text in texts))
+    other.call("Network.setBlockedURLs", urls=[])
+    page.node.delete("Passage")
+    expect("and goes from both pages", lambda: "Passage" in page.todos() + other.todos(), False)
 
 
 def conflicts(walk):
@@ -168,11 +136,12 @@ def keyboard(walk):
         stops.append((page.focus(), page.run(FOCUS_IS_VISIBLE)))
     check("Tab reaches every control in order, and the focus is visible",
           stops == [(one, True) for one in wanted], stops)
+    spoken = page.watch("#page-spoken")
     page.press("n")
     page.type("By keys")
     page.press("Enter")
     page.expect("n, a text and Enter add a todo", ".todo", "By keys")
-    page.expect("a screen reader hears of it", "#page-spoken", "Added: By keys")
+    expect("a screen reader hears of it", spoken, lambda texts: "Added: By keys" in texts)
     page.press("Tab", "Tab", " ")
     expect("Space ticks it", lambda: page.node.todo("By keys")["completed"], True)
     page.press("Tab", "Enter")

@@ -112,7 +112,6 @@ def trade(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> Non
     expect("the script sells too", cakes, ["0 left"] * 3)
     page.click("#till-2 .sell")
     expect("a sale beyond the stock is refused", lambda: page.text("#till-2 .fault"), "Refused: not enough in stock.")
-    page.forget_log()
     page.click("#till-2 .clear")
     page.click("#kitchen .stock [value=cake]")
     expect("a delivery reaches one side", cakes, ["10 left", "0 left", "10 left"])
@@ -136,8 +135,10 @@ def trade(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> Non
 
     client_of("staff", port).ask("PATCH", "/api/products/cake", {"name": MARKUP[:30]})
     expect("markup stays text", lambda: sum(MARKUP[:30] in text for text in texts("li span")), lambda count: count >= 4)
-    faults = page.events_named("Runtime.exceptionThrown") + page.events_named("Log.entryAdded")
-    check("no script failed, and the console is empty", faults == [], faults)
+    check("no script failed", page.events_named("Runtime.exceptionThrown") == [])
+    logged = [event["entry"]["text"] for event in page.events_named("Log.entryAdded")]
+    check("the console has only the repeated sale and the refused one",
+          len(logged) == 2 and "status of 409" in logged[0] and "status of 422" in logged[1], logged)
 
 
 def customers(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
