@@ -28,6 +28,7 @@ def lists(walk: Any) -> None:
         page = LivePage(walk.stage, node, tab="#/cities?country=Bra&_sort=people")
         expect("a link has its filter and its order", lambda: page.shown(IDS), ["2", "1"])
         widths(page)
+        failed_read(page)
         search(page, node)
         download(page, pathlib.Path(walk.stage.directory))
         views(page, node)
@@ -43,6 +44,19 @@ def widths(page: Any) -> None:
         check(f"{device}: no value is cut", cut == [], cut)
         key, name = page.run(f"{cells}.slice(0, 2).map(cell => cell.offsetWidth)")
         check(f"{device}: a short id leaves the room to a long name", 2 * key < name, (key, name))
+
+
+def failed_read(page: Any) -> None:
+    """The first read in each order fails, and no event follows."""
+    page.expect_live()
+    page.run("""window.realFetch = fetch, window.failed = new Set(), window.fetch = (url, options) =>
+        !url.includes("/api/cities?") || failed.has(url) ? realFetch(url, options)
+            : (failed.add(url), Promise.reject(new TypeError()))""")
+    for clicks, ids in [(1, ["1", "2"]), (2, ["2", "1"])]:
+        for _ in range(clicks):
+            page.click('[title="people: integer"]')
+        expect("a failed read is repeated", lambda: page.shown(IDS), ids)
+    page.run("window.fetch = realFetch")
 
 
 def search(page: Any, node: Any) -> None:

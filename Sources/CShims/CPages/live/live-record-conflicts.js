@@ -29,6 +29,8 @@ export class RecordConflicts {
     #dueAt = 0;
     /** The keys of the disputes whose requests are under way. */
     #resolving = new Set();
+    /** Choices take turns, since two may bring the same record back. */
+    #lastChoice = Promise.resolve();
 
     /** `onWritten` gets the answer to the write of a lost value. */
     constructor(node, onWritten) {
@@ -86,7 +88,7 @@ export class RecordConflicts {
         const { type } = this.#requests.collection.fields[field] ?? {};
         const choice = (value, remark, title, loss) => make("div",
             { class: "choice", "data-key": JSON.stringify(loss) },
-            make("div", {}, value, make("small", {}, remark)), button(title, () => this.#resolve(dispute, loss)));
+            make("div", {}, value, make("small", {}, remark)), button(title, () => this.#choose(dispute, loss)));
         const effect = !record ? ". Taking it brings the record back"
             : type === "counter" && ". Taking it sets the counter";
         return make("li", { "data-key": key },
@@ -98,11 +100,15 @@ export class RecordConflicts {
     }
 
     /** Without `loss`, the record stays as it is. */
-    async #resolve({ key, id, field }, loss) {
-        if (this.#resolving.has(key)) return;
-        this.#resolving.add(key);
+    #choose(dispute, loss) {
+        if (this.#resolving.has(dispute.key)) return;
+        this.#resolving.add(dispute.key);
         const requests = this.#requests;
         patch(byID("conflicts-fault"));
+        this.#lastChoice = this.#lastChoice.then(() => this.#resolve(requests, dispute, loss));
+    }
+
+    async #resolve(requests, { key, id, field }, loss) {
         try {
             if (loss) this.onWritten(await this.#take(requests, loss));
             await requests.dismiss(id, field);

@@ -28,6 +28,7 @@ export class RecordTable {
     #requests;
     #filters = new RecordFilters(() => this.#restart());
     #widths = new ColumnWidths(byID("grid"));
+    #pollsSinceFault = 0;
 
     constructor(node, access) {
         Object.assign(this, { node, access, list: new ScrollingList(this, byID("grid"), byID("grid-rows")) });
@@ -37,6 +38,7 @@ export class RecordTable {
         this.form = new RecordForm(this.history, onWritten);
         // Only the node can tell the place of a record in any order, so its events are not applied one by one.
         node.on("records", () => this.list.loader.refresh());
+        node.on("health", () => this.#retry());
         byID("record-new").addEventListener("click", () => this.form.open(this.#requests));
         byID("history-open").addEventListener("click", () => this.history.open(this.#requests));
         byID("csv").addEventListener("click", () => this.#download());
@@ -143,6 +145,13 @@ export class RecordTable {
             offer && notice("plain", `${quoted(deletedID)} is deleted.`, button("Undo in its history", open)),
         ].filter(Boolean));
         this.list.loader.refresh();
+    }
+
+    /** Repeats a failed read after 1, 2, 4… polls, since the read may be too slow for the node. */
+    #retry() {
+        const { loader } = this.list;
+        if (!loader.fault || loader.fault.status < 500) this.#pollsSinceFault = 0;
+        else if (Number.isInteger(Math.log2(++this.#pollsSinceFault))) loader.refresh();
     }
 
     #restart() {
