@@ -287,7 +287,7 @@ int64_t rl_datagram_round_trips(uint32_t payload_bytes, double seconds, double *
     int64_t count = echo.descriptor;
     pthread_t thread;
     if (echo.descriptor >= 0) {
-        set_timeout(descriptor, 1000);
+        set_timeout(descriptor, 10000);
         set_timeout(echo.descriptor, 20);
         count = -pthread_create(&thread, NULL, echo_datagrams, &echo);
         if (count == 0) {

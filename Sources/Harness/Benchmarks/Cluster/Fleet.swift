@@ -7,7 +7,7 @@ internal import Foundation
 /// `@unchecked Sendable`: all mutable state is touched under `lock` only.
 package final class Fleet: @unchecked Sendable {
     /// The ports that `freePorts` has not tried yet. A node that has not started yet does not hold its ports.
-    private static let untriedPorts = LockedBox((UInt16(10_000)..<32_000).shuffled())
+    private static let untriedPorts = LockedBox((UInt16(10_000)..<20_000).shuffled())
 
     let executable: String
     private let temporary: TemporaryDirectory
