@@ -197,7 +197,7 @@ struct HTTPApplicationTests {
         }
     }
 
-    @Test("A client that takes nothing of its answer is cut off, and does not hold up the shutdown")
+    @Test("A client that takes nothing of its answer is cut off, and the rest of the answer is never read")
     func stalledReader() async throws {
         let service = MemoryTodoService()
         service.fill(20_000, text: String(repeating: "x", count: 500))
@@ -205,9 +205,10 @@ struct HTTPApplicationTests {
         // Long enough for the server to begin its answer, on a busy machine too.
         limits.stallTimeout = .seconds(8)
         try await withServer(service, limits: limits) { port, _ in
-            try await RawConnection.with(port: port, opening: "GET /todos HTTP/1.1\r\nHost: x\r\n\r\n".utf8) { _ in
-                let count = try await stops { service.pageCount }
-                #expect((1..<79).contains(count))
+            let list = "GET /todos HTTP/1.1\r\nHost: x\r\n\r\n"
+            try await RawConnection.with(port: port, opening: list.utf8) { connection in
+                try await connection.waitForCutOff()
+                #expect((1..<79).contains(service.pageCount))
             }
         }
     }

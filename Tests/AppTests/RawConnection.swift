@@ -108,6 +108,12 @@ struct RawConnection: Sendable {
         return text
     }
 
+    /// Waits until the server has closed, and takes nothing meanwhile. Only a write can tell, since the server's last
+    /// packet waits behind the answer.
+    func waitForCutOff() async throws {
+        try await eventually("the server closes", within: .seconds(50)) { (try? await send("\r\n")) == nil }
+    }
+
     /// A whole answer without a chunked body, or what came until the server closed.
     func answer(to request: String) async throws -> String {
         _ = takeText()

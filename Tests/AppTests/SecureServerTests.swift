@@ -82,9 +82,9 @@ struct SecureServerTests {
                 }
             }
             let list = "GET /todos HTTP/1.1\r\nHost: x\r\n\r\n"
-            try await RawConnection.with(port: port, tls: client, opening: list.utf8) { _ in
-                let count = try await stops { service.pageCount }
-                #expect((1..<79).contains(count))
+            try await RawConnection.with(port: port, tls: client, opening: list.utf8) { connection in
+                try await connection.waitForCutOff()
+                #expect((1..<79).contains(service.pageCount))
             }
         }
     }
