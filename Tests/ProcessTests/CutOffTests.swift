@@ -28,25 +28,28 @@ struct CutOffTests {
         try await cluster.converged(count: 1, within: .seconds(10))
         try await count(is: 0)
         try cluster.stop(1)
-        for key in ["a", "b", "c"] { try await cluster[0].create(key, "x") }
-        #expect(try await line().contains("with 3 writes"))
+        // The log may tell of the cut before the last write. It has a further line for each power of ten.
+        for number in 1...10 { try await cluster[0].create("\(number)", "x") }
+        #expect(try await line().contains("with 10 writes"))
         try await cluster.eventually("the log tells") {
-            try cluster.process(0).hasLogged("cut off", "unshared_writes=3")
+            try cluster.process(0).hasLogged("cut off", "unshared_writes=10")
         }
         let note = cluster.directory.appendingPathComponent("node-1.db.unshared").path
-        try await cluster.eventually("the count is on the disk") { FileManager.default.fileExists(atPath: note) }
+        try await cluster.eventually("the count is on the disk") {
+            (try? String(contentsOfFile: note, encoding: .utf8))?.hasSuffix(" 10\n") == true
+        }
 
         cluster.crash(0)
         try cluster.start(0)
         try await cluster.ready(0)
         try await cluster[0].create("d", "x")
-        try await count(is: 4)
-        #expect(try await line().contains("with at least 4 writes"))
+        try await count(is: 11)
+        #expect(try await line().contains("with at least 11 writes"))
         #expect(try await !cluster[0].info().synced)
 
         try cluster.start(1)
         try await count(is: 0)
-        try await cluster.converged(count: 5, within: .seconds(20))
+        try await cluster.converged(count: 12, within: .seconds(20))
         #expect(try await !client.get("/health/info").text.contains("cut_off"))
         try await cluster.eventually("the note is gone") { !FileManager.default.fileExists(atPath: note) }
     }

@@ -129,6 +129,8 @@ struct MergeTests {
                     continue
                 }
                 #expect(answer.status == 503, "\(answer.text)")
+                // A node whose disk hangs cannot tell whether the write will take place.
+                if answer.text.contains("cannot read or write its disk") { tally.update { $0.unanswered += count } }
             } catch HTTPClient.Failed.notConnected {
             } catch {
                 tally.update { $0.unanswered += count }

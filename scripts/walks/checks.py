@@ -1,5 +1,5 @@
 """The frame of a walk, and the checks that hold for every page."""
-import argparse, contextlib, pathlib, signal, sys, tempfile, time, urllib.parse
+import argparse, contextlib, pathlib, shutil, signal, sys, tempfile, time, urllib.parse
 
 from .browser import Browser, eventually
 
@@ -7,6 +7,7 @@ from .browser import Browser, eventually
 MARKUP = """<img src=x onerror=alert(1)></script><!-- it's "quoted" $HOME `id` \\ % & 🛒"""
 NAMED_ROLES = {"button", "checkbox", "combobox", "dialog", "image", "link", "radio", "radiogroup", "searchbox",
                "textbox"}
+MEMORY = "/dev/shm"
 FAULTS = []
 
 # Finds visible text whose contrast with its background is below 4.5 to 1 (WCAG 2.2 §1.4.3).
@@ -102,7 +103,10 @@ class Stage(contextlib.ExitStack):
         super().__init__()
         signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
         self.pictures = pictures
-        self.directory = self.enter_context(tempfile.TemporaryDirectory(ignore_cleanup_errors=True))
+        # A node takes no writes while its disk hangs, and a disk can hang beside a linker. Walks are not about disks.
+        has_memory = pathlib.Path(MEMORY).is_dir() and shutil.disk_usage(MEMORY).free > 1 << 30
+        self.directory = self.enter_context(
+            tempfile.TemporaryDirectory(dir=MEMORY if has_memory else None, ignore_cleanup_errors=True))
         self.browser = self.enter_context(Browser(self.directory))
 
     def picture(self, tab, name):

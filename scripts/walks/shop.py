@@ -40,7 +40,7 @@ def next_step(script: subprocess.Popen[str]) -> str:
 def shop(walk: Any) -> None:
     port = free_ports(10)
     command = [str(ROOT / "Examples/shop/run"), "--port", str(port)]
-    environment = os.environ | {"AUTO_CLUSTER_SYNC": executable()}
+    environment = os.environ | {"AUTO_CLUSTER_SYNC": executable(), "TMPDIR": walk.stage.directory}
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment) as script:
         try:
             until_prompt(script)
