@@ -86,6 +86,7 @@ def undo(page: Any, node: Any) -> None:
     page.click("#page-record-delete")
     page.click("#page-records-remark button")
     page.expect("the history has the delete", f"{VERSIONS}:first-child", "Deleted on north")
+    check("its id has the focus", page.run("document.activeElement.id") == "page-history-id", page.focus())
     page.expect("and each change", f"{VERSIONS}:nth-child(2)", "price 250 → 260")
     glance(page, "history")
     page.click(f"{VERSIONS}:nth-child(3) button")

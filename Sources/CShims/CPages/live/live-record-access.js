@@ -23,12 +23,15 @@ export class RecordAccess {
     constructor(node, onChange) {
         Object.assign(this, { node, onChange });
         byID("role-cancel").addEventListener("click", () => byID("role").close());
-        byID("role").addEventListener("close", () => { byID("role-token").value = ""; });
+        const clear = () => { if (!byID("role").open) byID("role-token").value = ""; };
+        // This event waits for the next frame, when the dialog may be open again.
+        byID("role").addEventListener("close", clear);
         onSubmit("role-form", async () => {
             patch(byID("role-refusal"));
             const refusal = await this.use(byID("role-token").value.trim());
             if (refusal) patch(byID("role-refusal"), refusal);
             else byID("role").close();
+            clear();
         });
     }
 

@@ -43,6 +43,7 @@ export class RecordHistory {
             `An undo is a new write of the whole record${hasCounter ? ", and sets its counters back too" : ""}.`);
         byID("history-id").value = id;
         byID("history").showModal();
+        byID("history-id").focus();
         this.#show(id);
     }
 
