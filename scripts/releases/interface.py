@@ -2,7 +2,7 @@
 import json, pathlib, re, subprocess, tempfile
 from typing import Any, Iterator
 
-from .nodes import PATIENCE_SECONDS, Node, require, run, start_cluster
+from harness.nodes import PATIENCE_SECONDS, Node, require, run, start_cluster
 
 METHODS: list[str] = ["get", "head", "post", "put", "patch", "delete", "options"]
 # Not every release has these in its OpenAPI document.

@@ -10,7 +10,7 @@ import urllib.parse
 from collections.abc import Iterator
 from typing import Any
 
-from .nodes import Node, await_equal, eventually, require
+from harness.nodes import Node, await_equal, eventually, require
 
 FIELDS: dict[str, Any] = {
     "text": "string",

@@ -6,7 +6,7 @@ import re
 import tempfile
 from collections.abc import Iterator
 
-from .nodes import require, run
+from harness.nodes import require, run
 
 # The compiler adds these conformances by itself, and differently from version to version.
 IMPLICIT: set[str] = {"Swift.BitwiseCopyable", "Swift.Copyable", "Swift.Escapable", "Swift.SendableMetatype"}

@@ -69,19 +69,6 @@ def members(walk):
     page.size(*DESK)
 
 
-def expect_agreement(page, nodes):
-    def look():
-        # A collection of tombstones changes the fingerprint at any time.
-        fingerprint, shown = page.node.ask("GET", "/health/info")["fingerprint"], page.members()
-        return len({one["emblem"] for one in shown.values()} - {None}), {
-            name: (one["state"], one["print"] == fingerprint[:8], one["remark"], one["standsOut"])
-            for name, one in shown.items()}
-
-    expect(f"{page.node.name} shows all members alive, with its fingerprint and one emblem", look,
-           (1, {node.name: ("alive", True, "this node" if node is page.node else "equal", False) for node in nodes}))
-    page.expect("the verdict says so", "#page-verdict", "Fingerprints are equal")
-
-
 def rates(walk):
     for page, title in [(walk.first, "Requests"), (walk.first, "Changes here"), (walk.second, "From others")]:
         expect(f"the plot “{title}” of {page.node.name} has a peak and a curve", lambda: page.run(f"""(() => {{

@@ -90,3 +90,16 @@ class LivePage(Tab):
                     self.stage.picture(self, f"{name}-{device}-{scheme}")
             self.size(width, height)
             check_names(self, f"{name}, {device}")
+
+
+def expect_agreement(page, nodes):
+    def look():
+        # A collection of tombstones changes the fingerprint at any time.
+        fingerprint, shown = page.node.ask("GET", "/health/info")["fingerprint"], page.members()
+        return len({one["emblem"] for one in shown.values()} - {None}), {
+            name: (one["state"], one["print"] == fingerprint[:8], one["remark"], one["standsOut"])
+            for name, one in shown.items()}
+
+    expect(f"{page.node.name} shows all members alive, with its fingerprint and one emblem", look,
+           (1, {node.name: ("alive", True, "this node" if node is page.node else "equal", False) for node in nodes}))
+    page.expect("the verdict says so", "#page-verdict", "Fingerprints are equal")

@@ -1,13 +1,18 @@
 """Real nodes of any release on 127.0.0.1."""
-import http.client, json, pathlib, re, signal, subprocess, time, urllib.parse
-from typing import Any, Callable
+import contextlib, http.client, json, os, pathlib, re, signal, subprocess, time, urllib.parse
+from typing import Any, Callable, Iterator, TextIO
 
-from walks.nodes import ROOT, free_port
+from .ports import free_port
 
-# A debug build on a busy machine needs a part of this.
+ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[3]
+# An unoptimised build of a release on a busy machine needs a part of this.
 PATIENCE_SECONDS: float = 90
 # A request may have been carried out or not.
 NO_ANSWER: tuple[type[Exception], ...] = (OSError, http.client.HTTPException)
+# The start of a command that the kernel kills when the thread that started it ends.
+TETHERED: list[str] = ["setpriv", "--pdeathsig", "KILL"]
+# The logs that a failed test shows. They are open, so they outlast their temporary directories.
+LOGS: dict[pathlib.Path, TextIO] = {}
 
 
 class Failure(Exception):
@@ -34,6 +39,19 @@ def run(executable: str, *arguments: object, text: str = "", statuses: tuple[int
     return result.stdout
 
 
+def executable() -> str:
+    """The executable under test: $AUTO_CLUSTER_SYNC, or that of `make build`."""
+    path = os.path.abspath(os.environ.get("AUTO_CLUSTER_SYNC") or ROOT / ".build/release/auto-cluster-sync")
+    require(os.path.isfile(path), f"{path} is missing: run `make build`, or set AUTO_CLUSTER_SYNC")
+    return path
+
+
+def keep_logs(*paths: pathlib.Path) -> None:
+    for path in paths:
+        if path not in LOGS:
+            LOGS[path] = path.open(errors="replace")
+
+
 def build_released(*version: str) -> str:
     """The executable of a release, by default of the last one. The first call builds it."""
     result = subprocess.run([ROOT / "scripts" / "build-released", *version], stdout=subprocess.PIPE, text=True)
@@ -45,50 +63,12 @@ def todo_path(key: str) -> str:
     return "/todos/by-extern-id/" + urllib.parse.quote(key, safe="")
 
 
-class Node:
-    """One node of a cluster. Its files and ports outlive its processes. A `with` statement kills the last one."""
+class Endpoint:
+    """The REST API of a node, whoever has started it."""
 
-    def __init__(self, directory: pathlib.Path, name: str, transport: str = "udp", key: str | None = None) -> None:
-        self.name, self.port, self.address = name, free_port(), f"127.0.0.1:{free_port()}"
-        self.url = f"http://127.0.0.1:{self.port}"
-        self.database, self.configuration, self.log = (directory / f"{name}.{kind}" for kind in ["db", "yaml", "log"])
-        self.process: subprocess.Popen[bytes] | None = None
-        # Every release has these settings.
-        self.settings: dict[str, Any] = {
-            "node": {
-                "name": name, "http": {"host": "127.0.0.1", "port": self.port},
-                "transport": {"kind": transport, "bind_addr": self.address}, "database": {"path": str(self.database)},
-            },
-            "cluster": {"seeds": [], "encrypt_key": key},
-        }
-
-    def __enter__(self) -> "Node":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.kill()
-
-    def start(self, executable: str) -> None:
-        self.configuration.write_text(json.dumps(self.settings))
-        self.configuration.chmod(0o600)
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen([executable, "-config", self.configuration], stdout=log, stderr=log)
-
-    def stop(self) -> None:
-        assert self.process
-        self.process.send_signal(signal.SIGTERM)
-        self.await_end()
-
-    def await_end(self) -> None:
-        process = self.process
-        assert process
-        eventually(f"{self.name} ends", lambda: process.poll() is not None)
-        require(process.returncode == 0, f"{self.name} ended with {process.returncode}")
-
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
+    def __init__(self, port: int, name: str, token: str | None = None) -> None:
+        self.port, self.name, self.token = port, name, token
+        self.url = f"http://127.0.0.1:{port}"
 
     def request(self, method: str, path: str, body: object = None) -> tuple[int, bytes]:
         """Status and body of the answer. Raises one of `NO_ANSWER`."""
@@ -99,6 +79,8 @@ class Node:
         self, method: str, path: str, body: object = None, headers: dict[str, str] | None = None
     ) -> tuple[int, http.client.HTTPMessage, bytes]:
         """Status, headers and body of the answer. Raises one of `NO_ANSWER`."""
+        if self.token:
+            headers = {"Authorization": f"Bearer {self.token}", **(headers or {})}
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS)
         try:
             if body is None:
@@ -120,18 +102,91 @@ class Node:
     def has(self, key: str) -> bool:
         return self.request("GET", todo_path(key))[0] == 200
 
+    def add(self, text):
+        return self.ask("POST", "/todos", {"extern_id": os.urandom(8).hex(), "todo": text})
+
+    def todo(self, text):
+        """The todo with this text, or an empty dictionary."""
+        return next((todo for todo in self.ask("GET", "/todos") if todo["todo"] == text), {})
+
+    def change(self, text, **fields):
+        self.ask("PUT", f"/todos/{self.todo(text)['id']}", fields)
+
+    def delete(self, text):
+        self.ask("DELETE", f"/todos/{self.todo(text)['id']}")
+
+
+class Node(Endpoint):
+    """One node of a cluster. Its files and ports outlive its processes. A `with` statement kills the last one."""
+
+    def __init__(self, directory: pathlib.Path, name: str, transport: str = "udp", key: str | None = None) -> None:
+        super().__init__(free_port(), name)
+        self.address = f"127.0.0.1:{free_port()}"
+        self.database, self.configuration, self.log = (directory / f"{name}.{kind}" for kind in ["db", "yaml", "log"])
+        self.process: subprocess.Popen[bytes] | None = None
+        # Every release has these settings.
+        self.settings: dict[str, Any] = {
+            "node": {
+                "name": name, "http": {"host": "127.0.0.1", "port": self.port},
+                "transport": {"kind": transport, "bind_addr": self.address}, "database": {"path": str(self.database)},
+            },
+            "cluster": {"seeds": [], "encrypt_key": key},
+        }
+
+    def __enter__(self) -> "Node":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.kill()
+
+    def start(self, program: str | None = None, text: str | None = None) -> None:
+        """Starts `program`, or the executable under test. Its configuration is `text`, or the settings."""
+        self.configuration.write_text(json.dumps(self.settings) if text is None else text)
+        self.configuration.chmod(0o600)
+        command = [*TETHERED, program or executable(), "-config", str(self.configuration)]
+        with self.log.open("a") as log:
+            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+        keep_logs(self.log)
+
+    def start_ready(self) -> None:
+        """Starts the node, and waits for its probe, which needs no token."""
+        self.start()
+        self.await_state("ready", path="/health/ready")
+
+    @contextlib.contextmanager
+    def running(self) -> Iterator["Node"]:
+        with self:
+            self.start_ready()
+            yield self
+
+    def stop(self) -> None:
+        assert self.process
+        self.process.send_signal(signal.SIGTERM)
+        self.await_end()
+
+    def await_end(self) -> None:
+        process = self.process
+        assert process
+        eventually(f"{self.name} ends", lambda: process.poll() is not None)
+        require(process.returncode == 0, f"{self.name} ended with {process.returncode}")
+
+    def kill(self) -> None:
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
     def info(self) -> Any:
         return self.ask("GET", "/health/info")
 
     def await_synced(self) -> None:
         self.await_state("ready", "synced")
 
-    def await_state(self, *names: str) -> None:
+    def await_state(self, *names: str, path: str = "/health/info") -> None:
         """Returns as soon as the node's health has all these flags."""
         def holds() -> bool:
             require(self.process and self.process.poll() is None, f"{self.name} has ended: {self.log.read_text()}")
             try:
-                status, content = self.request("GET", "/health/info")
+                status, content = self.request("GET", path)
             except NO_ANSWER:
                 return False
             return status == 200 and all(json.loads(content)[name] for name in names)

@@ -1,6 +1,8 @@
 """A headless Chromium, driven by the DevTools protocol over a pipe."""
 import base64, fcntl, json, os, select, shutil, subprocess, time
 
+from .nodes import Failure
+
 # A machine that runs other tests can be this slow. Only a fault waits that long.
 PATIENCE_SECONDS = 30
 KEY_CODES = {"Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40,
@@ -40,7 +42,7 @@ def element(selector):
 class Browser:
     def __init__(self, directory):
         if not shutil.which("chromium"):
-            raise SystemExit("chromium is not installed")
+            raise Failure("chromium is not installed")
         commands, self.commands = os.pipe()
         self.answers, answers = os.pipe()
         # The browser reads from descriptor 3 and writes to 4. The pipes' own descriptors first move to higher numbers.
@@ -72,7 +74,7 @@ class Browser:
             if message.get("method") == "Page.javascriptDialogOpening":
                 self.send(0, "Page.handleJavaScriptDialog", {"accept": True}, message["sessionId"])
         if "error" in message:
-            raise SystemExit(f"{method}: {message['error']}")
+            raise Failure(f"{method}: {message['error']}")
         return message["result"]
 
     def send(self, number, method, parameters, session):
@@ -82,9 +84,9 @@ class Browser:
     def read(self):
         while b"\0" not in self.buffer:
             if not select.select([self.answers], [], [], 3 * PATIENCE_SECONDS)[0]:
-                raise SystemExit("chromium does not answer")
+                raise Failure("chromium does not answer")
             if not (data := os.read(self.answers, 1 << 16)):
-                raise SystemExit("chromium ended")
+                raise Failure("chromium ended")
             self.buffer += data
         message, self.buffer = self.buffer.split(b"\0", 1)
         return json.loads(message)
@@ -123,7 +125,7 @@ class Tab:
         answer = self.call(
             "Runtime.evaluate", expression=expression, awaitPromise=True, returnByValue=True, userGesture=True)
         if "exceptionDetails" in answer:
-            raise SystemExit(f"{expression}: {answer['exceptionDetails']}")
+            raise Failure(f"{expression}: {answer['exceptionDetails']}")
         return answer["result"].get("value")
 
     def wait(self, expression):
@@ -146,7 +148,7 @@ class Tab:
             return {{ x: box.x + box.width / 2, y: box.y + box.height / 2 }};
         }})()"""))
         if not place:
-            raise SystemExit(f"the page does not show {selector}")
+            raise Failure(f"the page does not show {selector}")
         return place
 
     def click(self, selector):
@@ -160,7 +162,7 @@ class Tab:
             return self.run("endClick()")
 
         if not eventually(reaches):
-            raise SystemExit(f"no click reaches {selector}")
+            raise Failure(f"no click reaches {selector}")
 
     def fill(self, selector, text):
         """Types over the content of a field."""

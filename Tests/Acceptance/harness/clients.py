@@ -1,4 +1,4 @@
-"""Clients of a real node's REST API, for the scripts that test collections."""
+"""Clients of a real node's REST API, for the tests of collections."""
 
 import contextlib
 import dataclasses
@@ -7,15 +7,12 @@ import json
 import pathlib
 import re
 import socket
-import sys
 import tempfile
 import threading
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from typing import Any
 
-from releases.nodes import NO_ANSWER, PATIENCE_SECONDS, Failure, Node, eventually, require, start_cluster
-from walks.nodes import executable
+from .nodes import NO_ANSWER, PATIENCE_SECONDS, Node, eventually, executable, require, start_cluster
 
 Record = dict[str, Any]
 
@@ -140,17 +137,3 @@ def cluster(count: int, declarations: Record, http: Callable[[pathlib.Path], Rec
             node.settings["node"]["http"].update(more)
         start_cluster(nodes, executable())
         yield nodes
-
-
-def run_tests(tests: Sequence[Callable[[], None]], success: str) -> None:
-    """Runs all tests, whose names state their claims, and ends with status 1 if one has failed."""
-    failures = []
-    start = time.monotonic()
-    for test in tests:
-        try:
-            test()
-        except (Failure, OSError, http.client.HTTPException) as failure:
-            failures.append(f"not true that {test.__name__.replace('_', ' ')}: {failure}")
-    if failures:
-        sys.exit("\n".join(failures))
-    print(f"{success} ({time.monotonic() - start:.0f} s)")

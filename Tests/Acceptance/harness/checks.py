@@ -1,14 +1,14 @@
 """The frame of a walk, and the checks that hold for every page."""
-import argparse, contextlib, pathlib, shutil, signal, sys, tempfile, time, urllib.parse
+import contextlib, pathlib, shutil, tempfile, urllib.parse
 
 from .browser import Browser, eventually
+from .nodes import require
 
 # The text of a todo: markup, and characters that mean something to a shell, a URL or JSON.
 MARKUP = """<img src=x onerror=alert(1)></script><!-- it's "quoted" $HOME `id` \\ % & 🛒"""
 NAMED_ROLES = {"button", "checkbox", "combobox", "dialog", "image", "link", "radio", "radiogroup", "searchbox",
                "textbox"}
 MEMORY = "/dev/shm"
-FAULTS = []
 
 # Finds visible text whose contrast with its background is below 4.5 to 1 (WCAG 2.2 §1.4.3).
 CONTRAST = """(() => {
@@ -35,9 +35,8 @@ CONTRAST = """(() => {
 
 
 def check(claim, holds, seen=""):
-    print(("  ok    " if holds else "  FAULT ") + claim + ("" if holds else f": {seen}"), flush=True)
-    if not holds:
-        FAULTS.append(f"{claim}: {seen}")
+    require(holds, f"not true: {claim}: {seen}")
+    print(f"  ok    {claim}", flush=True)
 
 
 def expect(claim, look, wanted):
@@ -90,18 +89,11 @@ def check_quiet(tab, url, excused=()):
     tab.happened.clear()
 
 
-def walk_options(description):
-    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--pictures", type=pathlib.Path, metavar="DIRECTORY", help="where pictures are kept")
-    return parser
-
-
 class Stage(contextlib.ExitStack):
-    """A browser and a temporary directory. The stage ends all that has entered it, also after SIGTERM."""
+    """A browser and a temporary directory. The stage ends all that has entered it."""
 
     def __init__(self, pictures):
         super().__init__()
-        signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
         self.pictures = pictures
         # A node takes no writes while its disk hangs, and a disk can hang beside a linker. Walks are not about disks.
         has_memory = pathlib.Path(MEMORY).is_dir() and shutil.disk_usage(MEMORY).free > 1 << 30
@@ -113,14 +105,3 @@ class Stage(contextlib.ExitStack):
         if self.pictures:
             self.pictures.mkdir(parents=True, exist_ok=True)
             (self.pictures / f"{name}.png").write_bytes(tab.picture())
-
-
-def take_steps(steps, *arguments):
-    """A step builds on the steps before it, so the first step with a fault is the last."""
-    start = time.monotonic()
-    for step in steps:
-        print(step.__name__, flush=True)
-        step(*arguments)
-        if FAULTS:
-            sys.exit("\n  ".join([f"the step {step.__name__} failed:", *FAULTS]))
-    print(f"everything holds ({time.monotonic() - start:.0f} s)")
