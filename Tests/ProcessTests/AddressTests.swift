@@ -3,9 +3,7 @@ import Testing
 
 /// Real nodes whose machines get their addresses late or get others, or that advertise wrong ones. `SimulationTests`
 /// has some of it in virtual time.
-@Suite(
-    "Addresses that change", .serialized, .timeLimit(.minutes(4)),
-    .enabled(if: TestNetwork.isAvailable, "\(TestNetwork.needs)"))
+@Suite("Addresses that change", .serialized, .timeLimit(.minutes(4)), .needsNamespaces)
 struct AddressTests {
     /// Nodes that listen on all interfaces, with the addresses of all as seeds.
     private func cluster(
@@ -13,6 +11,7 @@ struct AddressTests {
     ) throws -> TestCluster {
         let cluster = try TestCluster(
             network.hosts.count, transport: transport, joinTimeout: joinTimeout, network: network)
+        try cluster.addRecordLoad()
         for (index, member) in cluster.members.enumerated() {
             try cluster.configure(
                 index, replacing: #"bind_addr: "\#(member.address)""#, with: #"bind_addr: "[::]:\#(member.port)""#)
@@ -40,9 +39,9 @@ struct AddressTests {
         let address = network.freeAddress(3)
         try network.setAddress(of: 2, to: address)
         cluster.moved(2, to: address)
-        try await cluster[0].create("of 0", "x")
+        try await cluster.write("of 0", on: 0)
         try await areMembers(cluster, within: .seconds(10))
-        try await cluster[2].create("of 2", "x")
+        try await cluster.write("of 2", on: 2)
         try await cluster.converged(count: 2, within: .seconds(5))
     }
 
@@ -62,7 +61,7 @@ struct AddressTests {
             let info = try await cluster[1].info()
             return info.unreachable == "\(host):\(port)" && !info.ready
         }
-        try await cluster[0].create("meanwhile", "x")
+        try await cluster.write("meanwhile", on: 0)
         try network.setAddress(of: 1, to: host)
         cluster.moved(1, to: host)
         try await cluster.allReady(within: .seconds(20))
@@ -89,7 +88,7 @@ struct AddressTests {
         }
         for index in 0..<3 { try network.setAddress(of: index, to: hosts[index]) }
         try await areMembers(cluster, within: .seconds(10))
-        for index in 0..<3 { try await cluster[index].create("of \(index)", "x") }
+        for index in 0..<3 { try await cluster.write("of \(index)", on: index) }
         try await cluster.converged(count: 3, within: .seconds(10))
     }
 
@@ -108,7 +107,7 @@ struct AddressTests {
             return info.unreachable == place && !info.ready
         }
         #expect(try await cluster[0].info().status(of: "node-3") == nil)
-        for index in [0, 2] { try await cluster[index].create("of \(index)", "x") }
+        for index in [0, 2] { try await cluster.write("of \(index)", on: index) }
         try await cluster.converged(count: 2, within: .seconds(15))
     }
 
@@ -146,7 +145,7 @@ struct AddressTests {
         }
         try await cluster.startAll()
         try await areMembers(cluster, within: .seconds(10))
-        try await cluster[1].create("a", "x")
+        try await cluster.write("a", on: 1)
         try await cluster.converged(count: 1, within: .seconds(5))
     }
 

@@ -37,8 +37,7 @@ final class BenchTransportsTests: SingleNode {
 
     @Test(
         "An emulated network delays the writes of each transport, and leaves no file",
-        .enabled(
-            if: TestNetwork.isAvailable && FileManager.default.isWritableFile(atPath: "/dev/net/tun"), "needs root"))
+        .needsNamespaces, .needsDevice("/dev/net/tun"))
     func emulatedNetwork() throws {
         let rows = (0..<200).map { "\($0),\(UUID())\n" }.joined()
         try ("id,name\n" + rows).write(to: directory.appending(path: "a.csv"), atomically: true, encoding: .utf8)

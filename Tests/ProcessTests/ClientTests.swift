@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// A program in another language, which shares no code with the nodes, listens to what one of them publishes.
-@Suite("Independent client", .serialized, .enabled(if: Client.isAvailable, "needs ZeroMQ and its client"))
+@Suite("Independent client", .serialized)
 struct ClientTests {
     @Test("the client prints each created, changed and deleted todo as one object a line")
     func clear() async throws {
@@ -59,10 +59,6 @@ private struct Client {
 
     static let script = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
         .appendingPathComponent("../../docs/zmq_changes.py").standardized.path
-
-    static var isAvailable: Bool {
-        Transports.all.contains("zmq") && FileManager.default.fileExists(atPath: script)
-    }
 
     let process: NodeProcess
 

@@ -201,7 +201,7 @@ struct ClusterTests {
 
     @Test(
         "a node whose seed speaks another transport goes on alone with bootstrap, and both nodes keep answering",
-        .enabled(if: Transports.all.count > 1, "there is one transport only"), arguments: Transports.pairs)
+        arguments: Transports.pairs)
     func otherTransport(transports: [String]) async throws {
         let cluster = try TestCluster(2, transports: transports, seeds: { _ in [0] }, joinTimeout: 2, isBootstrap: true)
         for index in 0..<2 {

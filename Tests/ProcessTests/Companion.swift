@@ -35,10 +35,6 @@ final class Companion {
         if process.isRunning { process.waitUntilExit() }
     }
 
-    /// Whether this machine lets the tests run a command as process 1 of a new namespace.
-    static let canUnshareProcessIDs: Bool =
-        (try? Companion.run(["/usr/bin/env", "unshare", "--pid", "--fork", "--kill-child", "true"])) != nil
-
     /// Runs a command to its end, for 60 s at most, and returns its output. Throws unless its status is 0.
     @discardableResult
     static func run(_ command: [String]) throws -> String {

@@ -19,6 +19,15 @@ final class ConfigurationTests: SingleNode {
         node.stop()
     }
 
+    @Test("The tests know each transport of the program")
+    func knownTransports() throws {
+        let file = directory.appendingPathComponent("other.yaml")
+        try "node: {transport: {kind: other}}".write(to: file, atomically: true, encoding: .utf8)
+        let refusal = try directory.command("check-config other.yaml", status: 1)
+        let kinds = refusal.firstMatch(of: /one of (\w+(?:, \w+)*)/)?.1.split(separator: ", ").map(String.init)
+        #expect(kinds == Transports.all, "\(refusal)")
+    }
+
     @Test("A running cluster changes its transport node by node with one word, and loses no write")
     func changedTransport() async throws {
         let cluster = try TestCluster(3, transport: "zmq", hasPublishPorts: true)

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// One node of a cluster has a bad disk. It must not acknowledge writes that it cannot keep, and otherwise goes on.
-@Suite("Bad disk", .serialized, .enabled(if: TestDisk.isAvailable && TestNetwork.isAvailable, "\(TestDisk.needs)"))
+@Suite("Bad disk", .serialized, .needsNamespaces)
 struct DiskFaultTests {
     @Test(
         "a node whose disk is full refuses writes, still answers reads, and recovers by itself when there is room",
@@ -26,7 +26,7 @@ struct DiskFaultTests {
 
     @Test(
         "a node that cannot write refuses writes, still answers reads, and recovers: by itself, or by a restart after its disk failed",
-        .enabled(if: TestDisk.isExt4Available, "needs loop devices and ext4"), arguments: Transports.all)
+        .needsRoot, .needsDevice("/dev/loop-control"), arguments: Transports.all)
     func readOnly(transport: String) async throws {
         let disk = try TestDisk(.ext4)
         let scene = try await FaultScene(3, transport: transport, disks: [0: disk])

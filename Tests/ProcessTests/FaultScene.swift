@@ -17,9 +17,12 @@ final class FaultScene {
     var generator: SeededGenerator
     private let seed: UInt64
     private var ledger = WriteLedger()
+    private let records: RecordLoad
     private var writeCount = 0
     /// Writes whose outcome the clients do not know.
-    var unknownCount: Int { ledger.unknownCount }
+    var unknownCount: Int {
+        get async { await ledger.unknownCount + records.unknownCount }
+    }
 
     /// Starts a cluster whose nodes share `key`. `disks` gives nodes a disk of their own, by index.
     init(_ count: Int, transport: String, key: String = "", disks: [Int: TestDisk] = [:]) async throws {
@@ -27,6 +30,7 @@ final class FaultScene {
         generator = SeededGenerator(seed: seed)
         network = try TestNetwork(count)
         cluster = try TestCluster(count, transport: transport, keys: { _ in key }, network: network, disks: disks)
+        records = try cluster.addRecordLoad()
         try await cluster.startAll()
     }
 
@@ -36,7 +40,7 @@ final class FaultScene {
 
     var nodes: Range<Int> { cluster.members.indices }
 
-    /// Two clients write to each node while `body` runs.
+    /// Two clients write todos to each node, and one writes records, while `body` runs.
     func underLoad(_ body: () async throws -> Void) async throws {
         try await telling {
             try await makeSharedKeys()
@@ -49,6 +53,12 @@ final class FaultScene {
             ledger.add(
                 try await withThrowingTaskGroup(of: WriteLedger.self) { group in
                     for var client in clients { group.addTask { await client.run(until: stop) } }
+                    for node in nodes {
+                        group.addTask { [records, client = cluster[node].client] in
+                            await records.run(on: node, client, until: stop)
+                            return WriteLedger()
+                        }
+                    }
                     // Stops the clients also when `body` throws: the group waits for them.
                     defer { stop.set() }
                     try await body()
@@ -77,6 +87,7 @@ final class FaultScene {
             try await cluster[0].create(key, "at first")
             ledger.note(.acknowledged, of: .create("at first"), toShared: key, begin: begin, end: .now)
         }
+        try await cluster.writeRecord(on: 0)
         try await cluster.converged(count: LoadClient.sharedKeys.count, within: .seconds(10))
     }
 
@@ -96,9 +107,12 @@ final class FaultScene {
                 }
             }
             #expect(ledger.acknowledgedCount > 20 * nodes.count, "no load, no test: seed \(seed)")
+            let recordCount = await records.acknowledgedCount
+            #expect(recordCount > 5 * nodes.count, "no load of records: seed \(seed)")
             print(
                 "\(ledger.acknowledgedCount) writes acknowledged, \(ledger.unknownCount) unknown,",
-                "\(ledger.refusedCount) refused; agreed after \(ContinuousClock.now - begin)")
+                "\(ledger.refusedCount) refused; \(recordCount) writes of records acknowledged;",
+                "agreed after \(ContinuousClock.now - begin)")
         }
     }
 

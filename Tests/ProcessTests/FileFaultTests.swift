@@ -3,7 +3,7 @@ import Foundation
 import Testing
 
 /// The files of a running node are damaged or taken away. The node stays a member, and needs no restart.
-@Suite("Files that change under a node", .serialized, .enabled(if: TestDisk.isAvailable, "\(TestDisk.needs)"))
+@Suite("Files that change under a node", .serialized, .needsNamespaces)
 struct FileFaultTests {
     private let disk: TestDisk
     private let text = "the text as it was"
@@ -11,11 +11,12 @@ struct FileFaultTests {
 
     init() throws { disk = try TestDisk(.tmpfs) }
 
-    /// Two nodes with one todo. The first node has it in its database file, not in the log.
+    /// Two nodes with one todo and one record. The first node has them in its database file, not in the log.
     private func start(_ transport: String) async throws -> TestCluster {
         let cluster = try TestCluster(2, transport: transport, disks: [0: disk])
+        try cluster.addRecordLoad()
         try await cluster.startAll()
-        try await cluster[0].create("old", text)
+        try await cluster.write("old", text, on: 0)
         try cluster.stop(0)
         try cluster.start(0)
         try await cluster.allReady()
@@ -46,10 +47,10 @@ struct FileFaultTests {
         try await counts("acs_store_scrub_mismatches_total", cluster)
         #expect(try await cluster[0].client.create("refused").isProblem(503))
         #expect(try await cluster[0].todo("missing") == nil)
-        try await cluster[1].create("meanwhile", "x")
+        try await cluster.write("meanwhile", on: 1)
         try await cluster.allReady()
         try damage.undo()
-        try await cluster[0].create("after", "x")
+        try await cluster.write("after", on: 0)
         try await cluster.converged(count: 3, within: .seconds(20))
     }
 
@@ -58,21 +59,23 @@ struct FileFaultTests {
         let cluster = try await start(transport)
         try FileManager.default.removeItem(atPath: path + "-wal")
         try await counts("acs_store_recovered_files_total", cluster)
-        try await cluster[0].create("first", "x")
+        try await cluster.write("first", on: 0)
 
         // The node must not recover one file while the others are still being removed.
         try cluster.process(0).signal(SIGSTOP)
         for suffix in ["", "-wal", "-shm", "-lock"] { try FileManager.default.removeItem(atPath: path + suffix) }
         try cluster.process(0).signal(SIGCONT)
-        try await cluster[1].create("meanwhile", "x")
+        try await cluster.write("meanwhile", on: 1)
         #expect(try await cluster[0].todo("first") != nil)
         try await counts("acs_store_recovered_files_total", atLeast: 2, cluster)
-        try await cluster[0].create("second", "x")
+        try await cluster.write("second", on: 0)
         try await cluster.converged(count: 4, within: .seconds(20))
 
         for index in 0...1 { cluster.crash(index) }
         try cluster.start(0)
         try await cluster.eventually("the file has all todos") { try await cluster[0].info().todo_count == 4 }
+        try await cluster.ready(0)
+        try await cluster.checkRecordLoad()
     }
 
     @Test("a backup does not take the last megabytes of a disk, and an export needs none")
@@ -89,7 +92,7 @@ struct FileFaultTests {
         #expect(try await cluster[0].client.create("refused").isProblem(503))
         #expect(try await cluster[0].todo("old")?.todo == text)
         try #require(rename(path + ".away", path) == 0)
-        try await cluster[0].create("after", "x")
+        try await cluster.write("after", on: 0)
         try await cluster.converged(count: 2, within: .seconds(20))
     }
 }

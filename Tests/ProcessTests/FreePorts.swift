@@ -2,7 +2,7 @@ import Foundation
 import Synchronization
 import Testing
 
-/// Ports for nodes. `scripts/check` runs two processes with tests at the same time, and a port is free while its node
+/// Ports for nodes. Several processes with tests may share the machine's network, and a port is free while its node
 /// restarts. So each process has a thousand ports for itself.
 enum FreePorts {
     /// The first port stays bound while this process runs, which keeps other processes out of the thousand.

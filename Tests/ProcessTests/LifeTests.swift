@@ -25,7 +25,7 @@ final class LifeTests: SingleNode {
 
     @Test(
         "A node stops on a signal while it takes over a large file, also as process 1, and leaves the file intact",
-        .enabled(if: Companion.canUnshareProcessIDs, "needs root and PID namespaces"), arguments: [SIGTERM, SIGINT])
+        .needsNamespaces, arguments: [SIGTERM, SIGINT])
     func signalWhileOpening(number: Int32) async throws {
         let count = 100_000
         try database.fill(count)

@@ -2,9 +2,7 @@ import ACSRuntime
 import Foundation
 import Testing
 
-@Suite(
-    "Concurrent writes across a cut", .serialized, .timeLimit(.minutes(3)),
-    .enabled(if: TestNetwork.isAvailable, "\(TestNetwork.needs)"))
+@Suite("Concurrent writes across a cut", .serialized, .timeLimit(.minutes(3)), .needsNamespaces)
 struct MergeTests {
     /// One row of the manual's table. Requests are lines of a transcript, in which `@` is the path of the row's record.
     private struct Row {

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Real nodes over bad networks. As long as some packets get through, nodes agree before the fault ends.
-@Suite("Bad network", .serialized, .enabled(if: TestNetwork.isAvailable, "\(TestNetwork.needs)"))
+@Suite("Bad network", .serialized, .needsNamespaces)
 struct NetworkFaultTests {
     @Test("five nodes agree though one packet in five is lost", arguments: Transports.all)
     func loss(transport: String) async throws {
@@ -85,7 +85,7 @@ struct NetworkFaultTests {
     }
 
     private func healed(_ scene: FaultScene) async throws {
-        #expect(scene.unknownCount == 0, "the network between clients and nodes is good")
+        #expect(await scene.unknownCount == 0, "the network between clients and nodes is good")
         try scene.network.heal()
         try await scene.cluster.allReady(within: .seconds(30))
     }

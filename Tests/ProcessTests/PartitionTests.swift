@@ -3,7 +3,7 @@ import Testing
 
 /// Real nodes on hosts of their own, whose network silently drops packets. A cut lasts 12 s, longer than it takes to
 /// declare a member failed and a connection dead. `AUTO_CLUSTER_SYNC_CUT_SECONDS` sets another duration.
-@Suite("Cut network", .serialized, .enabled(if: TestNetwork.isAvailable, "\(TestNetwork.needs)"))
+@Suite("Cut network", .serialized, .needsNamespaces)
 struct PartitionTests {
     static let seconds = Double(ProcessInfo.processInfo.environment["AUTO_CLUSTER_SYNC_CUT_SECONDS"] ?? "") ?? 12
 
@@ -24,8 +24,9 @@ struct PartitionTests {
     private func cut(_ hosts: [Int], transport: String) async throws {
         let network = try TestNetwork(3)
         let cluster = try TestCluster(3, transport: transport, network: network)
+        try cluster.addRecordLoad()
         try await cluster.startAll()
-        for index in 0..<30 { try await cluster[index % 3].create("before-\(index)", "x") }
+        for index in 0..<30 { try await cluster.write("before-\(index)", on: index % 3) }
         try await cluster.converged(count: 30, within: .seconds(5))
         let pids = try (0..<3).map { try cluster.process($0).pid }
 
@@ -35,7 +36,7 @@ struct PartitionTests {
         let end = ContinuousClock.now + .seconds(Self.seconds)
         while ContinuousClock.now < end {
             for host in hosts {
-                try await cluster[host].create("on-\(host)-\(round)", "x")
+                try await cluster.write("on-\(host)-\(round)", on: host)
                 try await cluster[host].update("before-\(round % 10)", ["todo": "by \(host) in round \(round)"])
                 count += 1
             }

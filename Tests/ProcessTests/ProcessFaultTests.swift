@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Real nodes that are killed, paused or restarted under load.
-@Suite("Faults of processes", .serialized, .enabled(if: TestNetwork.isAvailable, "\(TestNetwork.needs)"))
+@Suite("Faults of processes", .serialized, .needsNamespaces)
 struct ProcessFaultTests {
     @Test("nodes killed at random moments under load lose no acknowledged write", arguments: Transports.all)
     func kill(transport: String) async throws {

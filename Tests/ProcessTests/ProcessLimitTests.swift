@@ -56,7 +56,7 @@ final class ProcessLimitTests: SingleNode {
 
     @Test(
         "A process with a key cannot be dumped, and the node still reports its own figures",
-        .enabled(if: getuid() == 0, "needs root"), arguments: [false, true])
+        .needsRoot, arguments: [false, true])
     func dumps(hasKey: Bool) async throws {
         let key = hasKey ? "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=" : "null"
         let node = try await runAsUser(
@@ -77,7 +77,7 @@ final class ProcessLimitTests: SingleNode {
 
     @Test(
         "SIGHUP changes nothing while there is no thread to read the files again, and the node goes on",
-        .enabled(if: getuid() == 0, "needs root"))
+        .needsRoot)
     func noThreads() async throws {
         let tokens = directory.appendingPathComponent("tokens")
         try "first-of-the-tokens\n".write(to: tokens, atomically: true, encoding: .utf8)
@@ -111,7 +111,7 @@ final class ProcessLimitTests: SingleNode {
 
     @Test(
         "A node takes at most 65,536 descriptors, even where it may have more",
-        .enabled(if: hardLimit > 70_000, "needs a hard limit of more descriptors"))
+        .enabled(if: hardLimit > 70_000, "needs a hard limit of over 70,000 descriptors"))
     func manyFiles() async throws {
         let node = try await run(http(), launcher: ["/usr/bin/env", "prlimit", "--nofile=70000:70000"])
         let limit = KernelFile.value(of: "Max open files", in: "/proc/\(node.pid)/limits") ?? ""

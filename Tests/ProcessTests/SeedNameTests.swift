@@ -2,9 +2,7 @@ import Testing
 
 /// Real nodes whose only seed is a name that leads to all of them, as the name of a headless service does.
 /// `SimulationTests` has the same and more in virtual time.
-@Suite(
-    "A seed name with several addresses", .serialized, .timeLimit(.minutes(3)),
-    .enabled(if: TestNetwork.isAvailable, "\(TestNetwork.needs)"))
+@Suite("A seed name with several addresses", .serialized, .timeLimit(.minutes(3)), .needsNamespaces)
 struct SeedNameTests {
     @Test(
         "two halves that started during a cut, and have never met, become one cluster when the cut ends",
@@ -12,6 +10,7 @@ struct SeedNameTests {
     func halves(transport: String) async throws {
         let network = try TestNetwork(4)
         let cluster = try TestCluster(4, transport: transport, seedName: "cluster.test", network: network)
+        try cluster.addRecordLoad()
         let halves = [[0, 1], [2, 3]]
         try network.split(halves[0], from: halves[1])
         for index in 0..<4 { try cluster.start(index) }
@@ -22,7 +21,7 @@ struct SeedNameTests {
                     try await cluster[index].info().members.count { $0.status == "alive" } == 2
                 }
             }
-            try await cluster[half[0]].create("of \(half[0])", "x")
+            try await cluster.write("of \(half[0])", on: half[0])
         }
         // Neither half knows of the other.
         for index in 0..<4 { #expect(try await cluster[index].info().members.count == 2) }
@@ -35,12 +34,13 @@ struct SeedNameTests {
     func oneOfThree(transport: String) async throws {
         let network = try TestNetwork(3)
         let cluster = try TestCluster(3, transport: transport, seedName: "cluster.test", network: network)
+        try cluster.addRecordLoad()
         for index in [0, 2] {
             try cluster.start(index)
             if index == 0 { try await cluster.ready(0) }
         }
         try await cluster.allReady()
-        try await cluster[2].create("a", "x")
+        try await cluster.write("a", on: 2)
         try await cluster.converged(count: 1, within: .seconds(5))
         try cluster.start(1)
         try await cluster.allReady()

@@ -78,7 +78,7 @@ final class SharedFileTests: SingleNode {
 
     @Test(
         "the files that root makes in the directory of a service belong to the service",
-        .enabled(if: geteuid() == 0, "needs root"))
+        .needsRoot)
     func owners() async throws {
         let node = try await run(http())
         #expect(try await client.create("a").status == 201)

@@ -29,6 +29,7 @@ final class TestCluster: Logged {
     private let seedName: String?
     /// Command prefixes that the nodes are started with, by index.
     var launchers: [Int: [String]] = [:]
+    var recordLoad: RecordLoad?
 
     /// Prepares `count` nodes with one transport.
     convenience init(
@@ -187,7 +188,7 @@ final class TestCluster: Logged {
     }
 
     /// Waits until all running nodes have `count` todos (where given) and equal fingerprints. Then checks that their
-    /// todos are equal, `id` aside.
+    /// todos are equal, `id` aside, and that the records of a `RecordLoad` are right.
     func converged(count: Int? = nil, within time: Duration) async throws {
         try await eventually("nodes agree on \(count.map(String.init) ?? "all") todos", within: time) {
             let infos = try await self.running.asyncMap { try await self[$0].info() }
@@ -207,6 +208,7 @@ final class TestCluster: Logged {
                     }))
         }
         for list in lists { #expect(list == lists[0]) }
+        try await checkRecordLoad()
     }
 
     /// The end of each node's log.

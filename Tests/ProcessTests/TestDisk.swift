@@ -1,6 +1,6 @@
 import Foundation
 
-/// A file system for one node, which can be full or refuse writes. Needs root.
+/// A file system for one node, which can be full or refuse writes.
 ///
 /// Only processes that are started with its launcher see the mount. It disappears with this object.
 final class TestDisk {
@@ -10,11 +10,6 @@ final class TestDisk {
         /// A file system in a file, like that of a real disk.
         case ext4
     }
-
-    /// Whether this machine allows the tests to mount such a file system.
-    static let isAvailable: Bool = geteuid() == 0 && (try? TestDisk(.tmpfs)) != nil
-    static let isExt4Available: Bool = geteuid() == 0 && (try? TestDisk(.ext4)) != nil
-    static let needs = "needs root and mounts"
 
     let directory: URL
     private let kind: Kind

@@ -1,18 +1,11 @@
 import Foundation
 
-/// Hosts with one address each behind one switch, which can have faults: see `TestNetwork+Faults`. Needs root.
+/// Hosts with one address each behind one switch, which can have faults: see `TestNetwork+Faults`.
 ///
 /// Each host is a network namespace, and so is the switch, a bridge. The tests are connected to the switch like a host
 /// and can always reach all hosts: cuts, losses and delays affect only packets between hosts. A cut drops packets in
 /// the switch: no link goes down, no address becomes unknown, and no sender gets an error.
 final class TestNetwork {
-    /// Whether this machine allows the tests to make such a network.
-    static let isAvailable: Bool = {
-        guard geteuid() == 0, let network = try? TestNetwork(2) else { return false }
-        return (try? network.cut([0, 1])) != nil
-    }()
-    static let needs = "needs root, network namespaces and nft"
-
     /// The address of each host.
     var hosts: [String]
 

@@ -1,10 +1,6 @@
-import TransportKit
-
-@testable import ACSExecutable
-
 /// The transports of this program. Tests of clusters run once over each.
 enum Transports {
-    static let all = Main.transports.map(\.kind)
+    static let all = ["udp", "zmq"]
 
     /// All pairs of different transports, in both orders.
     static var pairs: [[String]] {

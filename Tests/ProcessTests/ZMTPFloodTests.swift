@@ -4,7 +4,7 @@ import Foundation
 import Testing
 
 /// Floods that no option of libzmq bounds. `GuardTests` has the same for each kind of socket with a key.
-@Suite("Floods over ZeroMQ", .serialized, .enabled(if: Transports.all.contains("zmq")))
+@Suite("Floods over ZeroMQ", .serialized)
 struct ZMTPFloodTests {
     @Test("A message without an end takes no memory, and is counted", arguments: ZMTPConnection.Target.allCases)
     func endlessMessage(target: ZMTPConnection.Target) async throws {

@@ -81,15 +81,22 @@ struct OpeningTests {
         #expect(try directory.contents().keys.sorted() == ["plain"])
     }
 
-    @Test("A file without write permission is refused", .enabled(if: getuid() != 0, "root may write anything"))
-    func unwritable() throws {
+    @Test("A file without write permission is refused")
+    func unwritable() async throws {
         try make(seedSchema)
+        let before = try directory.contents()
+        func refusal() async throws -> StoreError {
+            let failure = try await withoutCapabilities { [path] in openFailure(path) }
+            #expect(try directory.contents() == before && failure?.description.contains(path) == true)
+            return try #require(failure)
+        }
         try FileManager.default.setAttributes([.posixPermissions: 0o444], ofItemAtPath: path)
-        try expectUntouched { if case .cannotOpen = $0 { true } else { false } }
+        let error = try await refusal()
+        if case .cannotOpen = error {} else { Issue.record("\(error)") }
         try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: path)
         try FileManager.default.setAttributes([.posixPermissions: 0o555], ofItemAtPath: directory.path)
         defer { try? FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: directory.path) }
-        try expectUntouched { $0.description.contains("the directory is not writable") }
+        #expect(try await refusal().description.contains("the directory is not writable"))
     }
 
     @Test(

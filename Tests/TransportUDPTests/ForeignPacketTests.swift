@@ -61,7 +61,7 @@ struct PacketLayerTests {
     }
 }
 
-@Suite("Packets in memberlist's encryption", .enabled(if: ForeignSeal.isAvailable))
+@Suite("Packets in memberlist's encryption", .enabled(if: ForeignSeal.isAvailable, "needs AES in libsodium"))
 struct ForeignPacketTests {
     @Test("Golden packets open once, with any key of the ring; other nodes give the right refusal")
     func golden() throws {

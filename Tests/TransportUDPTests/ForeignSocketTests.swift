@@ -5,7 +5,7 @@ import Transport
 
 @testable import TransportUDP
 
-@Suite("Foreign agents on sockets", .serialized, .enabled(if: ForeignSeal.isAvailable))
+@Suite("Foreign agents on sockets", .serialized, .enabled(if: ForeignSeal.isAvailable, "needs AES in libsodium"))
 struct ForeignSocketTests {
     private let old: ClusterKey
     private let new: ClusterKey

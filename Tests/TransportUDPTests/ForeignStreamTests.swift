@@ -6,7 +6,7 @@ import TransportKit
 
 @testable import TransportUDP
 
-@Suite("Streams of foreign agents", .enabled(if: ForeignSeal.isAvailable))
+@Suite("Streams of foreign agents", .enabled(if: ForeignSeal.isAvailable, "needs AES in libsodium"))
 struct ForeignStreamTests {
     /// The sessions of one node, in which time stands still.
     private struct Node {

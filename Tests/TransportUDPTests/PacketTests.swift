@@ -41,7 +41,9 @@ struct PacketTests {
         #expect(PacketCodec.decode(short[...]).parts.isEmpty && PacketCodec.decode(short[...]).malformed == 1)
     }
 
-    @Test("Golden packets of another key are dropped and counted", .enabled(if: ForeignSeal.isAvailable))
+    @Test(
+        "Golden packets of another key are dropped and counted",
+        .enabled(if: ForeignSeal.isAvailable, "needs AES in libsodium"))
     func encrypted() throws {
         let packets = try Vectors.load().vectors.filter { $0.kind.hasPrefix("packet") && $0.key != nil }
         #expect(packets.count > 15)

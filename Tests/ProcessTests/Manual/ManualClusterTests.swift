@@ -152,7 +152,7 @@ struct ManualClusterTests {
         cluster.crash(0)
     }
 
-    @Test("a node runs with the default ports, in a network of its own", .enabled(if: TestNetwork.isAvailable))
+    @Test("a node runs with the default ports, in a network of its own", .needsNamespaces)
     func running() async throws {
         let network = try KernelNamespace(.network)
         try network.run("ip link set lo up")

@@ -58,7 +58,7 @@ struct SerfMemberTests {
 
     @Test(
         "an agent reaches a node over TCP alone, and through another node; the nodes reach the agent likewise",
-        .enabled(if: TestNetwork.isAvailable, "\(TestNetwork.needs)"))
+        .needsNamespaces)
     func probes() async throws {
         // One network at a time, since two may get the same addresses.
         for key in ["", MixedCluster.key] {
