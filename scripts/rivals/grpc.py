@@ -14,7 +14,7 @@ FIRST_WINDOW_BYTES = 65_535
 
 def with_prefix(message: bytes) -> bytes:
     """The body of a request or an answer: a byte for "not compressed", the length and the message."""
-    return b"\0" + len(message).to_bytes(4) + message
+    return b"\0" + len(message).to_bytes(4, "big") + message
 
 
 def repeated_call(path: str, body: bytes) -> bytes:
@@ -65,21 +65,21 @@ class GRPCClient:
             end = start + MAX_FRAME_BYTES
             frames.append(_frame(DATA, END_STREAM if end >= len(body) else 0, self._stream_id, body[start:end]))
         if self._received_bytes:
-            frames.insert(0, _frame(WINDOW_UPDATE, 0, 0, self._received_bytes.to_bytes(4)))
+            frames.insert(0, _frame(WINDOW_UPDATE, 0, 0, self._received_bytes.to_bytes(4, "big")))
             self._received_bytes = 0
         return b"".join(frames)
 
     def _read_frame(self, stream: io.BufferedRWPair) -> tuple[bytes, bool]:
         """Returns the frame's part of the answer, and whether the answer has ended."""
         head = receive(stream, 9)
-        payload = receive(stream, int.from_bytes(head[:3]))
-        kind, flags, stream_id = head[3], head[4], int.from_bytes(head[5:])
+        payload = receive(stream, int.from_bytes(head[:3], "big"))
+        kind, flags, stream_id = head[3], head[4], int.from_bytes(head[5:], "big")
         if kind == GOAWAY:
             raise ConnectionError("the server closed the connection")
         if kind in (SETTINGS, PING) and not flags & ACK:
             send(stream, _frame(kind, ACK, 0, payload if kind == PING else b""))
         if kind == WINDOW_UPDATE and stream_id == 0:
-            self._send_window_bytes += int.from_bytes(payload)
+            self._send_window_bytes += int.from_bytes(payload, "big")
         data = payload if kind == DATA else b""
         self._received_bytes += len(data)
         is_last = kind == RST_STREAM or (kind in (DATA, HEADERS) and bool(flags & END_STREAM))
@@ -92,4 +92,4 @@ def _header_fields(path: str) -> list[bytes]:
 
 
 def _frame(kind: int, flags: int, stream_id: int, payload: bytes) -> bytes:
-    return len(payload).to_bytes(3) + bytes([kind, flags]) + stream_id.to_bytes(4) + payload
+    return len(payload).to_bytes(3, "big") + bytes([kind, flags]) + stream_id.to_bytes(4, "big") + payload
