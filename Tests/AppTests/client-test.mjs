@@ -1,5 +1,5 @@
 // The JavaScript client against servers that fail on purpose. Run by PageScriptTests, or: node client-test.mjs
-// scripts/walk-page and scripts/test-proxy run it against real nodes.
+// test_shop.py and test_proxy.py in Tests/Acceptance run it against real nodes.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

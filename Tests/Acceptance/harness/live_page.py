@@ -1,10 +1,12 @@
 """The live page `/`, as a reader sees and uses it."""
 import json
+from typing import Any
 
 from .browser import Tab, element
 from .checks import check_looks, check_names, check_quiet, expect
 
 DESK, TELEPHONE = (1280, 800), (360, 740)
+IDS = "#page-grid-rows button"
 
 
 def row(text, part):
@@ -103,3 +105,11 @@ def expect_agreement(page, nodes):
     expect(f"{page.node.name} shows all members alive, with its fingerprint and one emblem", look,
            (1, {node.name: ("alive", True, "this node" if node is page.node else "equal", False) for node in nodes}))
     page.expect("the verdict says so", "#page-verdict", "Fingerprints are equal")
+
+
+def glance(page: Any, name: str) -> None:
+    check_names(page, name)
+    for device, size, scheme in [("telephone", TELEPHONE, "dark"), ("desk", DESK, "light")]:
+        page.size(*size, scheme)
+        check_looks(page, f"{name}, {device}")
+        page.stage.picture(page, f"{name}-{device}")

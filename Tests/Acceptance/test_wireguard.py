@@ -1,27 +1,22 @@
-#!/usr/bin/env python3
 """Follows "Sites behind NAT" in docs/transports.md on a hub and two shops behind masquerading routers. Only the keys
-and a shop's number are replaced. The hosts are network namespaces, which need root. Without WireGuard in the kernel,
+and a shop's number are replaced. The hosts are network namespaces. Without WireGuard in the kernel,
 wg-quick takes wireguard-go.
-
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
 """
 
 import json
 import os
 import pathlib
 import re
-import subprocess
 import sys
 import time
 from typing import Any
 
-sys.dont_write_bytecode = True
+import pytest
+from harness.namespaces import denial, hosts_denial
+from harness.nodes import ROOT, eventually, executable, keep_logs, require, run
 
-from releases.nodes import Failure, eventually, require, run  # noqa: E402
-from walks.nodes import ROOT, executable  # noqa: E402
+pytestmark = pytest.mark.isolated("net")
 
-# The mark of the run inside the namespaces.
-INSIDE: str = "AUTO_CLUSTER_SYNC_IS_ISOLATED"
 # A file system in memory that ends with the namespaces.
 HOMES: pathlib.Path = pathlib.Path("/run")
 # What `init` writes.
@@ -108,7 +103,7 @@ def follow_recipe() -> None:
         (HOMES / host / "etc/wg0.conf").write_text(re.sub(r"KEY_OF_(\w+)", lambda name: keys[name[1]], text))
         run(*on(host, start_tunnel))
     run(*on("hub", init))
-    # scripts/test-init tests the commands that copy these folders.
+    # test_init.py tests the commands that copy these folders.
     for host, number in HOSTS.items():
         run(*on(host, f"{FOLDERS}/10.8.0.{number}/start"))
 
@@ -155,23 +150,12 @@ def check() -> None:
     write_everywhere("moved")
 
 
-def main() -> None:
-    if not os.environ.pop(INSIDE, None):
-        # The kernel ends all nodes and tunnels with the first process of the namespaces.
-        isolate = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
-        if subprocess.run([*isolate, "true"], capture_output=True).returncode != 0:
-            print("the recipe for WireGuard is not tested: namespaces need root")
-            return
-        os.environ[INSIDE] = "1"
-        os.execvp("setpriv", ["setpriv", "--pdeathsig", "KILL", *isolate, sys.executable, __file__])
-    start = time.monotonic()
+def test_two_shops_behind_nat_and_a_hub_form_a_cluster_by_the_recipe() -> None:
+    if cause := hosts_denial():
+        pytest.skip(f"needs named network namespaces: {cause}")
+    if cause := denial("sh", "-c", "ip link add probe type wireguard 2>/dev/null || true <>/dev/net/tun"):
+        pytest.skip(f"needs WireGuard in the kernel, or a tunnel device: {cause}")
     try:
         check()
-    except Failure as failure:
-        logs = [f"{log.parent.name}:\n{log.read_text()[-2000:]}" for log in sorted(FOLDERS.glob("*/node.log"))]
-        sys.exit("\n".join([*logs, str(failure)]))
-    print(f"two shops behind NAT and a hub form a cluster by the manual's recipe ({time.monotonic() - start:.0f} s)")
-
-
-if __name__ == "__main__":
-    main()
+    finally:
+        keep_logs(*sorted(FOLDERS.glob("*/node.log")))

@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""Runs real nodes that make backups by schedule. Full disks need root, and are mounted in a namespace of this script.
-
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
-"""
+"""Runs real nodes that make backups by schedule. Full disks are mounted in a namespace of their test."""
 
 import contextlib
 import functools
@@ -10,16 +6,12 @@ import json
 import math
 import os
 import pathlib
-import subprocess
-import sys
 import tempfile
 from collections.abc import Iterator
 
-sys.dont_write_bytecode = True
-
-from api.clients import run_tests, same  # noqa: E402
-from releases.nodes import Node, await_equal, eventually, require, run, start_cluster  # noqa: E402
-from walks.nodes import executable  # noqa: E402
+import pytest
+from harness.clients import same
+from harness.nodes import Node, await_equal, eventually, executable, require, run, start_cluster
 
 
 @contextlib.contextmanager
@@ -33,7 +25,7 @@ def scheduled(count: int, keep: int, interval: str = "1s") -> Iterator[tuple[lis
 
 
 def start(node: Node) -> None:
-    node.start(executable())
+    node.start()
     node.await_synced()
 
 
@@ -57,7 +49,7 @@ def await_fault(node: Node, words: str) -> None:
     require(words in run(executable(), "status", "--url", node.url), f"status lacks {words!r}")
 
 
-def the_newest_backups_stay_and_an_empty_database_displaces_none() -> None:
+def test_the_newest_backups_stay_and_an_empty_database_displaces_none() -> None:
     with scheduled(1, keep=2) as ([node], directory):
         start(node)
         add(node, "milk")
@@ -76,7 +68,7 @@ def the_newest_backups_stay_and_an_empty_database_displaces_none() -> None:
         same(names(directory), good, "the backups after the loss of the database")
 
 
-def a_restart_keeps_the_schedule_and_the_age() -> None:
+def test_a_restart_keeps_the_schedule_and_the_age() -> None:
     with scheduled(1, keep=2, interval="1h") as ([node], directory):
         directory.write_text("not a directory")
         start(node)
@@ -97,7 +89,7 @@ def a_restart_keeps_the_schedule_and_the_age() -> None:
         require(f" ago, {directory / name}" in status, f"status lacks the age: {status}")
 
 
-def a_doubtful_backup_displaces_no_good_one() -> None:
+def test_a_doubtful_backup_displaces_no_good_one() -> None:
     with scheduled(2, keep=1) as ([node, peer], directory):
         start_cluster([node, peer], executable())
         add(node, "milk")
@@ -124,40 +116,25 @@ def fill(directory: pathlib.Path, free_bytes: int, node: Node) -> bool:
     return "too full" in node.info()["backup"].get("fault", "")
 
 
-def a_full_disk_harms_no_node() -> None:
-    # The backups have a disk of their own, and then share that of the database.
-    for is_shared, free_bytes in [(False, 0), (True, 16 << 20)]:
-        with scheduled(1, keep=2) as ([node], directory):
-            directory.mkdir()
-            run("mount", "-t", "tmpfs", "-o", "size=48m", "tmpfs", directory)
-            try:
-                if is_shared:
-                    node.settings["node"]["database"]["path"] = str(directory / "database")
-                start(node)
-                await_backups(node, 1)
-                eventually("the disk stays full", functools.partial(fill, directory, free_bytes, node))
-                await_fault(node, "too full")
-                add(node, "milk")
-                require(node.info()["ready"], "the node is not ready")
-                run(executable(), "verify", node.info()["backup"]["file"])
-                (directory / "filler").unlink()
-                await_backups(node, 1)
-            finally:
-                node.kill()
-                run("umount", directory)
-
-
-tests = [
-    the_newest_backups_stay_and_an_empty_database_displaces_none,
-    a_restart_keeps_the_schedule_and_the_age,
-    a_doubtful_backup_displaces_no_good_one,
-]
-if sys.argv[1:] == ["--inside"]:
-    tests.append(a_full_disk_harms_no_node)
-elif sys.argv[1:]:
-    sys.exit(__doc__)
-elif subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode == 0:
-    os.execvp("unshare", ["unshare", "--mount", sys.executable, __file__, "--inside"])
-else:
-    print("full disks are not tested: a mount namespace needs root")
-run_tests(tests, "nodes make backups by schedule, and keep the good ones")
+@pytest.mark.isolated
+@pytest.mark.parametrize(("is_shared", "free_bytes"), [(False, 0), (True, 16 << 20)], ids=["own", "shared"])
+def test_a_full_disk_harms_no_node(is_shared: bool, free_bytes: int) -> None:
+    """The backups have a disk of their own, or share that of the database."""
+    with scheduled(1, keep=2) as ([node], directory):
+        directory.mkdir()
+        run("mount", "-t", "tmpfs", "-o", "size=48m", "tmpfs", directory)
+        try:
+            if is_shared:
+                node.settings["node"]["database"]["path"] = str(directory / "database")
+            start(node)
+            await_backups(node, 1)
+            eventually("the disk stays full", functools.partial(fill, directory, free_bytes, node))
+            await_fault(node, "too full")
+            add(node, "milk")
+            require(node.info()["ready"], "the node is not ready")
+            run(executable(), "verify", node.info()["backup"]["file"])
+            (directory / "filler").unlink()
+            await_backups(node, 1)
+        finally:
+            node.kill()
+            run("umount", directory)

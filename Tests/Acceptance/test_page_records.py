@@ -5,9 +5,13 @@ import signal
 import subprocess
 from typing import Any
 
-from .checks import MARKUP, check, check_looks, check_names, expect
-from .live_page import DESK, TELEPHONE, LivePage, row
-from .nodes import Node, executable
+import pytest
+from harness.checks import MARKUP, check, check_looks, check_names, expect
+from harness.live_page import DESK, IDS, TELEPHONE, LivePage, row
+from harness.nodes import executable
+from harness.walk import declared
+
+pytestmark = pytest.mark.extended
 
 COUNT = 50_000
 FIELDS = {
@@ -16,7 +20,6 @@ FIELDS = {
     "status": {"type": "string", "enum": ["draft", "live"], "default": "draft"},
     "details": "json",
 }
-IDS = "#page-grid-rows button"
 TABS = '#page-tabs a:not([href="#/"])'
 TOKENS = {name: f"the-token-of-{name}-0123456789" for name in ["till", "office", "node", "nobody"]}
 GUARDED = {
@@ -27,33 +30,23 @@ GUARDED = {
 }
 
 
-def declared(walk: Any, collections: dict[str, Any], token: str | None = None, **http: Any) -> Any:
-    """A node that stands alone. It is not started yet."""
-    node = Node(walk.stage.directory, "shop", token=token)
-    settings = json.loads(node.configuration.read_text())
-    settings["node"]["http"] |= http
-    node.configuration.write_text(json.dumps(settings | ({"collections": collections} if collections else {})))
-    return node
-
-
 def requested(page: Any, part: str) -> list[str]:
     urls = [event["request"]["url"] for event in page.events_named("Network.requestWillBeSent")]
     return [url for url in urls if part in url]
 
 
-def start(walk: Any) -> Any:
+def start(stage: Any) -> Any:
     """A node with many records."""
-    node = walk.stage.enter_context(declared(walk, {"products": {"fields": FIELDS}}))
+    node = stage.enter_context(declared(stage, {"products": {"fields": FIELDS}}).running())
     for first in range(0, COUNT, 1_000):
         rows = [{"id": f"{n:05}", "name": f"Tea {n}" if n else MARKUP, "order": n} for n in range(first, first + 1_000)]
         node.ask("POST", "/admin/import/products", {"records": rows})
     return node
 
 
-def records(walk: Any) -> None:
-    """A collection: its table, and its form"""
-    node = start(walk)
-    page = LivePage(walk.stage, node)
+def test_a_collection_has_a_live_table_and_a_form(stage: Any) -> None:
+    node = start(stage)
+    page = LivePage(stage, node)
     page.expect("the collection has a tab", "#page-tabs a", "products")
     page.expect("which the page shows first", "#page-records-title", "products")
     page.expect("markup stays text", "#page-grid-rows .string", "<img src=x")
@@ -86,7 +79,7 @@ def records(walk: Any) -> None:
     page.fill("#page-field-order", "-1")
     page.press("Enter")
     page.expect("a fault stands beside its field", "#page-fault-order", "expected number >= 0")
-    look(walk, page, "record-form")
+    look(stage, page, "record-form")
     page.fill("#page-field-details", '{"new": 2}')
     page.fill("#page-field-order", str(2**53 + 1))
     page.press("Enter")
@@ -96,7 +89,7 @@ def records(walk: Any) -> None:
     page.fill('[aria-label="Filter by order"]', ">= 49990")
     expect("another filter shows other records", lambda: len(page.shown(IDS)), 11)
     page.expect("the table shows exact values", "#page-grid-rows .integer", str(2**53 + 1))
-    look(walk, page, "records")
+    look(stage, page, "records")
     page.click("#page-record-new")
     page.fill("#page-field-id", "00000")
     page.press("Enter")
@@ -106,7 +99,7 @@ def records(walk: Any) -> None:
     page.expect("a taken id is named", "#page-fault-id", "already exists")
     page.click("#page-record-cancel")
     node.kill()
-    node.start()
+    node.start_ready()
     node.ask("DELETE", "/api/products/00002")
     expect("the table outlasts a restart", lambda: page.shown(IDS)[:1], [f"{COUNT - 1}"])
     page.expect_live()
@@ -137,15 +130,15 @@ def scroll_back(page: Any, node: Any) -> None:
     check("and moves neither the rows nor the focus", (page.focus(), page.run(place)) == (ids[11], before))
 
 
-def expiry(walk: Any) -> None:
-    with declared(walk, {"carts": {"fields": {"name": "string"}, "ttl": "30m"}}) as node:
+def test_a_record_goes_when_it_expires(stage: Any) -> None:
+    with declared(stage, {"carts": {"fields": {"name": "string"}, "ttl": "30m"}}).running() as node:
         record = node.ask("PUT", "/api/carts/kept", {"name": "Anna"})
-        page = LivePage(walk.stage, node)
+        page = LivePage(stage, node)
         page.expect("the table shows the expiry", "#page-grid-rows .timestamp", record["expires_at"])
         page.expect_live()
         node.ask("PUT", "/api/carts/brief", {"name": "Ben"})
         expect("a new record comes", lambda: page.shown(IDS), ["brief", "kept"])
-        look(walk, page, "expiry")
+        look(stage, page, "expiry")
         node.ask("PATCH", "/api/carts/brief?ttl=1s", {"name": "Benno"})
         expect("and goes when it expires", lambda: page.shown(IDS), ["kept"])
         page.click(IDS)
@@ -158,15 +151,15 @@ def expiry(walk: Any) -> None:
         page.close()
 
 
-def guarded(walk: Any, token: str | None) -> Any:
+def guarded(stage: Any, token: str | None) -> Any:
     """A node with two roles. The walk asks it as the office."""
     roles = {}
     for role in ["till", "office"]:
-        file = pathlib.Path(walk.stage.directory, f"{role}.tokens")
+        file = pathlib.Path(stage.directory, f"{role}.tokens")
         file.touch(0o600)
         file.write_text(TOKENS[role])
         roles[role] = {"tokens_file": str(file)}
-    node = declared(walk, GUARDED, token, roles=roles)
+    node = declared(stage, GUARDED, token, roles=roles)
     node.token = TOKENS["office"]
     return node
 
@@ -177,19 +170,19 @@ def enter(page: Any, field: str, owner: str) -> None:
     page.press("Enter")
 
 
-def access(walk: Any) -> None:
+def test_the_token_of_a_role_opens_its_collections(stage: Any) -> None:
     """The node has roles, and no general token."""
-    with guarded(walk, None) as node:
+    with guarded(stage, None).running() as node:
         node.ask("PUT", "/api/orders/first", {"name": "Tea"})
-        page = LivePage(walk.stage, node)
+        page = LivePage(stage, node)
         expect("only open collections have tabs", lambda: page.shown(TABS), ["menu", "notes"])
         page.run("location.hash = '#/orders'")
         page.expect("a link to another one asks for a token", "#page-denied", "needs the token of a role")
-        look(walk, page, "denied")
+        look(stage, page, "denied")
         page.click("#page-denied button")
         enter(page, "#page-role-token", "nobody")
         page.expect("a wrong token is refused", "#page-role-refusal", "does not accept this token")
-        look(walk, page, "role")
+        look(stage, page, "role")
         enter(page, "#page-role-token", "till")
         expect("a role's token opens its collection", lambda: page.shown(IDS), ["first"])
         check("and no other", page.shown(TABS) == ["menu", "notes", "orders"], page.shown(TABS))
@@ -197,7 +190,7 @@ def access(walk: Any) -> None:
         page.fill("#page-field-name", "Coffee")
         page.press("Enter")
         page.expect("a missing right is named", "#page-record-fault", "role may not write orders")
-        look(walk, page, "forbidden")
+        look(stage, page, "forbidden")
         page.click("#page-record-fault button")
         enter(page, "#page-role-token", "office")
         expect("another token opens more", lambda: page.shown(TABS), list(GUARDED))
@@ -206,7 +199,7 @@ def access(walk: Any) -> None:
         kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage, sessionStorage,
             document.documentElement.outerHTML, document.getElementById("page-role-token").value])""")
         check("the tokens are only in the memory of the script", "the-token-of" not in kept)
-        pathlib.Path(walk.stage.directory, "office.tokens").write_text(TOKENS["nobody"])
+        pathlib.Path(stage.directory, "office.tokens").write_text(TOKENS["nobody"])
         node.process.send_signal(signal.SIGHUP)
         # Each new order makes the page read, and so meet the refusal. On this line the reads overlap.
         page.call("Network.emulateNetworkConditions", offline=False, latency=200, downloadThroughput=-1,
@@ -218,12 +211,12 @@ def access(walk: Any) -> None:
         page.close()
 
 
-def role_alone(walk: Any) -> None:
+def test_a_locked_page_takes_the_token_of_a_role(stage: Any) -> None:
     """The node has a general token, which the reader lacks at first."""
-    with guarded(walk, TOKENS["node"]) as node:
-        page = LivePage(walk.stage, node)
+    with guarded(stage, TOKENS["node"]).running() as node:
+        page = LivePage(stage, node)
         expect("a locked page offers the public collection", lambda: page.shown(TABS), ["menu"])
-        look(walk, page, "locked-public")
+        look(stage, page, "locked-public")
         enter(page, "#page-token", "till")
         expect("the lock takes a role's token", lambda: page.shown(TABS), ["menu", "orders"])
         page.click('#page-tabs [href="#/orders"]')
@@ -245,15 +238,15 @@ def role_alone(walk: Any) -> None:
         page.close()
 
 
-def balanced(walk: Any) -> None:
+def test_a_balanced_node_shows_all_todos_in_its_order(stage: Any) -> None:
     """All todos are of one moment, and their order by `extern_id` is not their order by `id`."""
     count = 1_300
-    with declared(walk, {}, balanced=True) as node:
+    with declared(stage, {}, balanced=True).running() as node:
         todos = [{"extern_id": f"{n * 7 % count:04}", "todo": f"Todo {n * 7 % count:04}",
                   "created_at": "2024-01-01T00:00:00Z"} for n in range(count)]
         subprocess.run([executable(), "import", "--url", node.url], input=json.dumps(todos).encode(),
                        capture_output=True, check=True)
-        page = LivePage(walk.stage, node)
+        page = LivePage(stage, node)
         page.expect_live()
         expect("the todos are in the node's order", lambda: page.todos()[:3], ["Todo 1299", "Todo 1298", "Todo 1297"])
         page.click(row("Todo 1298", "input"))
@@ -266,10 +259,10 @@ def balanced(walk: Any) -> None:
         page.close()
 
 
-def look(walk: Any, page: Any, name: str) -> None:
+def look(stage: Any, page: Any, name: str) -> None:
     check_names(page, name)
     for device, size in [("telephone", TELEPHONE), ("desk", DESK)]:
         for scheme in ["dark", "light"]:
             page.size(*size, scheme)
             check_looks(page, f"{name}, {device}, {scheme}")
-            walk.stage.picture(page, f"{name}-{device}-{scheme}")
+            stage.picture(page, f"{name}-{device}-{scheme}")

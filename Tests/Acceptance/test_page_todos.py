@@ -1,10 +1,14 @@
-"""Steps of scripts/walk-page: the list of todos."""
+"""The live page in Chromium: the list of todos."""
 import json, subprocess
 
-from .browser import element
-from .checks import check, expect
-from .live_page import LivePage, row
-from .nodes import Node, executable
+import pytest
+from harness.browser import element
+from harness.checks import check, expect
+from harness.live_page import LivePage, row
+from harness.nodes import executable
+from harness.walk import new_node
+
+pytestmark = pytest.mark.extended
 
 MANY = 20_000
 
@@ -17,7 +21,7 @@ def unanswered(page):
     return asked - {one["requestId"] for one in ended}
 
 
-def writes(walk):
+def test_writes_reach_the_page_of_another_node(walk):
     page, other = walk.first, walk.second
     page.fill("#page-new", "🛒" * 500)
     page.expect("a long text has a counter", ".length", "500 of 500 characters")
@@ -57,9 +61,11 @@ def writes(walk):
     expect("a delete reaches the other page, and an undone one does not", other.todos, everything[1:])
     expect("the other page tells of the delete", counts,
            lambda texts: any(f"{page.node.name} deleted “Buy oat milk”" in text for text in texts))
+    page.check_quiet("status of 404")
+    other.check_quiet()
 
 
-def arrival(walk):
+def test_a_todo_arrives_by_its_event(walk):
     """The other page cannot read lists here. So only the event can bring the todo, and no poll."""
     page, other = walk.first, walk.second
     other.call("Network.setBlockedURLs", urls=["*/todos*"])
@@ -70,9 +76,11 @@ def arrival(walk):
     other.call("Network.setBlockedURLs", urls=[])
     page.node.delete("Passage")
     expect("and goes from both pages", lambda: "Passage" in page.todos() + other.todos(), False)
+    page.check_quiet("status of 404")
+    other.check_quiet()
 
 
-def conflicts(walk):
+def test_an_edit_replaces_no_other_one_unasked(walk):
     page, other = walk.first, walk.second
     page.edit("Call the plumber", "Call the plumber today")
     other.edit("Call the plumber", "Call the roofer")
@@ -124,8 +132,8 @@ FOCUS_IS_VISIBLE = """(() => {
 })()"""
 
 
-def keyboard(walk):
-    page = LivePage(walk.stage, walk.first.node)
+def test_the_keyboard_reaches_everything(walk):
+    page = LivePage(walk.stage, walk.nodes[0])
     page.expect_live()
     wanted = ["Skip to the todos", "API", *sorted(node.name for node in walk.nodes[1:]), "All", "Filter todos",
               "New todo", "Add",
@@ -176,12 +184,12 @@ EDGES = """(() => {
 })()"""
 
 
-def many(walk):
-    with Node(walk.stage.directory, "crowded") as node:
+def test_a_long_list_scrolls_fast(stage):
+    with new_node(stage, "crowded").running() as node:
         lines = "".join(json.dumps({"extern_id": str(n), "todo": f"Todo {n:05}"}) + "\n" for n in range(MANY))
         subprocess.run([executable(), "import", "--url", node.url], input=lines.encode(),
                        capture_output=True, check=True)
-        page = LivePage(walk.stage, node)
+        page = LivePage(stage, node)
         page.expect_live()
         scroller = element("#page-scroller")
         loaded = lambda: int(page.text("#page-count").split()[0].replace(",", ""))
@@ -212,7 +220,7 @@ def many(walk):
         node.add("The newest")
         page.expect("a new todo is counted", "#page-count", f"{MANY + 1:,} todos")
         check("and does not move the rows", page.run(EDGES) == edges, (edges, page.run(EDGES)))
-        walk.stage.picture(page, "many")
+        stage.picture(page, "many")
         page.click("#page-newest")
         expect("a button returns to it", lambda: page.run(EDGES)[0], "The newest")
         page.fill("#page-filter", "00007")

@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 """Puts Debian's nginx in front of a real node, with the two blocks of "A proxy in front" in docs/deploy.md. Then
 follows a live query through it with the JavaScript client. Only the port of the node is replaced.
-
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
 """
 
 import contextlib
@@ -10,17 +7,24 @@ import http.client
 import json
 import pathlib
 import re
-import shutil
 import subprocess
-import sys
 import tempfile
 import uuid
 from collections.abc import Iterator
 
-sys.dont_write_bytecode = True
-
-from releases.nodes import NO_ANSWER, PATIENCE_SECONDS, Failure, Node, eventually, require  # noqa: E402
-from walks.nodes import ROOT, executable, free_port  # noqa: E402
+import pytest
+from harness.nodes import (
+    NO_ANSWER,
+    PATIENCE_SECONDS,
+    ROOT,
+    TETHERED,
+    Failure,
+    Node,
+    eventually,
+    keep_logs,
+    require,
+)
+from harness.ports import free_port
 
 TOKEN: str = "the-token-of-the-till"
 NODE: str = """
@@ -68,7 +72,8 @@ def block(page: str, heading: str, language: str) -> str:
 
 @contextlib.contextmanager
 def running(command: list[str], log: pathlib.Path) -> Iterator[subprocess.Popen[bytes]]:
-    with log.open("w") as file, subprocess.Popen(command, stdout=file, stderr=file) as process:
+    with log.open("w") as file, subprocess.Popen([*TETHERED, *command], stdout=file, stderr=file) as process:
+        keep_logs(log)
         try:
             yield process
         finally:
@@ -81,8 +86,7 @@ class Site:
     def __init__(self, directory: pathlib.Path, ends: contextlib.ExitStack) -> None:
         self.directory, self.port = directory, free_port()
         self.node = ends.enter_context(Node(directory, "node"))
-        settings = block("deploy.md", "A proxy in front", "yaml") + NODE.format(node=self.node, token=TOKEN)
-        self.node.configuration.write_text(settings)
+        self.text = block("deploy.md", "A proxy in front", "yaml") + NODE.format(node=self.node, token=TOKEN)
         self.start_node()
         location = block("deploy.md", "A proxy in front", "nginx").replace(":8080", f":{self.node.port}")
         (directory / "nginx.conf").write_text(NGINX.format(port=self.port, block=location))
@@ -99,9 +103,7 @@ class Site:
         eventually("nginx answers", answers)
 
     def start_node(self) -> None:
-        with self.node.log.open("a") as log:
-            command = [executable(), "-config", self.node.configuration]
-            self.node.process = subprocess.Popen(command, stdout=log, stderr=log)
+        self.node.start(text=self.text)
         self.node.await_synced()
 
     def ask(
@@ -126,7 +128,13 @@ class Site:
         self.expect(200, "POST", "/api/_batch", {"requests": requests})
 
 
-def admin_operations_stay_closed(site: Site) -> None:
+@pytest.fixture
+def site() -> Iterator[Site]:
+    with tempfile.TemporaryDirectory(prefix="acs-proxy-") as name, contextlib.ExitStack() as ends:
+        yield Site(pathlib.Path(name), ends)
+
+
+def test_admin_operations_stay_closed(site: Site) -> None:
     require(site.ask("GET", "/api/orders", headers={})[0] == 401, "the collection is open to all")
     for method, path in [
         ("GET", "/admin/export/orders"),
@@ -138,7 +146,7 @@ def admin_operations_stay_closed(site: Site) -> None:
         require(status in [401, 403], f"{method} {path} without a token got {status}")
 
 
-def long_filters_have_pages(site: Site) -> None:
+def test_long_filters_have_pages(site: Site) -> None:
     """Both requests fill nginx's longest line. A link has three bytes for each colon of the second."""
     keys = sorted(str(uuid.uuid4()) for _ in range(215))
     site.create({key: {"item": "tea"} for key in keys})
@@ -150,7 +158,7 @@ def long_filters_have_pages(site: Site) -> None:
     require([record["id"] for record in page] == keys[100:200], "the link does not lead to the second page")
 
 
-def tags_stay_strong(site: Site) -> None:
+def test_tags_stay_strong(site: Site) -> None:
     location = site.expect(201, "POST", "/api/orders", {"id": "a/b", "item": "tea"})["Location"]
     require(location == "/api/v1/api/orders/a%2Fb", f"a new record is at {location}")
     headers = {"Authorization": f"Bearer {TOKEN}", "Accept-Encoding": "gzip"}
@@ -161,12 +169,12 @@ def tags_stay_strong(site: Site) -> None:
         require(status == expected, f"If-Match got {status}, not {expected}")
 
 
-def large_batches_pass(site: Site) -> None:
+def test_large_batches_pass(site: Site) -> None:
     site.create({f"large-{number}": {"item": "x" * 60_000} for number in range(30)})
 
 
-def live_queries_survive_a_restart(site: Site) -> None:
-    shutil.copy(ROOT / "Sources/CShims/CPages/client/client.js", site.directory / "client.mjs")
+def test_live_queries_survive_a_restart(site: Site) -> None:
+    (site.directory / "client.mjs").write_bytes(site.node.request("GET", "/client.js")[1])
     script, log = site.directory / "follow.mjs", site.directory / "follow.log"
     script.write_text(FOLLOW)
     query = "/orders?open=true"
@@ -197,30 +205,3 @@ def live_queries_survive_a_restart(site: Site) -> None:
         site.start_node()
         site.create({"d": {"open": False}, "e": {"open": True}})
         await_copy("b", "e")
-
-
-def main() -> None:
-    failures = []
-    with tempfile.TemporaryDirectory(prefix="acs-proxy-") as name, contextlib.ExitStack() as ends:
-        site = Site(pathlib.Path(name), ends)
-        for test in [
-            admin_operations_stay_closed,
-            long_filters_have_pages,
-            tags_stay_strong,
-            large_batches_pass,
-            live_queries_survive_a_restart,
-        ]:
-            try:
-                test(site)
-            except (Failure, *NO_ANSWER) as failure:
-                failures.append(f"not true that {test.__name__.replace('_', ' ')}: {failure}")
-    require(not failures, "\n".join(failures))
-    print("The manual's nginx block serves a guarded collection, and its live query survives a restart")
-
-
-if len(sys.argv) > 1:
-    sys.exit(__doc__)
-try:
-    main()
-except (Failure, OSError) as failure:
-    sys.exit(f"test-proxy: {failure}")

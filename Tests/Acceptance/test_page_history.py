@@ -1,12 +1,14 @@
 """Counters, sets, history and conflicts on the live page."""
-import json
 from typing import Any
 
-from .browser import element
-from .checks import MARKUP, check, check_looks, check_names, expect
-from .live_page import DESK, TELEPHONE, LivePage
-from .live_records import IDS
-from .nodes import Node
+import pytest
+from harness.browser import element
+from harness.checks import MARKUP, check, expect
+from harness.live_page import IDS, LivePage, glance
+from harness.nodes import Failure
+from harness.walk import new_node
+
+pytestmark = pytest.mark.extended
 
 FIELDS = {"name": {"type": "string", "required": True}, "price": "integer", "tags": "set",
           "stock": {"type": "counter", "minimum": 0}}
@@ -15,18 +17,16 @@ SAVE = "#page-record-form .primary"
 VERSIONS, DISPUTES = "#page-history-versions li", "#page-conflicts-list li"
 
 
-def member(walk: Any, name: str, seeds: list[Any]) -> Any:
-    node = Node(walk.stage.directory, name, seeds=seeds)
-    settings = json.loads(node.configuration.read_text())
-    settings["collections"] = {"products": {"fields": FIELDS, "history": "7d"}}
-    node.configuration.write_text(json.dumps(settings))
-    return node
+def member(stage: Any, name: str, seeds: list[Any]) -> Any:
+    node = new_node(stage, name, seeds=seeds)
+    node.settings["collections"] = {"products": {"fields": FIELDS, "history": "7d"}}
+    return node.running()
 
 
-def history(walk: Any) -> None:
-    with member(walk, "north", []) as north, member(walk, "south", [north]) as south:
+def test_the_page_edits_counters_undoes_writes_and_settles_conflicts(stage: Any) -> None:
+    with member(stage, "north", []) as north, member(stage, "south", [north]) as south:
         expect("the nodes take records", lambda: stocks(north), True)
-        page = LivePage(walk.stage, north)
+        page = LivePage(stage, north)
         counters_and_sets(page, north)
         undo(page, north)
         conflicts(page, north, south)
@@ -41,7 +41,7 @@ def stocks(node: Any) -> bool:
         node.ask("PUT", CAKE, {"name": "Cake", "price": 400})
         node.ask("PATCH", f"{TEA}?create=true", {"name": "Tea", "price": 250, "stock": {"$add": 100}, "tags": ["new"]})
         return True
-    except OSError:
+    except (Failure, OSError):
         return False
 
 
@@ -107,12 +107,12 @@ def conflicts(page: Any, north: Any, south: Any) -> None:
     south.ask("PATCH", TEA, {"price": 270, "name": MARKUP})
     south.ask("PATCH", CAKE, {"price": 450})
     south.kill()
-    north.start()
+    north.start_ready()
     expect("a collection's tab tells that its node is cut off",
            lambda: page.shown("#page-name, #page-state, #page-link .good"), ["north", "Cut off"])
     north.ask("PATCH", TEA, {"price": 290, "name": "Sencha"})
     north.ask("DELETE", CAKE)
-    south.start()
+    south.start_ready()
     page.expect("the conflicts are counted", "#page-conflicts-open", "3 conflicts")
     page.expect("and the cluster is whole again", "#page-state", "2 of 2 nodes")
     glance(page, "conflict-count")
@@ -137,11 +137,3 @@ def reference(page: Any, node: Any) -> None:
     page.expect("and its example is a record", '[id="schema-products.version"] pre', '"stock"')
     page.expect("and what a counter takes", '[id="schema-products.patch"] .type', "integer or object or null")
     page.check_quiet()
-
-
-def glance(page: Any, name: str) -> None:
-    check_names(page, name)
-    for device, size, scheme in [("telephone", TELEPHONE, "dark"), ("desk", DESK, "light")]:
-        page.size(*size, scheme)
-        check_looks(page, f"{name}, {device}")
-        page.stage.picture(page, f"{name}-{device}")

@@ -1,11 +1,13 @@
-"""Machines for scripts/check-package: containers with Debian 12 and systemd, on a network of their own.
+"""Machines for test_package.py: containers with Debian 12 and systemd, on a network of their own.
 
 Their processes, mounts, addresses and changed files exist only in the namespaces of the test. The kernel removes them
 when the test ends, even by SIGKILL. Only empty control groups stay then, and the next run removes them.
 """
-import fcntl, os, pathlib, shlex, shutil, signal, subprocess, sys, time
+import contextlib, fcntl, os, pathlib, shlex, shutil, subprocess, time
 
-PROJECT = pathlib.Path(__file__).resolve().parents[2]
+from .namespaces import enter_group, in_namespaces
+from .nodes import ROOT as PROJECT, Failure
+
 CACHE = PROJECT / ".build/debian"
 ROOT = CACHE / "root"
 PACKAGES = "libsqlite3-0,libzmq5,libsodium23,systemd"
@@ -14,10 +16,6 @@ WORK = pathlib.Path("/run/check")
 SHARED = WORK / "shared"
 # The seconds that a condition may take. Only a failure waits so long.
 PATIENCE = 120
-
-
-class Failure(Exception):
-    pass
 
 
 def run(*command, check=True, **options):
@@ -73,40 +71,29 @@ def prepare_root():
     return lock
 
 
-def in_namespaces(*further):
-    """The start of a command whose processes and mounts end with this process."""
-    return ["setpriv", "--pdeathsig", "KILL", "unshare", "--mount", "--pid", "--mount-proc", "--kill-child", *further]
+def make_network():
+    """Only for a process in namespaces of its own."""
+    run("mount", "-t", "tmpfs", "tmpfs", "/run")
+    SHARED.mkdir(parents=True)
+    run("mount", "-t", "cgroup2", "cgroup2", "/sys/fs/cgroup")
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "link", "add", "switch", "up", "type", "bridge")
+    run("ip", "address", "add", "192.0.2.254/24", "dev", "switch")
 
 
-def isolate(test):
-    """Runs this program again in namespaces, and calls `test` there. Does not return."""
-    if os.environ.pop("AUTO_CLUSTER_SYNC_IS_ISOLATED", None):
-        run("mount", "-t", "tmpfs", "tmpfs", "/run")
-        SHARED.mkdir(parents=True)
-        run("mount", "-t", "cgroup2", "cgroup2", "/sys/fs/cgroup")
-        run("ip", "link", "set", "lo", "up")
-        run("ip", "link", "add", "switch", "up", "type", "bridge")
-        run("ip", "address", "add", "192.0.2.254/24", "dev", "switch")
-        sys.exit(test())
-
+@contextlib.contextmanager
+def new_group():
+    """An empty control group for the machines. Other runs wait until it is removed."""
     with prepare_root():
         mount = run("findmnt", "--types", "cgroup2", "--first-only", "--noheadings", "--output", "TARGET")
         own = pathlib.Path("/proc/self/cgroup").read_text().split("0::")[1].strip()
         group = pathlib.Path(f"{mount}{own}/auto-cluster-sync-check-{CACHE.stat().st_ino}")
         eventually("the processes of an earlier run have ended", lambda: remove_group(group))
         group.mkdir()
-        child = subprocess.Popen(
-            [*in_namespaces("--net", "--cgroup"), sys.executable, *sys.argv], preexec_fn=lambda: enter_group(group),
-            env={**os.environ, "AUTO_CLUSTER_SYNC_IS_ISOLATED": "1"})
-        for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
-            signal.signal(number, lambda *_: child.kill())
-        status = child.wait()
-        eventually("the processes of the test have ended", lambda: remove_group(group))
-    sys.exit(0 if status == 0 else 1)
-
-
-def enter_group(group):
-    (group / "cgroup.procs").write_text("0")
+        try:
+            yield group
+        finally:
+            eventually("the processes of the test have ended", lambda: remove_group(group))
 
 
 def remove_group(group):

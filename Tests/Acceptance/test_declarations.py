@@ -1,22 +1,14 @@
-#!/usr/bin/env python3
-"""Drops collections on real nodes, and measures the memory of a node with the largest declarations.
-
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last. The bound is for a release build.
-"""
+"""Drops collections on real nodes, and measures the memory of a node with the largest declarations."""
 
 import contextlib
 import json
 import pathlib
 import re
 import sqlite3
-import sys
 import tempfile
 
-sys.dont_write_bytecode = True
-
-from api.clients import Client, Record, cluster, run_tests, same  # noqa: E402
-from releases.nodes import Node, await_equal, eventually, require, run  # noqa: E402
-from walks.nodes import executable  # noqa: E402
+from harness.clients import Client, Record, cluster, same
+from harness.nodes import Node, await_equal, eventually, executable, require, run
 
 DECLARATIONS: Record = {
     "collections": {"staff": {"fields": {"name": "string"}, "history": "1h"}, "notes": {"fields": {"text": "string"}}}
@@ -34,7 +26,7 @@ def count(node: Node, rows: str) -> int:
         return int(database.execute(f"SELECT count(*) FROM {rows}").fetchone()[0])
 
 
-def a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration() -> None:
+def test_a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration() -> None:
     with cluster(3, DECLARATIONS) as nodes:
         (first, second, third), client = nodes, Client(nodes[1])
         client.load("staff", [{"id": str(number), "name": "Ada"} for number in range(2_500)])
@@ -43,7 +35,7 @@ def a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration() -> N
         await_equal(nodes)
         first.stop()
         del first.settings["collections"]["staff"]
-        first.start(executable())
+        first.start()
         first.await_synced()
         require("not declared: staff" in command(first, "status"), "status does not name the collection")
         require("undeclared" not in second.info(), "a declared collection counts as undeclared")
@@ -54,7 +46,7 @@ def a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration() -> N
         same(first.info()["undeclared"], ["staff"], "the undeclared collections without --yes")
         same(json.loads(command(first, *drop, "--yes"))["records"], 2_500, "the dropped records")
         require("undeclared" not in first.info(), "status names the dropped collection")
-        third.start(executable())
+        third.start()
         third.await_synced()
         await_equal(nodes)
         for node in nodes:
@@ -66,7 +58,7 @@ def a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration() -> N
         eventually("a new record is named again", lambda: first.info().get("undeclared") == ["staff"])
 
 
-def a_drop_needs_a_collection_and_the_rights_to_it() -> None:
+def test_a_drop_needs_a_collection_and_the_rights_to_it() -> None:
     guarded: Record = {"fields": {"name": "string"}, "access": {"read": ["public"], "write": []}}
     with cluster(1, {"collections": {**DECLARATIONS["collections"], "staff": guarded}}) as (node,):
         for name in ["staff", "undeclared"]:
@@ -78,14 +70,14 @@ def a_drop_needs_a_collection_and_the_rights_to_it() -> None:
             Client(node).expect(422, f"POST /admin/collections/{name}/drop", {})
 
 
-def the_largest_declarations_take_less_than_250_mib() -> None:
+def test_the_largest_declarations_take_less_than_250_mib() -> None:
     fields: Record = {f"field_{number}": TYPES[number % len(TYPES)] for number in range(128)}
     indexed: list[str] = [name for name, kind in fields.items() if kind not in ("json", "set")][:32]
     declaration: Record = {"fields": fields, "indexes": [[name] for name in indexed]}
     with tempfile.TemporaryDirectory(prefix="acs-api-") as folder, Node(pathlib.Path(folder), "node") as node:
         node.settings["collections"] = {f"collection_{number}": declaration for number in range(200)}
         for start in ["first", "second"]:
-            node.start(executable())
+            node.start()
             node.await_synced()
             same(len(Client(node).get("/api").json), 200, "the collections")
             if start == "first":
@@ -98,14 +90,3 @@ def the_largest_declarations_take_less_than_250_mib() -> None:
             peak: int = int(found[1]) >> 10
             require(peak < MAXIMUM_MIB, f"the peak after the {start} start is {peak} MiB")
             node.stop()
-
-
-if __name__ == "__main__":
-    run_tests(
-        [
-            a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration,
-            a_drop_needs_a_collection_and_the_rights_to_it,
-            the_largest_declarations_take_less_than_250_mib,
-        ],
-        "Dropped collections leave all nodes, and declarations cost little",
-    )

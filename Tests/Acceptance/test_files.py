@@ -1,8 +1,4 @@
-#!/usr/bin/env python3
-"""Runs `declare` and `import` against a real node: databases, dry runs, the question of --replace, and large files.
-
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
-"""
+"""Runs `declare` and `import` against a real node: databases, dry runs, the question of --replace, and large files."""
 
 import contextlib
 import json
@@ -15,11 +11,8 @@ import sys
 import tempfile
 from collections.abc import Iterator
 
-sys.dont_write_bytecode = True
-
-from api.clients import Client, cluster, run_tests, same  # noqa: E402
-from releases.nodes import PATIENCE_SECONDS, Node, eventually, require  # noqa: E402
-from walks.nodes import executable  # noqa: E402
+from harness.clients import Client, cluster, same
+from harness.nodes import PATIENCE_SECONDS, Node, eventually, executable, require, run
 
 SHOP = """
     CREATE TABLE "Order Lines" (
@@ -57,6 +50,12 @@ SHOP_YAML = """collections:
       "n": integer
 """
 ITEMS = "collections: {items: {fields: {name: {type: string, required: TRUE}, n: integer, tree: json}}}"
+# A child begins with the peak of its parent, and that of pytest would hide the command's own.
+PRINT_PEAK = """
+import resource, subprocess, sys
+subprocess.run(sys.argv[1:], stdout=subprocess.DEVNULL, check=True)
+print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)
+"""
 
 
 @contextlib.contextmanager
@@ -87,7 +86,7 @@ def values(node: Node, collection: str) -> list[list[object]]:
     return [[value for name, value in record.items() if name != "created_at"] for record in records]
 
 
-def a_database_is_declared_and_imported() -> None:
+def test_a_database_is_declared_and_imported() -> None:
     with tempfile.TemporaryDirectory(prefix="acs-files-") as name:
         file = pathlib.Path(name, "shop.db")
         with contextlib.closing(sqlite3.connect(file)) as database:
@@ -113,7 +112,7 @@ def a_database_is_declared_and_imported() -> None:
         same((file.read_bytes(), os.listdir(name)), (before, ["shop.db"]), "the database after all that")
 
 
-def a_dry_run_tells_what_the_import_does_and_the_node_logs_that() -> None:
+def test_a_dry_run_tells_what_the_import_does_and_the_node_logs_that() -> None:
     with node_with(ITEMS) as (node, _):
         rows = "".join(f"k{number},x,{number}\n" for number in range(2_500))
         command(node, "import", "--collection", "items", text="id,name,n\n" + rows)
@@ -140,7 +139,7 @@ def a_dry_run_tells_what_the_import_does_and_the_node_logs_that() -> None:
         has(third, "collection=todos", "import.skipped=1")
 
 
-def replace_asks_on_a_terminal() -> None:
+def test_replace_asks_on_a_terminal() -> None:
     with node_with(ITEMS) as (node, folder):
         file = folder / "items.csv"
 
@@ -172,7 +171,7 @@ def replace_asks_on_a_terminal() -> None:
             same((found[0], "delete 3 of the 4 records" in found[1], found[2]), (status, asks, after), found[1])
 
 
-def the_deepest_and_the_largest_records_are_imported() -> None:
+def test_the_deepest_and_the_largest_records_are_imported() -> None:
     names = [f"f{number}" for number in range(128)]
     wide = json.dumps({"collections": {"wide": {"fields": dict.fromkeys(names, "string")}}})
     with node_with(ITEMS) as (node, _):
@@ -191,7 +190,7 @@ def the_deepest_and_the_largest_records_are_imported() -> None:
         require(command(node, "export", "--collection", "wide")[0] == line, "the record has changed")
 
 
-def a_large_wrapper_comes_through_a_pipe_in_its_order() -> None:
+def test_a_large_wrapper_comes_through_a_pipe_in_its_order() -> None:
     rows = [{"n": number, "text": "x" * 600} for number in range(5_000)]
     text = json.dumps({"others": rows, "total": 1, "items": rows, "next": None})
     declarations, notes = command(None, "declare", "--collection", "items", text=text)
@@ -201,7 +200,7 @@ def a_large_wrapper_comes_through_a_pipe_in_its_order() -> None:
         same([record[1] for record in values(node, "items")], list(range(5_000)), "the order of the records")
 
 
-def a_file_ten_times_as_large_takes_no_more_memory() -> None:
+def test_a_file_ten_times_as_large_takes_no_more_memory() -> None:
     """The ids are long, so that few rows show it if a command keeps them."""
     with tempfile.TemporaryDirectory(prefix="acs-files-") as name:
         peaks = []
@@ -210,25 +209,5 @@ def a_file_ten_times_as_large_takes_no_more_memory() -> None:
             with file.open("w") as lines:
                 lines.write("id\n")
                 lines.writelines(f"{number:0>200}\n" for number in range(count))
-            process = subprocess.Popen([executable(), "declare", file], stdout=subprocess.DEVNULL)
-            _, status, usage = os.wait4(process.pid, 0)
-            process.returncode = status
-            same(status, 0, "the status of declare")
-            peaks.append(usage.ru_maxrss >> 10)
+            peaks.append(int(run(sys.executable, "-c", PRINT_PEAK, executable(), "declare", file)) >> 10)
         require(peaks[1] < peaks[0] + 10, f"the peaks are {peaks} MiB")
-
-
-if len(sys.argv) > 1:
-    sys.exit(__doc__)
-run_tests(
-    [
-        # A child begins with the peak of this process, which the other tests raise.
-        a_file_ten_times_as_large_takes_no_more_memory,
-        a_database_is_declared_and_imported,
-        a_dry_run_tells_what_the_import_does_and_the_node_logs_that,
-        replace_asks_on_a_terminal,
-        the_deepest_and_the_largest_records_are_imported,
-        a_large_wrapper_comes_through_a_pipe_in_its_order,
-    ],
-    "Files and databases come through declare and import",
-)

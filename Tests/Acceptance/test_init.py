@@ -1,12 +1,8 @@
-#!/usr/bin/env python3
 """Takes an SQLite database through `init` to three hosts by the printed commands alone, and counts those. Then it
 deletes every node's database, and restores the cluster from a scheduled backup.
 
-    scripts/test-init [DATABASE]
-
-Without a database it makes a small one, and also tries a CSV file on one local node, and wrong arguments.
-The hosts are network namespaces, which need root. A stand-in for ssh runs a command in them.
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
+`--database=FILE` replaces the small database that the test makes, and `-s` then shows the commands.
+The hosts are network namespaces. A stand-in for ssh runs a command in them.
 """
 
 import contextlib
@@ -18,22 +14,20 @@ import re
 import shlex
 import sqlite3
 import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Iterator
 from typing import Any
 
-sys.dont_write_bytecode = True
+import pytest
+from harness.clients import same
+from harness.namespaces import hosts_denial
+from harness.nodes import PATIENCE_SECONDS, eventually, executable, keep_logs, require, run
 
-from api.clients import run_tests, same  # noqa: E402
-from releases.nodes import PATIENCE_SECONDS, eventually, require, run  # noqa: E402
-from walks.nodes import executable  # noqa: E402
+pytestmark = pytest.mark.isolated("net")
 
 # One host has no name.
 HOSTS = {"a": "192.0.2.1", "b": "192.0.2.2", "192.0.2.3": "192.0.2.3"}
-# The mark of the run inside the namespaces.
-INSIDE = "AUTO_CLUSTER_SYNC_IS_ISOLATED"
 SSH = """#!/bin/sh
 cd "$HOMES/$1" && exec ip netns exec "$1" sh -c 'mount --bind hosts /etc/hosts && exec sh -c "$0"' "$2"
 """
@@ -47,6 +41,8 @@ INSERT INTO orders VALUES (1, 1, 3.5), (2, 1, NULL), (3, 2, 12.25);
 
 
 def make_network() -> None:
+    if cause := hosts_denial():
+        pytest.skip(f"needs named network namespaces: {cause}")
     run("mount", "-t", "tmpfs", "tmpfs", "/run")
     commands = ["link set lo up", "link add switch up type bridge", "address add 192.0.2.254/24 dev switch"]
     for number, (host, address) in enumerate(HOSTS.items()):
@@ -87,7 +83,7 @@ class Desk:
                 stdin=subprocess.DEVNULL, capture_output=True, timeout=PATIENCE_SECONDS,
             )
         except subprocess.TimeoutExpired as timeout:
-            sys.exit(f"{line} did not end: {timeout.stderr!r:.2000}")
+            pytest.fail(f"{line} did not end: {timeout.stderr!r:.2000}")
         require(result.returncode == status, f"{line} ended with {result.returncode}: {result.stdout}{result.stderr}")
         return result.stderr if status else result.stdout
 
@@ -107,11 +103,13 @@ class Desk:
 
 @contextlib.contextmanager
 def new_desk() -> Iterator[Desk]:
+    make_network()
     with tempfile.TemporaryDirectory(prefix="acs-init-") as name:
         desk = Desk(pathlib.Path(name))
         try:
             yield desk
         finally:
+            keep_logs(*pathlib.Path(name).rglob("node.log"))
             desk.stop_all()
 
 
@@ -162,41 +160,41 @@ def restore(desk: Desk, token: str) -> None:
         desk.type(f"ssh {host} shop/start")
 
 
-def a_database_reaches_three_hosts_and_survives_their_loss() -> None:
-    for transport in ["udp", "zmq"]:
-        with new_desk() as desk:
-            source = pathlib.Path(sys.argv[1]).resolve() if sys.argv[1:] else desk.folder / "shop.db"
-            if not sys.argv[1:]:
-                with contextlib.closing(sqlite3.connect(source)) as database:
-                    database.executescript(SHOP)
-            start = time.monotonic()
-            options = f"--hosts {','.join(HOSTS)} --transport {transport} --from {shlex.quote(str(source))}"
-            commands = desk.follow(f"auto-cluster-sync init shop {options} --backup-interval 3s")
-            seconds = time.monotonic() - start
-            same(len(commands), 6, "the number of commands")
-            token = (desk.folder / "shop/a/tokens").read_text().strip()
-            records = synced_records(desk, token)
-            same(sorted(map(len, records.values())), row_counts(source), "the numbers of records")
-            if not sys.argv[1:]:
-                same({each["name"] for each in records["customers"]}, {"Zoë", "O'Neil"}, "the customers")
-                same({each.get("total") for each in records["orders"]}, {3.5, None, 12.25}, "the totals")
-            for host in HOSTS:
-                get(host, "/todos", None, status=401)
-                get(host, "/admin/export", token, status=401)
-            for folder in [desk.folder / "shop", *desk.homes.glob("*/shop")]:
-                same(desk.type(f"find {shlex.quote(str(folder))} -perm /077 2>/dev/null; true"), "", "the open files")
-            require("runs already" in desk.type("ssh a shop/start", status=1), "a node starts twice")
-            require("exists" in desk.type(commands[1], status=1), "a host's files are overwritten")
-            restore(desk, token)
-            require(synced_records(desk, token) == records, "the restored cluster has other records")
-            if sys.argv[1:]:
-                print("\n".join(f"$ {command}" for command in commands))
-            data = f"{sum(map(len, records.values()))} rows of {len(records)} tables"
-            print(f"{transport}: init and {len(commands) - 1} printed commands took {data} to three hosts", end="")
-            print(f" in {seconds:.0f} s; a scheduled backup restored them all", flush=True)
+def test_a_database_reaches_three_hosts_and_survives_their_loss(transport: str, pytestconfig: pytest.Config) -> None:
+    given = pytestconfig.option.database
+    with new_desk() as desk:
+        source = given or desk.folder / "shop.db"
+        if not given:
+            with contextlib.closing(sqlite3.connect(source)) as database:
+                database.executescript(SHOP)
+        start = time.monotonic()
+        options = f"--hosts {','.join(HOSTS)} --transport {transport} --from {shlex.quote(str(source))}"
+        commands = desk.follow(f"auto-cluster-sync init shop {options} --backup-interval 3s")
+        seconds = time.monotonic() - start
+        same(len(commands), 6, "the number of commands")
+        token = (desk.folder / "shop/a/tokens").read_text().strip()
+        records = synced_records(desk, token)
+        same(sorted(map(len, records.values())), row_counts(source), "the numbers of records")
+        if not given:
+            same({each["name"] for each in records["customers"]}, {"Zoë", "O'Neil"}, "the customers")
+            same({each.get("total") for each in records["orders"]}, {3.5, None, 12.25}, "the totals")
+        for host in HOSTS:
+            get(host, "/todos", None, status=401)
+            get(host, "/admin/export", token, status=401)
+        for folder in [desk.folder / "shop", *desk.homes.glob("*/shop")]:
+            same(desk.type(f"find {shlex.quote(str(folder))} -perm /077 2>/dev/null; true"), "", "the open files")
+        require("runs already" in desk.type("ssh a shop/start", status=1), "a node starts twice")
+        require("exists" in desk.type(commands[1], status=1), "a host's files are overwritten")
+        restore(desk, token)
+        require(synced_records(desk, token) == records, "the restored cluster has other records")
+        if given:
+            print("\n".join(f"$ {command}" for command in commands))
+        data = f"{sum(map(len, records.values()))} rows of {len(records)} tables"
+        print(f"{transport}: init and {len(commands) - 1} printed commands took {data} to three hosts", end="")
+        print(f" in {seconds:.0f} s; a scheduled backup restored them all", flush=True)
 
 
-def a_table_reaches_one_local_node() -> None:
+def test_a_table_reaches_one_local_node() -> None:
     with new_desk() as desk:
         (desk.folder / "cities.csv").write_text("id,name\noslo,Oslo\n")
         folder = "it's $(mine)"
@@ -210,7 +208,7 @@ def a_table_reaches_one_local_node() -> None:
         require(token not in (desk.folder / "second/tokens").read_text(), "two clusters have one token")
 
 
-def a_failure_changes_no_file() -> None:
+def test_a_failure_changes_no_file() -> None:
     with new_desk() as desk:
         desk.type("mkdir -p used/b && echo mine >used/tokens")
         listing = "find . -printf '%p\\n' -type f -exec cat {} ';' | sort"
@@ -222,18 +220,3 @@ def a_failure_changes_no_file() -> None:
             for arguments in cases:
                 desk.type(f"auto-cluster-sync init {arguments}", status)
                 same(desk.type(listing), before, f"the files after init {arguments}")
-
-
-if len(sys.argv) > 2 or not all(map(os.path.isfile, sys.argv[1:])):
-    sys.exit(__doc__)
-if not os.environ.pop(INSIDE, None):
-    # The kernel ends all nodes with the first process of the namespaces.
-    isolate = ["unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
-    if subprocess.run([*isolate, "true"], capture_output=True).returncode != 0:
-        print("init is not tested: namespaces need root")
-        sys.exit()
-    os.environ[INSIDE] = "1"
-    os.execvp("setpriv", ["setpriv", "--pdeathsig", "KILL", *isolate, sys.executable, *sys.argv])
-make_network()
-further = [] if sys.argv[1:] else [a_table_reaches_one_local_node, a_failure_changes_no_file]
-run_tests([a_database_reaches_three_hosts_and_survives_their_loss, *further], "the commands of init work")

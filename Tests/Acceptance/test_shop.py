@@ -2,14 +2,18 @@
 import functools
 import json
 import os
+import pathlib
 import subprocess
-import urllib.error
 from typing import Any
 
-from .browser import PATIENCE_SECONDS, Tab
-from .checks import MARKUP, check, check_looks, expect
-from .live_page import DESK
-from .nodes import OPENER, ROOT, Client, executable, free_port
+import pytest
+from harness.browser import PATIENCE_SECONDS, Tab
+from harness.checks import MARKUP, check, check_looks, expect
+from harness.live_page import DESK
+from harness.nodes import ROOT, Endpoint, executable, keep_logs
+from harness.ports import free_port
+
+pytestmark = pytest.mark.extended
 
 SCREENS = ["till-1", "till-2", "kitchen"]
 
@@ -29,7 +33,7 @@ def until_prompt(script: subprocess.Popen[str]) -> str:
         if line.startswith("Press Enter"):
             return text
         text += line
-    raise SystemExit(f"the shop's script has ended:\n{text}")
+    pytest.fail(f"the shop's script has ended:\n{text}")
 
 
 def next_step(script: subprocess.Popen[str]) -> str:
@@ -37,22 +41,23 @@ def next_step(script: subprocess.Popen[str]) -> str:
     return until_prompt(script)
 
 
-def shop(walk: Any) -> None:
+def test_the_shop_trades_through_a_cut_and_a_kill(stage: Any) -> None:
     port = free_ports(10)
     command = [str(ROOT / "Examples/shop/run"), "--port", str(port)]
-    environment = os.environ | {"AUTO_CLUSTER_SYNC": executable(), "TMPDIR": walk.stage.directory}
+    environment = os.environ | {"AUTO_CLUSTER_SYNC": executable(), "TMPDIR": stage.directory}
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment) as script:
         try:
             until_prompt(script)
-            page = Tab(walk.stage.browser)
+            page = Tab(stage.browser)
             page.size(*DESK)
             page.open(f"http://127.0.0.1:{port}/")
-            trade(walk, page, script, port)
-            customers(walk, page, script, port)
+            trade(stage, page, script, port)
+            customers(stage, page, script, port)
             page.close()
             print(file=script.stdin, flush=True)
             check("the script ends well", script.wait(PATIENCE_SECONDS) == 0)
         finally:
+            keep_logs(*pathlib.Path(stage.directory).glob("*/*.log"))
             script.terminate()
 
 
@@ -64,21 +69,18 @@ def log_in(page: Any, name: str) -> None:
     page.run(f"((choice) => (choice.value = '{name}', choice.onchange()))(document.querySelector('select'))")
 
 
-def client_of(user: str, port: int) -> Client:
+def client_of(user: str, port: int) -> Endpoint:
     """A client of the kitchen's node, with a token from the shop's files."""
-    with OPENER.open(f"http://127.0.0.1:{port}/tokens/{user}") as answer:
-        return Client(f"http://127.0.0.1:{port + 3}", "kitchen", answer.read().decode())
+    status, token = Endpoint(port, "shop").request("GET", f"/tokens/{user}")
+    check(f"the shop has a token for {user}", status == 200, status)
+    return Endpoint(port + 3, "kitchen", token.decode())
 
 
-def status_of(client: Client, method: str, path: str, body: object = None) -> int:
-    try:
-        with client.open(method, path, body) as answer:
-            return int(answer.status)
-    except urllib.error.HTTPError as error:
-        return error.code
+def status_of(client: Endpoint, method: str, path: str, body: object = None) -> int:
+    return client.request(method, path, body)[0]
 
 
-def trade(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
+def trade(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
     texts = functools.partial(texts_of, page)
 
     def cakes() -> Any:
@@ -115,7 +117,7 @@ def trade(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> Non
     page.click("#till-2 .clear")
     page.click("#kitchen .stock [value=cake]")
     expect("a delivery reaches one side", cakes, ["10 left", "0 left", "10 left"])
-    walk.stage.picture(page, "shop-cut")
+    stage.picture(page, "shop-cut")
 
     report = next_step(script)
     check("the script reports equal nodes", report.count("sales: 5   stock: cake 7, coffee 18, tea 16") == 3, report)
@@ -127,7 +129,7 @@ def trade(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> Non
     expect("the kitchen has the sales of both sides", lambda: len(texts("#kitchen .queue li")), 4)
     check("the script reports the conflict", "the price of tea is 290, but till-1 had set 270" in report, report)
     expect("all screens show it", lambda: texts(".conflicts span"), ["Tea costs 2.90, but till-1 had set 2.70."] * 3)
-    walk.stage.picture(page, "shop-healed")
+    stage.picture(page, "shop-healed")
     check_looks(page, "shop")
     page.click("#kitchen .take")
     expect("one screen takes the lost price for all",
@@ -141,7 +143,7 @@ def trade(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> Non
           len(logged) == 2 and "status of 409" in logged[0] and "status of 422" in logged[1], logged)
 
 
-def customers(walk: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
+def customers(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
     texts = functools.partial(texts_of, page)
 
     def orders() -> Any:
@@ -175,7 +177,7 @@ def customers(walk: Any, page: Any, script: subprocess.Popen[str], port: int) ->
     expect("the kitchen has it once", lambda: texts(".waiting span"), ["ben: 1 Tea", "anna: 1 Tea"])
     page.click(".queue li:last-child button")
     expect("her lists stay live", orders, ["tea", "waiting", "coffee", "served, 3.00"])
-    walk.stage.picture(page, "shop-killed")
+    stage.picture(page, "shop-killed")
     check("no script failed", page.events_named("Runtime.exceptionThrown") == [])
     page.open(f"http://127.0.0.1:{port}/?screen=customer")
     expect("the page also loads without that node", orders, ["tea", "waiting", "coffee", "served, 3.00"])

@@ -6,10 +6,12 @@ import pathlib
 import signal
 from typing import Any
 
-from .checks import check, expect
-from .live_history import glance
-from .live_page import DESK, TELEPHONE, LivePage
-from .live_records import IDS, declared
+import pytest
+from harness.checks import check, expect
+from harness.live_page import DESK, IDS, TELEPHONE, LivePage, glance
+from harness.walk import declared
+
+pytestmark = pytest.mark.extended
 
 CITIES = {
     "1": {"name": "São Paulo", "country": "Brazil", "people": 11_451_999},
@@ -21,16 +23,16 @@ VIEWS = {"by_country": {"sql": "SELECT country AS id, sum(people) AS people FROM
 ROWS = "#page-grid-rows [role=row]"
 
 
-def lists(walk: Any) -> None:
-    with declared(walk, COLLECTIONS) as node:
+def test_a_table_is_searched_and_downloaded_and_a_view_gets_a_tab(stage: Any) -> None:
+    with declared(stage, COLLECTIONS).running() as node:
         for key, city in CITIES.items():
             node.ask("PUT", f"/api/cities/{key}", city)
-        page = LivePage(walk.stage, node, tab="#/cities?country=Bra&_sort=people")
+        page = LivePage(stage, node, tab="#/cities?country=Bra&_sort=people")
         expect("a link has its filter and its order", lambda: page.shown(IDS), ["2", "1"])
         widths(page)
         failed_read(page)
         search(page, node)
-        download(page, pathlib.Path(walk.stage.directory))
+        download(page, pathlib.Path(stage.directory))
         views(page, node)
         page.check_quiet()
         page.close()

@@ -1,18 +1,10 @@
-#!/usr/bin/env python3
-"""Changes the collections, views and roles in the files of real nodes, and sends them SIGHUP.
-
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
-"""
+"""Changes the collections, views and roles in the files of real nodes, and sends them SIGHUP."""
 
 import json
 import signal
-import sys
 
-sys.dont_write_bytecode = True
-
-from api.clients import Client, Record, Stream, cluster, run_tests, same  # noqa: E402
-from releases.nodes import Node, await_equal, eventually, require, run  # noqa: E402
-from walks.nodes import executable  # noqa: E402
+from harness.clients import Client, Record, Stream, cluster, same
+from harness.nodes import Node, await_equal, eventually, executable, require, run
 
 DECLARATIONS: Record = {
     "collections": {
@@ -42,7 +34,7 @@ def reload(node: Node, text: str | None = None, saying: str = APPLIED) -> None:
     require(saying in results(node)[-1], f"the log lacks {saying}: {results(node)[-1]}")
 
 
-def collections_and_views_come_change_and_go() -> None:
+def test_collections_and_views_come_change_and_go() -> None:
     with cluster(2, DECLARATIONS) as nodes:
         (node, peer), client = nodes, Client(nodes[0])
         collections, views = node.settings["collections"], node.settings["views"]
@@ -91,7 +83,7 @@ def collections_and_views_come_change_and_go() -> None:
         same(client.get("/api/orders").ids, ["a"], "the records of a collection that has come back")
 
 
-def access_and_roles_change() -> None:
+def test_access_and_roles_change() -> None:
     with cluster(1, DECLARATIONS) as [node]:
         tokens = [f"the-{which}-token-of-the-till" for which in ["first", "second"]]
         nobody, first, second = (Client(node, token) for token in [None, *tokens])
@@ -118,7 +110,7 @@ def access_and_roles_change() -> None:
         second.expect(403, "DELETE /api/notes/a")
 
 
-def live_queries_of_changed_collections_end() -> None:
+def test_live_queries_of_changed_collections_end() -> None:
     with cluster(1, DECLARATIONS) as [node]:
         client = Client(node)
         with Stream(client, "/events/products") as changed, Stream(client, "/events/notes") as other:
@@ -134,7 +126,7 @@ def live_queries_of_changed_collections_end() -> None:
             same(stream.summary, ["reset", "created tea", "ready"], "the events by the new field")
 
 
-def a_wrong_file_changes_nothing() -> None:
+def test_a_wrong_file_changes_nothing() -> None:
     with cluster(1, DECLARATIONS) as [node]:
         client = Client(node)
         client.expect(201, "PUT /api/products/tea", {"price": 3})
@@ -173,7 +165,7 @@ def a_wrong_file_changes_nothing() -> None:
         same(client.get("/api/prices").ids, ["tea"], "the view of the file of collections")
 
 
-def other_collections_serve_while_a_table_is_filled() -> None:
+def test_other_collections_serve_while_a_table_is_filled() -> None:
     count = 60_000
     with cluster(1, DECLARATIONS) as [node]:
         client, fields = Client(node), node.settings["collections"]["products"]["fields"]
@@ -183,7 +175,7 @@ def other_collections_serve_while_a_table_is_filled() -> None:
         def is_filling() -> bool:
             return bool(client.send("GET /api/products?limit=1").status == 503)
 
-        # On a busy machine this script may miss one fill.
+        # On a busy machine this test may miss one fill.
         for attempt in range(5):
             fields[f"more{attempt}"] = "string"
             hang_up(node)
@@ -203,17 +195,3 @@ def other_collections_serve_while_a_table_is_filled() -> None:
                 same(view, 503, "the status of a view over that table")
                 return
         require(False, "no requests were answered during five fills")
-
-
-if len(sys.argv) > 1:
-    sys.exit(__doc__)
-run_tests(
-    [
-        collections_and_views_come_change_and_go,
-        access_and_roles_change,
-        live_queries_of_changed_collections_end,
-        a_wrong_file_changes_nothing,
-        other_collections_serve_while_a_table_is_filled,
-    ],
-    "SIGHUP applies changed collections, views and roles, and no wrong file",
-)

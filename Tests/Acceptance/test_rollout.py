@@ -1,13 +1,16 @@
-"""The part of scripts/check-deployment that runs deploy/rollout, against the stand-in for kubectl beside this file.
+"""Runs deploy/rollout against harness/kubectl, a stand-in.
 
 Time passes only when the script calls `sleep`.
 """
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 from dataclasses import astuple, dataclass
+
+import pytest
+
+pytestmark = pytest.mark.extended
 
 HERE = pathlib.Path(__file__).resolve().parent
 NEVER = 10**6
@@ -24,7 +27,7 @@ class Pod:
     knows_flag: bool = True
 
 
-def check(claim: str, action: str, pods: list[Pod], *, status: int, deleted: list[int],
+def check(action: str, pods: list[Pod], *, status: int, deleted: list[int],
           successor: tuple[int, int] = (2, NEVER), observed_from: int = 0) -> None:
     """`successor`: after how many seconds a new pod is synced, and for how many. `observed_from`: when the controller
     takes up the new template."""
@@ -36,33 +39,50 @@ def check(claim: str, action: str, pods: list[Pod], *, status: int, deleted: lis
             (scene / file).write_text(" ".join(map(str, values)) + "\n")
         (scene / "sleep").write_text('#!/bin/sh\nread -r now <"$SCENE/clock"\necho $((now + $1)) >"$SCENE/clock"\n')
         (scene / "sleep").chmod(0o755)
-        (scene / "kubectl").symlink_to(HERE / "kubectl")
+        (scene / "kubectl").symlink_to(HERE / "harness/kubectl")
         result = subprocess.run(
             [HERE.parents[1] / "deploy/rollout", action, "--namespace", "todos"], capture_output=True, text=True,
             env={"PATH": f"{name}:{os.environ['PATH']}", "SCENE": name, "ROLLOUT_TRIES": "25"})
         numbers, steady = ([int(word) for word in (scene / file).read_text().split()] for file in ("deleted", "steady"))
     if result.returncode != status or numbers != deleted or any(seconds < STEADY_SECONDS for seconds in steady):
-        sys.exit(f"  FAULT not true: {claim}\nstatus {result.returncode}, deleted {numbers}, the others synced for "
-                 f"{steady} s\n{result.stdout}{result.stderr}")
+        pytest.fail(f"status {result.returncode}, deleted {numbers}, the others synced for "
+                    f"{steady} s\n{result.stdout}{result.stderr}")
 
 
-def main() -> None:
-    check("an upgrade replaces each pod, also from an executable without --synced", "upgrade",
+def test_an_upgrade_replaces_each_pod_also_from_an_executable_without_the_flag_synced() -> None:
+    check("upgrade",
           [Pod(knows_flag=False) for _ in range(3)], status=0, deleted=[2, 1, 0], observed_from=12)
-    check("it stops at a new pod that is ready and not synced", "upgrade", [Pod(), Pod(), Pod()],
+
+
+def test_an_upgrade_stops_at_a_new_pod_that_is_ready_and_not_synced() -> None:
+    check("upgrade", [Pod(), Pod(), Pod()],
           status=1, deleted=[2], successor=(NEVER, 0))
-    check("it stops at a new pod that fails after some seconds", "upgrade", [Pod(), Pod(), Pod()],
+
+
+def test_an_upgrade_stops_at_a_new_pod_that_fails_after_some_seconds() -> None:
+    check("upgrade", [Pod(), Pod(), Pod()],
           status=1, deleted=[2], successor=(0, 5))
-    check("it takes no pod while another one is on its way out", "upgrade", [Pod(is_terminating=True), Pod(), Pod()],
+
+
+def test_an_upgrade_takes_no_pod_while_another_one_is_on_its_way_out() -> None:
+    check("upgrade", [Pod(is_terminating=True), Pod(), Pod()],
           status=1, deleted=[])
-    check("it takes no pod while two are not synced", "upgrade",
+
+
+def test_an_upgrade_takes_no_pod_while_two_are_not_synced() -> None:
+    check("upgrade",
           [Pod(synced_from=NEVER, knows_flag=False), Pod(), Pod(synced_from=NEVER)], status=1, deleted=[])
-    check("it begins with the one pod that a bad image has broken", "upgrade",
+
+
+def test_an_upgrade_begins_with_the_one_pod_that_a_bad_image_has_broken() -> None:
+    check("upgrade",
           [Pod("new"), Pod("bad", synced_from=NEVER), Pod()], status=0, deleted=[1, 2])
-    check("a wait fails for one pod that is not synced", "wait", [Pod(), Pod(synced_from=NEVER), Pod()],
+
+
+def test_a_wait_fails_for_one_pod_that_is_not_synced() -> None:
+    check("wait", [Pod(), Pod(synced_from=NEVER), Pod()],
           status=1, deleted=[])
-    check("a wait replaces no pod", "wait", [Pod(), Pod(synced_from=2), Pod()], status=0, deleted=[])
-    print("deploy/rollout replaces a pod only while all others are synced")
 
 
-main()
+def test_a_wait_replaces_no_pod() -> None:
+    check("wait", [Pod(), Pod(synced_from=2), Pod()], status=0, deleted=[])

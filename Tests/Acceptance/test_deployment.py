@@ -1,17 +1,27 @@
-"""The part of scripts/check-deployment that no schema covers: whether the files fit each other and the program."""
+"""Checks the files for Docker, Compose and Kubernetes, without an engine or a cluster: against their schemas, and
+whether they fit each other and the program.
+"""
 import pathlib, re, subprocess, sys, tempfile
 
+import pytest
 import yaml
+from harness.nodes import ROOT as PROJECT, executable, require, run
 
-PROJECT = pathlib.Path(__file__).resolve().parents[2]
-EXECUTABLE = sys.argv[1]
+pytestmark = pytest.mark.extended
+
+# The programs of scripts/checkers.txt.
+CHECKERS = pathlib.Path(sys.executable).parent
 # The seconds that a node needs to stop, after its drain.
 STOP_SECONDS = 6
 
 
 def check(claim, holds):
-    if not holds:
-        sys.exit(f"  FAULT not true: {claim}")
+    require(holds, f"not true: {claim}")
+
+
+@pytest.fixture
+def key():
+    return run(executable(), "-keygen")
 
 
 def check_node(source, arguments, configurations, secrets):
@@ -27,7 +37,7 @@ def check_node(source, arguments, configurations, secrets):
             local = re.sub(re.escape(path) + "$", str(file), local, flags=re.MULTILINE)
         file = pathlib.Path(directory, "config.yaml")
         file.write_text(local)
-        result = subprocess.run([EXECUTABLE, "check-config", file], capture_output=True, text=True)
+        result = subprocess.run([executable(), "check-config", file], capture_output=True, text=True)
     check(f"{source}: the configuration is that of a member\n{result.stderr}",
           result.returncode == 0 and "a member" in result.stdout)
     settings = yaml.safe_load(text)
@@ -37,7 +47,7 @@ def check_node(source, arguments, configurations, secrets):
     return settings
 
 
-def check_dockerfile():
+def test_the_dockerfile_copies_only_files_that_it_gets():
     sent = re.findall(r"^!(.*)", (PROJECT / ".dockerignore").read_text(), re.MULTILINE)
     for line in re.findall(r"^COPY (?!--from)(.*)", (PROJECT / "deploy/Dockerfile").read_text(), re.MULTILINE):
         for source in line.split()[:-1]:
@@ -46,7 +56,7 @@ def check_dockerfile():
             check(f".dockerignore lets {source} through", re.sub(r"[][]", "", source) in sent)
 
 
-def check_compose(key):
+def test_the_compose_file_makes_a_cluster(key):
     compose = yaml.safe_load((PROJECT / "deploy/compose.yaml").read_text())
     for name, service in compose["services"].items():
         settings = check_node(
@@ -62,7 +72,7 @@ def check_compose(key):
     check("the manual's loop applies a changed configuration", "--force-recreate" in command.split())
 
 
-def check_kubernetes(key):
+def test_the_kubernetes_manifest_makes_a_cluster(key):
     documents = yaml.safe_load_all((PROJECT / "deploy/kubernetes.yaml").read_text())
     objects = {(document["kind"], document["metadata"]["name"]): document for document in documents}
     nodes = objects["StatefulSet", "auto-cluster-sync"]["spec"]
@@ -98,8 +108,13 @@ def check_kubernetes(key):
     check("a node has time to stop", pod["terminationGracePeriodSeconds"] > pause + http["drain"] + STOP_SECONDS)
 
 
-new_key = subprocess.run([EXECUTABLE, "-keygen"], capture_output=True, text=True, check=True).stdout
-check_dockerfile()
-check_compose(new_key)
-check_kubernetes(new_key)
-print("The files for containers fit each other, and their configurations are valid")
+def test_the_compose_file_fits_its_schema():
+    command = [CHECKERS / "check-jsonschema", "--builtin-schema", "vendor.compose-spec", PROJECT / "deploy/compose.yaml"]
+    assert subprocess.run(command).returncode == 0
+
+
+def test_the_kubernetes_manifest_fits_its_schemas():
+    command = [CHECKERS / "kubernetes-validate", "--strict", "--quiet", "-k", "1.30", PROJECT / "deploy/kubernetes.yaml"]
+    result = subprocess.run(command, capture_output=True, text=True)
+    # An unknown kind of object gives only a warning, with status 0.
+    assert (result.returncode, result.stdout + result.stderr) == (0, "")

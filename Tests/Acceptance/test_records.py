@@ -1,20 +1,12 @@
-#!/usr/bin/env python3
-"""Runs the commands `records`, `export --format csv`, `import` and `check-config` against real nodes.
-
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
-"""
+"""Runs the commands `records`, `export --format csv`, `import` and `check-config` against real nodes."""
 
 import csv
 import io
 import json
 import subprocess
-import sys
 
-sys.dont_write_bytecode = True
-
-from api.clients import Client, Record, cluster, run_tests, same  # noqa: E402
-from releases.nodes import PATIENCE_SECONDS, Node, require  # noqa: E402
-from walks.nodes import executable  # noqa: E402
+from harness.clients import Client, Record, cluster, same
+from harness.nodes import PATIENCE_SECONDS, Node, executable, require
 
 COLLECTION: Record = {
     "fields": {
@@ -41,7 +33,7 @@ def command(node: Node, *arguments: object, text: str = "", status: int = 0) -> 
     return result.stdout.decode(), result.stderr.decode()
 
 
-def records_lists_gets_puts_and_deletes() -> None:
+def test_records_lists_gets_puts_and_deletes() -> None:
     with cluster(1, DECLARATIONS) as [node]:
         client = Client(node)
 
@@ -73,7 +65,7 @@ def records_lists_gets_puts_and_deletes() -> None:
         same(client.get("/api/products?name:null=false").ids, [], "the records after rm")
 
 
-def a_table_comes_back_as_it_was() -> None:
+def test_a_table_comes_back_as_it_was() -> None:
     with cluster(1, DECLARATIONS) as [node]:
         client, file = Client(node), node.log.with_name("products.csv")
         for number, text in enumerate(TEXTS):
@@ -115,7 +107,7 @@ def a_table_comes_back_as_it_was() -> None:
         same(client.get("/api/saved/own").json["name"], "'=1", "a text of another table")
 
 
-def todos_come_back_from_a_table() -> None:
+def test_todos_come_back_from_a_table() -> None:
     with cluster(1, {}) as [node]:
         client = Client(node)
         client.expect(201, "POST /todos", {"extern_id": "-a", "todo": '=1, "two"', "completed": True})
@@ -131,7 +123,7 @@ def todos_come_back_from_a_table() -> None:
         same(command(node, "export", file.with_stem("more"), "--format", "jsonl")[1], "", "the hint with the flag")
 
 
-def check_config_names_faults_of_views() -> None:
+def test_check_config_names_faults_of_views() -> None:
     with cluster(1, {}) as [node]:
         file = node.log.with_name("views.yaml")
         start = "collections: {products: {fields: {name: string}}}\nviews:\n"
@@ -148,16 +140,3 @@ def check_config_names_faults_of_views() -> None:
         for number, cause in enumerate(faults.values()):
             place = f"views.v{number}.sql (line {number + 3})"
             require(any(place in line and cause in line for line in lines), f"no line has {place} and {cause}: {lines}")
-
-
-if len(sys.argv) > 1:
-    sys.exit(__doc__)
-run_tests(
-    [
-        records_lists_gets_puts_and_deletes,
-        a_table_comes_back_as_it_was,
-        todos_come_back_from_a_table,
-        check_config_names_faults_of_views,
-    ],
-    "The commands for records work, and a CSV table comes back as it was",
-)

@@ -1,20 +1,22 @@
-"""Steps of scripts/walk-page: loading, the members, a kill, and a node with a token."""
-import contextlib, datetime, json, re, sqlite3
+"""The live page in Chromium: loading, the members, a kill, and a node with a token."""
+import contextlib, datetime, re, sqlite3
 from typing import Any
 
-from .browser import PATIENCE_SECONDS
-from .checks import MARKUP, check, expect
-from .live_page import DESK, TELEPHONE, LivePage
-from .nodes import OPENER, ROOT, Node, free_port
+import pytest
+from harness.browser import PATIENCE_SECONDS
+from harness.checks import MARKUP, check, expect
+from harness.live_page import DESK, TELEPHONE, LivePage, expect_agreement
+from harness.nodes import ROOT, Endpoint
+from harness.ports import free_port
+from harness.walk import new_node
+
+pytestmark = pytest.mark.extended
 
 TOKEN = "a-token-for-the-walk"
 
 
-def load(walk):
+def test_the_page_is_one_file_and_reaches_no_other_host(walk):
     node = walk.nodes[0]
-    for text in ["Water the plants", MARKUP, "Call the plumber"]:
-        node.add(text)
-    expect("the node knows all members", lambda: node.ask("GET", "/health/info")["member_count"], 3)
     page = LivePage(walk.stage, node, blocked=["*/health/*", "*/todos*", "*/events"])
     check("the first answer alone shows the todos", page.todos() == ["Call the plumber", MARKUP, "Water the plants"],
           page.todos())
@@ -25,7 +27,7 @@ def load(walk):
     check("the page is one file", files == [node.url + "/"], files)
     page.check_quiet()
 
-    policies = [re.sub("sha256-[^']+", "", node.open("GET", path).headers["Content-Security-Policy"])
+    policies = [re.sub("sha256-[^']+", "", node.exchange("GET", path)[1]["Content-Security-Policy"])
                 for path in ["/", "/docs"]]
     check("the policy is that of /docs", policies[0] == policies[1] and "default-src 'none'" in policies[0], policies)
     page.run(f"""
@@ -39,10 +41,8 @@ def load(walk):
     page.close()
 
 
-def members(walk):
+def test_the_page_shows_each_member(walk):
     page, nodes = walk.first, walk.nodes
-    page.expect_live()
-    walk.second.expect_live()
     page.expect("the page names its node", "h1", nodes[0].name)
     page.expect("and the transport, the members and the todos", "#page-node dl",
                 "Transport udp Members alive 3 of 3 Todos 3")
@@ -67,9 +67,11 @@ def members(walk):
         && document.querySelector(".todo").getBoundingClientRect().bottom < innerHeight / 2""")
           and len(page.shown("#page-brief .pill")) == 3)
     page.size(*DESK)
+    walk.check_quiet()
 
 
-def rates(walk):
+def test_the_plots_show_requests_and_changes(walk):
+    walk.first.add("Buy milk")
     for page, title in [(walk.first, "Requests"), (walk.first, "Changes here"), (walk.second, "From others")]:
         expect(f"the plot “{title}” of {page.node.name} has a peak and a curve", lambda: page.run(f"""(() => {{
             const plot = [...document.querySelectorAll("figure")].find(one => one.textContent.startsWith("{title}"));
@@ -77,6 +79,7 @@ def rates(walk):
             return [peak, plot.querySelector(".area")?.getBBox().height];
         }})()"""), all)
     walk.first.audit("cluster")
+    walk.check_quiet()
 
 
 def is_recent(text, words, since):
@@ -85,7 +88,7 @@ def is_recent(text, words, since):
     return any(text == f"{words} {since + datetime.timedelta(seconds=second):%H:%M:%S}" for second in seconds)
 
 
-def difference(walk):
+def test_a_member_that_differs_stands_out(walk):
     """A node leaves a spoilt row as it is. So its fingerprint differs until the walk repairs the row."""
     page, odd = walk.first, walk.second.node
     expect("no tombstone is left", lambda: {
@@ -109,6 +112,14 @@ def difference(walk):
     run("UPDATE todos SET created_at = substr(created_at, 2)")
     walk.second.expect("the repair frees the row", "#page-waits", "Nothing pending.")
     expect_agreement(page, walk.nodes)
+    walk.check_quiet()
+
+
+def test_the_pages_show_a_kill_and_catch_up_after_the_restart(walk):
+    for page in [walk.first, walk.second]:
+        expect_agreement(page, walk.nodes)
+    kill(walk)
+    recovery(walk)
 
 
 def kill(walk):
@@ -138,7 +149,7 @@ def kill(walk):
 
 def recovery(walk):
     watcher, orphan = walk.first, walk.second
-    orphan.node.start()
+    orphan.node.start_ready()
     orphan.expect_live()
     expect("the page has caught up without a reload", orphan.todos,
            lambda todos: "Missed by the dead node" in todos and "Water the plants" not in todos)
@@ -154,36 +165,34 @@ def recovery(walk):
     orphan.check_quiet("net::ERR_", "status of 503")
 
 
-def event_source(walk: Any) -> None:
+def test_an_event_source_outlasts_a_slow_restart(stage: Any) -> None:
     """The node comes back with an empty database, and is not ready while it waits for a seed."""
-    with Node(walk.stage.directory, "restarted", seeds=[]) as node:
-        page = LivePage(walk.stage, node)
+    with new_node(stage, "restarted", seeds=[]).running() as node:
+        page = LivePage(stage, node)
         page.expect("a node without todos has no fingerprint to show", "#page-members code", "empty")
         page.audit("empty")
         page.run("""window.names = [], window.source = new EventSource("/events"),
             ["ready", "reset", "created"].forEach((name) => source.addEventListener(name, () => names.push(name)))""")
         expect("an EventSource connects", lambda: page.run("names"), ["ready"])
         node.kill()
-        settings = json.loads(node.configuration.read_text())
-        settings["node"]["database"]["path"] += ".new"
-        settings["cluster"] = {"seeds": [f"127.0.0.1:{free_port()}"], "join_timeout": 2.5}
-        node.configuration.write_text(json.dumps(settings))
-        node.start()
+        node.settings["node"]["database"]["path"] += ".new"
+        node.settings["cluster"] = {"seeds": [f"127.0.0.1:{free_port()}"], "join_timeout": 2.5}
+        node.start_ready()
         expect("it outlasts a slow restart, and learns of the gap", lambda: page.run("names"), ["ready", "reset"])
         node.add("After the restart")
         expect("it gets events again", lambda: page.run("names.at(-1)"), "created")
         page.close()
 
 
-def token(walk):
-    with Node(walk.stage.directory, "guarded", token=TOKEN) as node:
+def test_only_the_token_opens_a_locked_page(stage):
+    with new_node(stage, "guarded", token=TOKEN).running() as node:
         node.add("A secret")
-        page = LivePage(walk.stage, node)
+        page = LivePage(stage, node)
         source = page.run("document.documentElement.outerHTML")
         check("a locked page has no data", "A secret" not in source and "guarded" not in source)
-        with OPENER.open(f"{node.url}/client.js") as answer:
-            served = (answer.headers.get_content_type(), answer.headers["Access-Control-Allow-Origin"], answer.read())
-        client = (ROOT / "Sources/CShims/CPages/client/client.js").read_bytes()
+        _, headers, content = Endpoint(node.port, node.name).exchange("GET", "/client.js")
+        served = (headers.get_content_type(), headers["Access-Control-Allow-Origin"], content)
+        client = (ROOT / "Sources/Web/client/client.js").read_bytes()
         check("any page may import the client without a token", served == ("text/javascript", "*", client), served[:2])
         check("it asks for the token", page.focus() == "Bearer token", page.focus())
         page.type("a-wrong-token-of-some-length")

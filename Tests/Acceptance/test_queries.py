@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 """Asks three real nodes 300 seeded random searches, totals and queries of views, and compares each answer with one that
-this script computes without SQL.
+this test computes without SQL.
 
-    scripts/test-queries [--seed N] [FOLDER]
-
-The data is a generated music shop in the shape of Chinook. FOLDER has the real ChinookData.json or ChinookData.json.gz.
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
+The data is a generated music shop in the shape of Chinook. `--seed=N` gives other data and queries.
+`--chinook=FOLDER` takes the real ChinookData.json or ChinookData.json.gz.
 """
 
-import argparse
 import collections
 import concurrent.futures
 import dataclasses
@@ -20,17 +16,15 @@ import math
 import operator
 import pathlib
 import random
-import sys
 import time
 import unicodedata
 import urllib.parse
 from collections.abc import Callable
 from typing import Any
 
-sys.dont_write_bytecode = True
-
-from api.clients import Client, Record, cluster, run_tests, same  # noqa: E402
-from releases.nodes import Failure, await_equal, require  # noqa: E402
+import pytest
+from harness.clients import Client, Record, cluster, same
+from harness.nodes import Failure, await_equal, require
 
 Tables = dict[str, list[Record]]
 
@@ -309,9 +303,10 @@ def ask(query: Query, expected: list[Record], clients: list[Client], rng: random
         path = answer.next
 
 
-def answers_equal_an_independent_computation() -> None:
-    rng = random.Random(OPTIONS.seed)
-    tables = records(chinook(OPTIONS.folder) if OPTIONS.folder else generated(rng))
+def test_answers_equal_an_independent_computation(pytestconfig: pytest.Config) -> None:
+    seed, folder = pytestconfig.option.seed, pytestconfig.option.chinook
+    rng = random.Random(seed)
+    tables = records(chinook(folder) if folder else generated(rng))
     declarations = {
         "collections": {name: {"fields": fields, "indexes": INDEXES.get(name, [])} for name, fields in FIELDS.items()},
         "views": {name: {"sql": sql} for name, (sql, _) in VIEWS.items()},
@@ -324,7 +319,7 @@ def answers_equal_an_independent_computation() -> None:
         tables |= views(tables)
         failures, results, pages = [], 0, 0
         for number in range(QUERY_COUNT):
-            own = random.Random(f"{OPTIONS.seed} {number}")
+            own = random.Random(f"{seed} {number}")
             query = random_query(["search", "totals", "view"][number % 3], tables, own)
             expected = query.result(tables[query.source])
             results += bool(expected)
@@ -332,11 +327,11 @@ def answers_equal_an_independent_computation() -> None:
                 pages += ask(query, expected, clients, own)
             except Failure as failure:
                 failures.append(f"query {number}: {failure}")
-    require(not failures, f"{len(failures)} differ with --seed {OPTIONS.seed}\n" + "\n".join(failures[:10]))
+    require(not failures, f"{len(failures)} differ with --seed {seed}\n" + "\n".join(failures[:10]))
     require(results > QUERY_COUNT / 2 and pages > 1.5 * QUERY_COUNT, f"only {results} results in {pages} pages")
 
 
-def costly_queries_end_and_hold_up_no_write() -> None:
+def test_costly_queries_end_and_hold_up_no_write() -> None:
     numbers = "WITH RECURSIVE n(id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n {}) SELECT id, -id AS other FROM n"
     declarations = {
         "collections": {"notes": {"fields": {"text": "string"}}},
@@ -359,8 +354,8 @@ def costly_queries_end_and_hold_up_no_write() -> None:
             require(time.monotonic() - start < 10, f"{path} has taken over five times its limit")
             if answer.status == 200:
                 same(answer.json, [{"other": -1_000_000, "count": 1}], path)
-                return True
-            require(answer.status == 503 and "took too long" in answer.text, f"{path} got {answer}")
+            else:
+                require(answer.status == 503 and "took too long" in answer.text, f"{path} got {answer}")
             return writes > 3
 
         before = peak_bytes()
@@ -368,13 +363,3 @@ def costly_queries_end_and_hold_up_no_write() -> None:
             # One slow commit can outlast the query. A query that holds up writes does so each time.
             require(any(lets_writes_pass(path) for _ in range(3)), f"{path} holds up writes")
         require(peak_bytes() - before < 100 << 20, f"the node has grown by {peak_bytes() - before} bytes")
-
-
-parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-parser.add_argument("--seed", type=int, default=1)
-parser.add_argument("folder", nargs="?", type=pathlib.Path)
-OPTIONS = parser.parse_args()
-run_tests(
-    [answers_equal_an_independent_computation, costly_queries_end_and_hold_up_no_write],
-    f"{QUERY_COUNT} searches, totals and queries of views equal an independent computation",
-)

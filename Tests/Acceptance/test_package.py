@@ -1,15 +1,15 @@
-#!/usr/bin/python3
 """Checks the stripped executable and the Debian package, on three machines with systemd and without Swift.
 
-    scripts/check-package             AUTO_CLUSTER_SYNC names the executable, by default that of `make build`
-    scripts/check-package --prepare   only makes the root of the machines, which needs no executable
-
 The test needs root. It installs nothing on this machine. The root of the machines stays in .build/debian.
+After scripts/make-test-root has made it, the test needs no network.
 """
-import http.client, itertools, json, os, re, subprocess, sys, threading, time
+import contextlib, errno, http.client, itertools, json, os, re, subprocess, threading
 
-from packages.machines import (
-    PROJECT, SHARED, WORK, Failure, Machine, eventually, isolate, prepare_root, run)
+import pytest
+from harness.machines import PROJECT, SHARED, WORK, Failure, Machine, eventually, make_network, new_group, run
+from harness.namespaces import denial, in_namespaces, is_isolated, is_root
+
+pytestmark = [pytest.mark.extended, pytest.mark.isolated("net", "cgroup")]
 
 NAME = "auto-cluster-sync"
 CONFIGURATION = f"/etc/{NAME}/config.yaml"
@@ -229,9 +229,26 @@ def check_removal(machine, todos):
     step("a purge leaves no file")
 
 
-def test():
+@pytest.fixture
+def control_group():
+    if not is_root():
+        pytest.skip("needs root, for machines with systemd")
+    if cause := denial(*in_namespaces(), "true"):
+        pytest.skip(f"needs namespaces: {cause}")
+    with contextlib.ExitStack() as ends:
+        try:
+            group = None if is_isolated() else ends.enter_context(new_group())
+        except OSError as error:
+            if error.errno in (errno.EACCES, errno.EPERM, errno.EROFS) and "cgroup" in str(error.filename):
+                pytest.skip(f"needs a control group: {error}")
+            raise
+        yield group
+
+
+def test_the_package_installs_upgrades_under_load_and_leaves_no_file(control_group):
+    make_network()
     os.environ["TMPDIR"] = str(WORK)
-    started, machines = time.monotonic(), []
+    machines = []
     try:
         machines += [Machine(number) for number in (1, 2, 3)]
         check_executable(machines[0])
@@ -248,20 +265,7 @@ def test():
         step("a node that has left stays down")
         machines[1].run(f"systemctl stop {NAME}")
         check_removal(machines[0], todos)
-    except (Failure, OSError, subprocess.TimeoutExpired) as error:
+    except (Failure, OSError, subprocess.TimeoutExpired):
         for machine in machines:
             print(run("journalctl", "--root", machine.root, f"--unit={NAME}", "--unit=bare", "--lines=30", check=False))
-        print(f"  FAULT {error}")
-        return 1
-    print(f"The package passed in {time.monotonic() - started:.0f} s")
-    return 0
-
-
-if sys.argv[1:] not in ([], ["--prepare"]):
-    sys.exit(__doc__)
-if os.geteuid() != 0:
-    print("Skipped the test of the package: it needs root")
-elif sys.argv[1:]:
-    prepare_root()
-else:
-    isolate(test)
+        raise

@@ -1,18 +1,16 @@
-#!/usr/bin/env python3
-"""Walks through /docs of a node with a headless Chromium, as a reader would, and says what does not hold.
+"""Walks through /docs of a node with a headless Chromium, as a reader would. Needs chromium and curl.
 
-    scripts/walk-docs                             a node of its own: the executable that was built last
-    scripts/walk-docs --url http://127.0.0.1:8080 a node that runs already; its todos are changed
-    scripts/walk-docs --pictures DIRECTORY        keeps pictures of the page: desktop, dark, telephone
-
-Needs chromium and curl.
+    --url=http://127.0.0.1:8080   a node that runs already; its todos are changed
+    --pictures=FOLDER             keeps pictures of the page: desktop, dark, telephone
 """
-import json, os, shutil, subprocess, sys
+import json, os, subprocess
 
-sys.dont_write_bytecode = True
-from walks.browser import Tab, element, eventually
-from walks.checks import MARKUP, Stage, check, check_looks, check_names, check_quiet, take_steps, walk_options
-from walks.nodes import Node
+import pytest
+from harness.browser import Tab, element, eventually
+from harness.checks import MARKUP, check, check_looks, check_names, check_quiet
+from harness.walk import new_node
+
+pytestmark = pytest.mark.extended
 
 
 class Walk:
@@ -215,18 +213,35 @@ class Walk:
         check_quiet(self.tab, self.url, excused=["Failed to load resource: the server responded"])
 
 
-def main():
-    parser = walk_options(__doc__)
-    parser.add_argument("--url", help="of a node that runs already")
-    options = parser.parse_args()
-    if not shutil.which("curl"):
-        raise SystemExit("curl is not installed")
-    with Stage(options.pictures) as stage:
-        url = options.url.rstrip("/") if options.url else stage.enter_context(Node(stage.directory, "walked")).url
-        walk = Walk(stage, url)
-        take_steps([walk.load, walk.todos, walk.quiet, walk.faults, walk.quiet, walk.finding, walk.folding,
-                    walk.looks, walk.quiet])
+@pytest.fixture
+def reader(stage, pytestconfig):
+    url = pytestconfig.option.url or stage.enter_context(new_node(stage, "walked").running()).url
+    reader = Walk(stage, url.rstrip("/"))
+    reader.load()
+    reader.quiet()
+    return reader
 
 
-if __name__ == "__main__":
-    main()
+def test_the_forms_and_their_curl_commands_work(reader):
+    reader.todos()
+    reader.quiet()
+
+
+def test_a_request_that_fails_is_explained(reader):
+    reader.faults()
+    reader.quiet()
+
+
+def test_filter_links_and_keyboard_find_an_operation(reader):
+    reader.finding()
+    reader.quiet()
+
+
+def test_folded_parts_open_when_they_are_wanted(reader):
+    reader.folding()
+    reader.quiet()
+
+
+def test_the_page_is_legible_on_each_screen(reader):
+    reader.looks()
+    reader.quiet()

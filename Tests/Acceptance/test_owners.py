@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 """Tries every route of /openapi.json as nobody, an owner, another owner and a role, with tokens that PyJWT makes. Then
 looks for the records of other owners in each kind of answer, and lets a key server on 127.0.0.1 rotate, hang and stop.
-
-It needs scripts/install-checkers. AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
 """
 
 import base64
@@ -16,27 +13,21 @@ import json
 import os
 import pathlib
 import signal
-import sys
 import threading
 import time
 from collections.abc import Iterator
 from typing import Any
 
-sys.dont_write_bytecode = True
+import jwt
+import pytest
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
+from harness.clients import Client, Record, Stream, cluster, same
+from harness.nodes import Node, await_equal, await_whole, eventually, executable, require, run
+from harness.ports import free_port
 
-CHECKERS = pathlib.Path(__file__).resolve().parents[1] / ".build/checkers"
-if pathlib.Path(sys.prefix).resolve() != CHECKERS.resolve():
-    if not (CHECKERS / "installed.txt").exists():
-        sys.exit("PyJWT is missing: run scripts/install-checkers")
-    os.execv(CHECKERS / "bin/python", [str(CHECKERS / "bin/python"), *sys.argv])
-
-import jwt  # noqa: E402
-from api.clients import Client, Record, Stream, cluster, run_tests, same  # noqa: E402
-from cryptography.hazmat.primitives import serialization  # noqa: E402
-from cryptography.hazmat.primitives.asymmetric import ec, rsa  # noqa: E402
-from releases.nodes import Node, await_equal, await_whole, eventually, require, run  # noqa: E402
-from walks.nodes import executable, free_port  # noqa: E402
-
+CURVES = {"ES256": ec.SECP256R1(), "ES384": ec.SECP384R1(), "ES512": ec.SECP521R1()}
+ALGORITHMS = ["HS256", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", *CURVES, "EdDSA"]
 CLAIMS = {"issuer": "https://login.example", "audience": "shop", "roles_claim": "realm.roles"}
 DECLARATIONS: Record = {
     "collections": {
@@ -122,9 +113,12 @@ class Login:
     def __init__(self, algorithm: str, kid: str = "first") -> None:
         self.algorithm, self.kid = algorithm, kid
         self.key: Any = os.urandom(24).hex()
-        if algorithm != "HS256":
-            is_rsa = algorithm == "RS256"
-            self.key = rsa.generate_private_key(65537, 2048) if is_rsa else ec.generate_private_key(ec.SECP256R1())
+        if algorithm in CURVES:
+            self.key = ec.generate_private_key(CURVES[algorithm])
+        elif algorithm == "EdDSA":
+            self.key = ed25519.Ed25519PrivateKey.generate()
+        elif algorithm != "HS256":
+            self.key = rsa.generate_private_key(65537, 2048)
 
     def token(self, subject: str | None, *roles: str, **changes: object) -> str:
         """A claim that is `None` is left out."""
@@ -168,7 +162,7 @@ class Login:
 def moment() -> str:
     """A time between all earlier writes and all later ones."""
     time.sleep(0.005)
-    now = datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds")
+    now = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
     time.sleep(0.005)
     return now
 
@@ -177,9 +171,8 @@ def try_routes(login: Login, tokens: Record) -> list[str]:
     with cluster(1, DECLARATIONS, login.settings) as [node]:
         node.stop()
         node.settings["node"]["http"] |= tokens
-        node.start(executable())
+        node.start_ready()
         operator = Client(node, tokens["token"])
-        eventually("the node is ready", lambda: is_ready(node))
         paths = operator.get("/openapi.json").json["paths"]
         described = {f"{method.upper()} {path}" for path, operations in paths.items() for method in operations}
         same(sorted(described ^ set(ROUTES)), [], "the routes that only the description or only the table has")
@@ -191,26 +184,35 @@ def try_routes(login: Login, tokens: Record) -> list[str]:
         for route, (body, statuses) in ROUTES.items():
             request = route.format(id="ann" if "sizes" in route else "ann:a", extern_id="a", collection="notes")
             for name, token, column in callers:
-                if column > 0 and "/api" in route:
+                if column > 0 and ("/api" in route or "/events/" in route):
                     office.send("PUT /api/notes/ann:a", {"author": "ann", "text": "mine"})
                     office.send("PUT /api/news/ann:a", {})
                 answer = Client(node, token).send(request, {"to": moment()} if body == {"to": "NOW"} else body)
+                if route == "GET /events/notes" and answer.status == 200:
+                    # `send` reads only the head of a stream.
+                    with Stream(Client(node, token), "/events/notes?snapshot=true") as stream:
+                        answer.text = json.dumps(stream.events)
+                    require(name == "bob" or "mine" in answer.text, f"the stream of {name} lacks ann's record")
                 is_leak = name == "bob" and "mine" in answer.text
                 if answer.status != statuses[column] or is_leak:
                     failures.append(f"{login.algorithm}: {request} by {name} got {answer.status}: {answer.text:.200}")
         return failures
 
 
-def is_ready(node: Node) -> bool:
-    with contextlib.suppress(OSError):
-        return bool(node.request("GET", "/health/ready")[0] == 200)
-    return False
+@pytest.mark.parametrize("algorithm", ALGORITHMS)
+def test_an_algorithm_accepts_a_good_token_and_refuses_that_of_a_wrong_key(algorithm: str) -> None:
+    login = Login(algorithm)
+    with cluster(1, DECLARATIONS, login.settings) as [node]:
+        record = Client(node, login.token("ann")).expect(201, "PUT /api/notes/ann:a", {}).json
+        same(record["author"], "ann", "the owner")
+        refusal = Client(node, Login(algorithm).token("ann")).expect(401, "GET /api/notes/ann:a").text
+        require("signature" in refusal, f"the token is refused for another reason: {refusal}")
 
 
-def every_route_judges_its_caller() -> None:
+@pytest.mark.parametrize(("algorithm", "has_admin_token"), [("RS256", True), ("ES256", False), ("HS256", True)])
+def test_every_route_judges_its_caller(algorithm: str, has_admin_token: bool) -> None:
     server, admin = {"token": "the-token-of-the-server"}, {"admin_token": "the-token-of-the-operator"}
-    failures = try_routes(Login("RS256"), server | admin)
-    failures += try_routes(Login("ES256"), server) + try_routes(Login("HS256"), server | admin)
+    failures = try_routes(Login(algorithm), server | admin if has_admin_token else server)
     require(not failures, f"{len(failures)} answers differ from the table\n" + "\n".join(failures[:20]))
 
 
@@ -226,7 +228,7 @@ def shop(count: int = 1) -> Iterator[tuple[list[Node], Login, Client, Client, Cl
         yield nodes, login, ann, bob, office
 
 
-def lists_have_only_own_records() -> None:
+def test_lists_have_only_own_records() -> None:
     with shop() as ([node], login, ann, bob, office):
         for query, ids in {
             "": ["ann:a", "ann:b"], "q=tea": ["ann:a"], "author=bob": [], "author=bob&author=ann&size=2": ["ann:b"],
@@ -266,7 +268,7 @@ def lists_have_only_own_records() -> None:
         same([json.loads(line)["id"] for line in lines.splitlines()], ["bob:a"], "the list of the command")
 
 
-def a_record_of_another_owner_is_like_a_missing_one() -> None:
+def test_a_record_of_another_owner_is_like_a_missing_one() -> None:
     with shop() as (_, _, ann, bob, office):
         before, tag = office.get("/api/notes").json, bob.get("/api/notes/bob:a").headers["ETag"]
         attempts: list[tuple[str, object, dict[str, str]]] = [
@@ -299,7 +301,7 @@ def a_record_of_another_owner_is_like_a_missing_one() -> None:
         same(office.get("/api/notes").json, before, "the records")
 
 
-def owners_never_create_the_same_id() -> None:
+def test_owners_never_create_the_same_id() -> None:
     with shop() as ([node], login, ann, _, office):
         made = ann.expect(201, "POST /api/notes", {}).json
         require(made["author"] == "ann" and ":" not in made["id"], f"a new record is {made}")
@@ -317,7 +319,7 @@ def owners_never_create_the_same_id() -> None:
         ann.expect(404, "PUT /api/notes/ann:taken", {})
 
 
-def streams_have_only_own_records() -> None:
+def test_streams_have_only_own_records() -> None:
     with shop(2) as (nodes, login, ann, bob, office):
         await_equal(nodes)
         far = Client(nodes[1], login.token("bob"))
@@ -335,7 +337,7 @@ def streams_have_only_own_records() -> None:
             same(bobs.summary, ["ready", "left bob:a", "created ann:a", "deleted ann:a"], "bob's events")
 
 
-def a_stream_ends_with_its_token() -> None:
+def test_a_stream_ends_with_its_token() -> None:
     with shop() as ([node], login, ann, _, _):
         end = int(time.time()) + 10
         brief = Client(node, login.token("ann", exp=end))
@@ -349,7 +351,7 @@ def a_stream_ends_with_its_token() -> None:
             same(stream.summary, ["ready", "deleted ann:a"], "the events")
 
 
-def the_history_begins_with_the_owner() -> None:
+def test_the_history_begins_with_the_owner() -> None:
     with shop() as (_, _, ann, bob, office):
         anns = moment()
         office.expect(200, "PATCH /api/notes/ann:a", {"author": "bob", "text": "given"})
@@ -369,21 +371,21 @@ def the_history_begins_with_the_owner() -> None:
         same(bob.expect(200, "POST /api/notes/ann:a/undo", {"to": bobs}).json["text"], "given", "the text")
 
 
-def conflicts_are_only_those_of_own_records() -> None:
+def test_conflicts_are_only_those_of_own_records() -> None:
     with shop(2) as (nodes, login, ann, bob, office):
         await_equal(nodes)
         for node in nodes:
             node.kill()
         for node in nodes:
             node.settings["cluster"]["seeds"] = []
-            node.start(executable())
+            node.start()
             node.await_state("ready")
             for key in ["ann:a", "ann:b", "bob:a"]:
                 Client(node, login.token(key[:3])).expect(200, f"PATCH /api/notes/{key}", {"text": node.name})
             node.kill()
         for node in nodes:
             node.settings["cluster"]["seeds"] = [nodes[0].address]
-            node.start(executable())
+            node.start()
         await_whole(nodes)
         await_equal(nodes)
         same(sorted(office.get("/api/_conflicts").ids), ["ann:a", "ann:b", "bob:a"], "all conflicts")
@@ -399,7 +401,7 @@ def conflicts_are_only_those_of_own_records() -> None:
         same(ids, ["bob:a"], "bob's conflicts")
 
 
-def a_signal_renews_the_file_of_keys() -> None:
+def test_a_signal_renews_the_file_of_keys() -> None:
     with shop() as ([node], _, ann, _, _):
         keys, login = node.log.with_name("keys"), Login("RS256", "second")
         keys.write_text("{")
@@ -440,7 +442,7 @@ class KeyServer:
         self.server.server_close()
 
 
-def fetched_keys_rotate_and_outlive_their_server() -> None:
+def test_fetched_keys_rotate_and_outlive_their_server() -> None:
     old, new, unknown = Login("RS256"), Login("ES256", "second"), Login("ES256", "third")
     with contextlib.ExitStack() as serving:
         keys = serving.enter_context(KeyServer(old))
@@ -471,31 +473,12 @@ def fetched_keys_rotate_and_outlive_their_server() -> None:
             node.stop()
 
             serving.close()
-            node.start(executable())
+            node.start()
             node.await_synced()
             after.get("/api/notes/ann:a")
             node.stop()
             node.database.with_name(node.database.name + "-jwks").unlink()
-            node.start(executable())
+            node.start()
             node.await_synced()
             same(after.expect(503, "GET /api/notes").headers["Retry-After"], "1", "Retry-After without keys")
             Client(node).get("/todos")
-
-
-if len(sys.argv) > 1:
-    sys.exit(__doc__)
-run_tests(
-    [
-        every_route_judges_its_caller,
-        lists_have_only_own_records,
-        a_record_of_another_owner_is_like_a_missing_one,
-        owners_never_create_the_same_id,
-        streams_have_only_own_records,
-        a_stream_ends_with_its_token,
-        the_history_begins_with_the_owner,
-        conflicts_are_only_those_of_own_records,
-        a_signal_renews_the_file_of_keys,
-        fetched_keys_rotate_and_outlive_their_server,
-    ],
-    f"{len(ROUTES)} routes judge their callers, and owners reach only their own records",
-)

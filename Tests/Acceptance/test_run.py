@@ -1,8 +1,6 @@
-#!/usr/bin/env python3
 """Runs `make run` over each transport in a copy of its files, and types the README's commands into a shell.
 
-The nodes have the README's ports, so all this happens in a network namespace of its own. That needs root.
-AUTO_CLUSTER_SYNC names the executable; by default the one that was built last.
+The nodes have the README's ports, so all this happens in a network namespace of its own.
 """
 
 import contextlib
@@ -13,15 +11,13 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 from collections.abc import Iterator
 from typing import Any
 
-sys.dont_write_bytecode = True
+import pytest
+from harness.nodes import PATIENCE_SECONDS, ROOT, eventually, executable, keep_logs, require, run
 
-from releases.nodes import PATIENCE_SECONDS, Failure, eventually, require, run  # noqa: E402
-from walks.nodes import ROOT, executable  # noqa: E402
+pytestmark = pytest.mark.isolated("net")
 
 README: str = (ROOT / "README.md").read_text()
 
@@ -79,6 +75,7 @@ class Checkout:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(make.pid, signal.SIGKILL)
             make.wait()
+            keep_logs(*self.directory.glob("run/*.log"))
 
     def type(self, commands: str) -> str:
         result = subprocess.run(
@@ -107,7 +104,9 @@ class Checkout:
         eventually(f"{command} shows {values}", lambda: shown() == values)
 
 
-def follow_readme(checkout: Checkout, transport: str) -> None:
+def test_make_run_serves_the_commands_of_the_readme(transport: str, tmp_path: pathlib.Path) -> None:
+    run("ip", "link", "set", "lo", "up")
+    checkout = Checkout(tmp_path, transport)
     before, after = re.split(r"^# Stop make run.*\n", block("bash", " declare "), flags=re.MULTILINE)
     create_product, list_products = block("bash", "8080/api/products").splitlines()
     with checkout.running():
@@ -123,24 +122,3 @@ def follow_readme(checkout: Checkout, transport: str) -> None:
         require(any("/api/products" in hint for hint in hints), "the greeting has no request for a product")
         for hint in hints:
             checkout.type(hint.replace("curl", "curl --fail-with-body", 1))
-
-
-def main() -> None:
-    if sys.argv[1:] != ["--inside"]:
-        if subprocess.run(["unshare", "--net", "true"], capture_output=True).returncode != 0:
-            print("make run is not tested: a network namespace needs root")
-            return
-        os.execvp("unshare", ["unshare", "--net", sys.executable, __file__, "--inside"])
-    run("ip", "link", "set", "lo", "up")
-    for transport in ["udp", "zmq"]:
-        with tempfile.TemporaryDirectory(prefix="acs-run-") as name:
-            follow_readme(Checkout(pathlib.Path(name), transport), transport)
-        print(f"{transport}: make run serves the README's commands", flush=True)
-
-
-if sys.argv[1:] not in [[], ["--inside"]]:
-    sys.exit(__doc__)
-try:
-    main()
-except (Failure, OSError) as failure:
-    sys.exit(f"test-run: {failure}")

@@ -1,23 +1,22 @@
-#!/usr/bin/env python3
 """Upgrades three real nodes with a key from a release, one by one under writes, over each transport.
 The clients write todos, and records with tokens and write concern. After 0.2.0, which has no records, the test writes
 the cluster's first one. After 0.3.0, which has no counters, an integer becomes one, and the last upgrade admits `$add`.
 
-    scripts/test-upgrade [VERSION]     a release from 0.2.0 on; default: the last one
-
-    AUTO_CLUSTER_SYNC            the new executable; default: the one that was built last
+    --release=VERSION            a release from 0.2.0 on; default: the last one
+    AUTO_CLUSTER_SYNC            the new executable; default: that of `make build`
     AUTO_CLUSTER_SYNC_RELEASED   the old executable; default: the one that scripts/build-released makes of VERSION
 
-After a failure the nodes' logs and databases stay in the directory that the last line names.
+After a failure the nodes' logs and databases stay in the directory that the output names.
 """
-import base64, contextlib, os, pathlib, shutil, sys, tempfile, time
+import base64, contextlib, os, pathlib, time
 
-sys.dont_write_bytecode = True
-from releases.clients import Clients
-from releases.record_client import COLLECTIONS
-from releases.nodes import (
-    NO_ANSWER, Failure, Node, await_equal, await_whole, build_released, eventually, require, run, start_cluster)
-from walks.nodes import executable
+import pytest
+from harness.writers import Clients
+from harness.record_client import COLLECTIONS
+from harness.nodes import (
+    Node, await_equal, await_whole, build_released, eventually, executable, require, run, start_cluster)
+
+pytestmark = pytest.mark.on_demand
 
 # Releases up to 0.3.0 have the first declaration, and later ones the second.
 PLAIN_PAGES = {"pages": {"fields": {"views": "integer", "tags": "json"}}}
@@ -224,29 +223,19 @@ class Upgrade:
         require(node.info()["collection"]["rescued"] == 0, f"{node.name} has set rows aside")
 
 
-def main(*version: str) -> None:
+@pytest.fixture(scope="module")
+def old(pytestconfig: pytest.Config) -> str:
+    version = (pytestconfig.option.release,) if pytestconfig.option.release else ()
     require(version != ("0.1.0",), "nodes of 0.1.0 do not replicate with later ones: see docs/upgrading.md")
-    new = executable()
     old = os.environ.get("AUTO_CLUSTER_SYNC_RELEASED")
     old = os.path.abspath(old) if old else build_released(*version)
     found = run(old, "--version").strip()
     require(version in [(), (found,)], f"{old} has the version {found}")
-    for name, path in [("old", old), ("new", new)]:
+    return old
+
+
+def test_a_cluster_upgrades_node_by_node_and_loses_no_write(transport: str, old: str, tmp_path: pathlib.Path) -> None:
+    for name, path in [("old", old), ("new", executable())]:
         print(f"{name}: {path}, version {run(path, '--version').strip()}", flush=True)
-    started = time.monotonic()
-    for transport in ["udp", "zmq"]:
-        directory = pathlib.Path(tempfile.mkdtemp(prefix=f"acs-upgrade-{transport}-"))
-        try:
-            Upgrade(directory, transport, old, new).run()
-        except (Failure, *NO_ANSWER) as failure:
-            raise Failure(f"{transport}: {failure}\nlogs and databases: {directory}")
-        shutil.rmtree(directory)
-    print(f"the upgrade has passed, in {time.monotonic() - started:.0f} s")
-
-
-if len(sys.argv) > 2 or any(argument.startswith("-") for argument in sys.argv[1:]):
-    raise SystemExit(__doc__)
-try:
-    main(*sys.argv[1:])
-except (Failure, OSError) as failure:
-    raise SystemExit(f"test-upgrade: {failure}")
+    print(f"logs and databases: {tmp_path}")
+    Upgrade(tmp_path, transport, old, executable()).run()
