@@ -5,16 +5,18 @@
 
 FROM swift:6.3-bookworm AS build
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev zlib1g-dev \
+    && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev python3 zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
 COPY Package.swift Package.resolve[d] ./
 COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
-COPY scripts/make-dist scripts/
+COPY scripts/make-dist scripts/make-notices scripts/
+COPY deploy/licenses deploy/licenses
 RUN swift build -c release --product auto-cluster-sync \
-    && scripts/make-dist /dist
+    && scripts/make-dist /dist \
+    && scripts/make-notices >/dist/NOTICES
 
 FROM debian:bookworm-slim
 RUN apt-get update \
@@ -24,6 +26,8 @@ RUN apt-get update \
     && useradd --uid 10001 --gid node --home-dir /data --no-create-home --no-log-init node \
     && install -d -m 700 -o node -g node /data
 COPY --from=build /dist/auto-cluster-sync /usr/local/bin/
+COPY --from=build /dist/NOTICES /usr/local/share/doc/auto-cluster-sync/
+COPY LICENSE /usr/local/share/doc/auto-cluster-sync/
 # Kubernetes needs a number to see that the user is not root.
 USER 10001:10001
 # Without this setting Swift's library for threads logs that it may not raise their priority.
