@@ -42,6 +42,12 @@ let inlined: [SwiftSetting] = [.unsafeFlags(["-cross-module-optimization"], .whe
 /// For the engines, the store and the simulator. Without optimisation, simulated clusters take seven times as long.
 let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: .debug))]
 
+/// The tests link the modules of the release build, so that they and their dependencies compile once.
+let testable: [SwiftSetting] = [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
+
+/// Optimising the tests would take longer than running them.
+let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
 /// The release executable has Swift's libraries inside, so its machine needs no Swift. The static Foundation needs the
 /// libraries that the shared one brings along. No library looks up symbols of the program, so the linker drops unused ones.
 let selfContained: [LinkerSetting] =
@@ -61,14 +67,17 @@ func module(
 ) -> Target {
     .target(
         name: name, dependencies: dependencies, path: "Sources/\(folder)", exclude: ["DESIGN.md"] + exclude,
-        swiftSettings: strict + settings)
+        swiftSettings: strict + testable + settings)
 }
 
-/// Tests may also import all that their dependencies import.
+/// Tests may also import all that their dependencies import. None may depend on `ACSExecutable`, whose static linking
+/// the tests would inherit.
 func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = [], resources: [Resource]? = nil)
     -> Target
 {
-    .testTarget(name: name, dependencies: dependencies, exclude: exclude, resources: resources, swiftSettings: strict)
+    .testTarget(
+        name: name, dependencies: dependencies, exclude: exclude, resources: resources,
+        swiftSettings: strict + unoptimized)
 }
 
 let package = Package(
@@ -115,7 +124,7 @@ let package = Package(
         .systemLibrary(name: "CACSSodium", path: "Sources/CShims/CSodium", providers: [.apt(["libsodium-dev"])]),
         .systemLibrary(name: "CACSZlib", path: "Sources/CShims/CZlib", providers: [.apt(["zlib1g-dev"])]),
         .target(name: "CACSSockets", path: "Sources/CShims/CSockets"),
-        .target(name: "CACSPages", path: "Sources/CShims/CPages", exclude: ["client", "docs", "frame", "live"]),
+        .target(name: "CACSPages", path: "Sources/Web", exclude: ["client", "docs", "frame", "live"]),
         // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
         .target(name: "CACSZMQGuard", path: "Sources/CShims/CZMQGuard", publicHeadersPath: "."),
         // Where no Swift module imports them, nothing else tells the linker.
@@ -132,7 +141,8 @@ let package = Package(
         // Disk and network.
         module(
             "ACSStore", in: "Store",
-            ["ACSMembership", "ACSReplication", "ACSRuntime", "CACSSQLite", "Transport", deques], settings: fast),
+            ["ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "CACSSQLite", "Transport", deques],
+            settings: fast),
         module(
             "TransportKit", in: "TransportKit", ["ACSRuntime", "CACSSockets", "Keys", "Transport", deques, heaps],
             settings: fast),
@@ -229,28 +239,29 @@ let package = Package(
             name: "ACSSimulationSupport",
             dependencies: ["ACSCluster", "ACSReplication", "ACSSimulation", "ACSStore", "ACSTestSupport", "Transport"],
             path: "Tests/SimulationSupport", swiftSettings: strict),
-        // `scripts/check-library` runs this program, and compares it with the manual's text.
+        // `Tests/Acceptance` runs this program, and compares it with the manual's text.
         .executableTarget(
             name: "ACSReadmeExample", dependencies: ["AutoClusterSyncNode", "TransportUDP"], path: "Tests/ReadmeExample"
         ),
         tests(
-            "AppTests", ["ACSExecutable", "ACSTestSupport", nioLocks], exclude: ["client-test.mjs", "docs-test.js"]),
+            "AppTests", ["ACSTestSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ", nioLocks],
+            exclude: ["client-test.mjs", "docs-test.js"]),
         tests("ArchitectureTests", []),
         tests("BenchmarksTests", ["ACSBenchmarks", "TransportInMemory"]),
         tests("ClusterTests", ["ACSSimulationSupport"]),
-        tests("FuzzTests", ["ACSExecutable", "ACSSimulationSupport"]),
+        tests("FuzzTests", ["ACSSimulationSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"]),
         tests("HummingbirdSupportTests", ["ACSTestSupport", "AutoClusterSyncHummingbird", httpClient, nioHTTP1]),
         tests("MembershipTests", ["ACSMembership", "ACSTestSupport"], resources: [.copy("Fixtures")]),
         tests("NodeTests", ["ACSTestSupport", "AutoClusterSyncNode", "TransportInMemory", "TransportUDP"]),
         tests("OperationsTests", ["ACSServer", inMemoryTracing]),
         tests(
-            "ProcessTests", ["ACSExecutable", "ACSTestSupport"],
+            "ProcessTests", ["ACSTestSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"],
             exclude: ["Shims", "delay.py", "orm.py", "schemathesis.toml"]),
         tests("PrometheusTests", ["ACSREST"]),
         tests("RecordFilesTests", ["AutoClusterSync"]),
         tests("ReplicationTests", ["ACSSimulationSupport"]),
         tests("SerfRPCTests", ["AutoClusterSync"]),
-        tests("SimulationTests", ["ACSSimulationSupport"], exclude: ["regressions.txt"]),
+        tests("SimulationTests", ["ACSSimulationSupport"], exclude: ["campaigns.txt", "regressions.txt"]),
         tests("StoreTests", ["ACSSimulationSupport"]),
         tests(
             "TransportConformanceTests",

@@ -3,7 +3,6 @@ import Foundation
 import Keys
 import Testing
 
-@testable import ACSExecutable
 @testable import ACSNodeConfiguration
 @testable import ACSOperations
 @testable import ACSServer
@@ -112,7 +111,7 @@ struct CommandLineTests {
     private func values(_ arguments: [String]) async throws -> [String: String] { try await options(arguments).values }
 
     private func options(_ arguments: [String]) async throws -> ServeOptions {
-        try await TransportRegistry.with(Main.transports) {
+        try await TransportRegistry.with(plugins) {
             try #require(RootCommand.parseAsRoot(arguments) as? ServeCommand).options
         }
     }

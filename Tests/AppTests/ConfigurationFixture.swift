@@ -1,13 +1,16 @@
 import AutoClusterSyncNode
 import Foundation
+import TransportKit
+import TransportUDP
+import TransportZMQ
 
-@testable import ACSExecutable
 @testable import ACSNodeConfiguration
 @testable import ACSOperations
 @testable import AutoClusterSync
 
 /// Those of the program.
-let transports = TransportRegistry(Main.transports)
+let plugins: [TransportPlugin] = [.udp, .zmq]
+let transports = TransportRegistry(plugins)
 
 func readSettings(_ text: String) throws -> SettingsDraft {
     try SettingsDraft(yaml: text, transports: transports)
@@ -42,7 +45,7 @@ extension Settings {
 
 extension RootCommand {
     static func runHere(_ arguments: [String]) async -> Exit {
-        await TransportRegistry.with(Main.transports) { await run(arguments) }
+        await TransportRegistry.with(plugins) { await run(arguments) }
     }
 }
 

@@ -8,7 +8,7 @@ const { join } = require("node:path");
 const { test } = require("node:test");
 const { runInThisContext, Script } = require("node:vm");
 
-const folder = join(__dirname, "../../Sources/CShims/CPages/docs");
+const folder = join(__dirname, "../../Sources/Web/docs");
 // Without `import` and `export`, the tests reach the private functions of a module too.
 const read = (name) => readFileSync(join(folder, `docs-${name}.js`), "utf8").replace(/^import .*|^export /gm, "");
 runInThisContext(`"use strict";${read("model")}${read("request")}`);

@@ -82,7 +82,8 @@ struct ImportTests {
         // The engines and the exchanges of a node.
         "Cluster": ["Keys", "Membership", "Replication", "Transport"],
         "Store": [
-            "CSQLite", "DequeModule", "Foundation", "Glibc", "Membership", "Replication", "Runtime", "Transport",
+            "APIValues", "CSQLite", "DequeModule", "Foundation", "Glibc", "Membership", "Replication", "Runtime",
+            "Transport",
         ],
         // The models of these plugins use the plugins' own codecs.
         "Simulation": [
@@ -96,8 +97,8 @@ struct ImportTests {
         ],
         // Uses the C library's logarithm.
         "Reports": ["Glibc", "Runtime"],
-        "CLibZMQ": [], "CPages": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
-        "CZlib": [],
+        "CLibZMQ": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
+        "CZlib": [], "Web": [],
     ]
 
     @Test("Every folder of Sources is in the table")

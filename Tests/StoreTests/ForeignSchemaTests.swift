@@ -143,6 +143,11 @@ struct ForeignSchemaTests {
         #expect(try shop.rows("SELECT j FROM products") == ["NULL"])
     }
 
+    @Test(
+        "a text that the API does not read as JSON stays as it is",
+        arguments: [#"{"a": 1, "a": 2}"#, "[ 1e999 ]", "[ tru ]", "[ 01 ]", #"[ "\ud800" ]"#, "[ \"\t\" ]"])
+    func noJSON(text: String) { #expect(JSONText.compact(text) == text && JSONText.comparable(text) == text) }
+
     @Test("equal JSON values compare equal, and no others")
     func comparable() {
         let groups = [

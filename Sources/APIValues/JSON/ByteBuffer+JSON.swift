@@ -74,4 +74,7 @@ extension JSONValue {
         buffer.writeJSON(self)
         return buffer
     }
+
+    /// The same as a string.
+    package var serialized: String { String(buffer: text) }
 }

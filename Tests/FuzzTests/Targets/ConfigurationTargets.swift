@@ -1,9 +1,11 @@
 import AutoClusterSyncNode
 import Foundation
 import Keys
+import TransportKit
+import TransportUDP
+import TransportZMQ
 
 @testable import ACSAPIValues
-@testable import ACSExecutable
 @testable import ACSNodeConfiguration
 @testable import ACSOperations
 @testable import AutoClusterSync
@@ -62,7 +64,7 @@ extension FuzzTarget {
             "log_level: info\n", "${", "${A:-", "$${", "\u{a0}",
         ].map { Array($0.utf8) } + [[0xff], [0xed, 0xa0, 0x80]]
 
-    private static let transports = TransportRegistry(Main.transports)
+    private static let transports = TransportRegistry([.udp, .zmq])
 
     /// Reads the input as a configuration file. The result must be valid settings, or a list of faults of bounded
     /// length.
