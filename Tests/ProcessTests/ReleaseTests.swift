@@ -16,6 +16,8 @@ final class ReleaseTests: SingleNode {
         struct View: Decodable {
             var collections: String
             var answers: [String: String]
+            /// The entries of histories and of the list of conflicts. A later release may add fields to an entry.
+            var entries: [String: [[String: AnyJSON]]]?
         }
 
         struct Records: Decodable {
@@ -41,6 +43,7 @@ final class ReleaseTests: SingleNode {
     /// Version 0.1.0 has no backups, no keyring, and no hash key of its cluster.
     static let laterVersions = versions.filter { $0 != "0.1.0" }
     static let versionsWithRecords = laterVersions.filter { $0 != "0.2.0" }
+    static let versionsWithCounters = versionsWithRecords.filter { $0 != "0.3.0" }
 
     private static func lines(of file: URL) -> [String] {
         ((try? String(contentsOf: file, encoding: .utf8)) ?? "").split(separator: "\n").map(String.init)
@@ -57,11 +60,19 @@ final class ReleaseTests: SingleNode {
         try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file.path)
     }
 
+    /// The node has the name of the one that wrote the files, since histories show it.
+    private func configuration(_ collections: String) -> String {
+        """
+        node: { name: first, http: { host: 127.0.0.1, port: \(port) }, database: { path: node.db } }
+        collections: \(collections)
+        """
+    }
+
     /// Starts a node that stands alone on `node.db`, and compares it with the node of the release.
     private func openWhole(_ version: String) async throws {
         let (expected, rest) = (try expected(of: version), REST(client: client))
         if let records = expected.records { try await compare(records.stopped) }
-        let node = try await run(http() + "collections: \(expected.records?.stopped.first?.collections ?? "{}")")
+        let node = try await run(configuration(expected.records?.stopped.first?.collections ?? "{}"))
         // Strings are equal in Swift even if their Unicode forms differ.
         func bytes(_ todos: [Todo]) -> [[UInt8]] {
             todos.map { Array("\($0.id) \($0.extern_id) \($0.todo) \($0.completed) \($0.created_at)".utf8) }
@@ -82,19 +93,51 @@ final class ReleaseTests: SingleNode {
             let edited = try await client.send("PATCH", "/api/things/edited", #"{"text": "Third draft"}"#)
             #expect(edited.json?["text"]?.text == "Third draft" && edited.json?["whole"]?.integer == 2)
         }
+        if Self.versionsWithCounters.contains(version) { try await incrementAndUndo() }
         node.stop()
         try directory.command("check node.db")
     }
 
-    /// Starts a node on `node.db` for each view, and compares its answers byte by byte.
+    /// Goes on from the writes of `scripts/releases/counters.py`.
+    private func incrementAndUndo() async throws {
+        let change = #"{"stock": {"$add": 5}, "tags": {"$add": ["new"], "$remove": ["black"]}}"#
+        let chai = try await client.send("PATCH", "/api/products/chai", change)
+        let tags: [AnyJSON] = [.text("new"), .text("spiced"), .text("日本")]
+        #expect(chai.json?["stock"]?.integer == 58, "\(chai.text)")
+        #expect(chai.json?["tags"]?.elements == tags, "\(chai.text)")
+        let counted = try await client.send("PATCH", "/api/products/counted", #"{"stock": {"$add": 5}}"#)
+        #expect(counted.json?["stock"]?.integer == 508, "\(counted.text)")
+        for path in ["/api/products/chai", "/api/products/withdrawn"] {
+            let history = try await client.get("\(path)/history")
+            let oldest: AnyJSON = try #require(history.json?.elements.last, "\(history.text)")
+            let time: String = try #require(oldest["at"]?.text)
+            let undone = try await client.send("POST", "\(path)/undo", #"{"to": "\#(time)"}"#)
+            #expect(undone.status == 200, "\(undone.text)")
+            let shown = try await client.get(path)
+            let firstTags: [AnyJSON] = [.text("new")]
+            #expect(shown.json?["stock"]?.integer == 100, "\(shown.text)")
+            #expect(shown.json?["tags"]?.elements == firstTags, "\(shown.text)")
+        }
+    }
+
+    /// Starts a node on `node.db` for each view, and compares its records byte by byte, and its entries by field.
     private func compare(_ views: [Expected.View]) async throws {
         #expect(views.count == 2)
         for view in views {
-            let node = try await run(http() + "collections: \(view.collections)")
+            let node = try await run(configuration(view.collections))
             for (path, text) in view.answers {
                 let answer = try await client.get(path)
                 let isEqual = answer.body == Array(text.utf8)
                 #expect(isEqual, "\(path) gives \(answer.text), and gave \(text)")
+            }
+            for (path, entries) in view.entries ?? [:] {
+                let answer = try await client.get(path)
+                let shown: [AnyJSON] = answer.json?.elements ?? []
+                #expect(answer.status == 200 && shown.count == entries.count, "\(path) gives \(answer.text)")
+                for (present, released) in zip(shown, entries) {
+                    let known: [String: AnyJSON] = present.members.filter { released.keys.contains($0.key) }
+                    #expect(known == released, "\(path)")
+                }
             }
             node.stop()
         }
@@ -106,7 +149,7 @@ final class ReleaseTests: SingleNode {
         let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
         try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
         let present = Set(Self.lines(of: script.logFile))
-        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0"]))
+        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0"]))
         for version in Self.versions {
             let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
             #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
@@ -140,7 +183,7 @@ final class ReleaseTests: SingleNode {
     func token(version: String) async throws {
         let records = try #require(try expected(of: version).records)
         try copy("stopped.db", of: version, to: "node.db")
-        let node = try await run(http() + "collections: \(records.stopped[0].collections)")
+        let node = try await run(configuration(records.stopped[0].collections))
         let answer = try await client.get("/api/things/plain", ["Sync-Token: \(records.token)"])
         #expect(answer.status == 200, "\(answer.text)")
         node.stop()

@@ -1,6 +1,7 @@
 """The records in the files of a release."""
 
 import contextlib
+import datetime
 import json
 import pathlib
 import shutil
@@ -11,6 +12,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from harness.nodes import Node, await_equal, eventually, require
+
+from . import counters
 
 FIELDS: dict[str, Any] = {
     "text": "string",
@@ -61,6 +64,11 @@ PENDING: str = """
 """
 
 
+def declarations(has_counters: bool) -> list[dict[str, Any]]:
+    """Those of the first node, and those of the second."""
+    return [collections | (counters.COLLECTIONS if has_counters else {}) for collections in [NARROW, WIDE]]
+
+
 def path(key: str) -> str:
     return "/api/things/" + urllib.parse.quote(key, safe="")
 
@@ -99,7 +107,7 @@ def write_alone(first: Node) -> str:
 @contextlib.contextmanager
 def standalone(executable: str, file: pathlib.Path, collections: dict[str, Any]) -> Iterator[Node]:
     """A node without a cluster, on a copy of the file."""
-    with tempfile.TemporaryDirectory(prefix="acs-records-") as name, Node(pathlib.Path(name), "alone") as node:
+    with tempfile.TemporaryDirectory(prefix="acs-records-") as name, Node(pathlib.Path(name), "first") as node:
         shutil.copyfile(file, node.database)
         del node.settings["cluster"], node.settings["node"]["transport"]
         node.settings["collections"] = collections
@@ -108,24 +116,27 @@ def standalone(executable: str, file: pathlib.Path, collections: dict[str, Any])
         yield node
 
 
-def make_pending(executable: str, stopped: pathlib.Path, pending: pathlib.Path) -> None:
-    with standalone(executable, stopped, NARROW) as node:
+def make_pending(executable: str, stopped: pathlib.Path, pending: pathlib.Path, has_counters: bool) -> None:
+    with standalone(executable, stopped, declarations(has_counters)[0]) as node:
         node.ask("PUT", "/api/sessions/expired?ttl=1ms", {"user": "c"})
         node.stop()
         with contextlib.closing(sqlite3.connect(node.database)) as connection:
-            connection.executescript(PENDING)
+            connection.executescript(PENDING + (counters.PENDING if has_counters else ""))
             require(connection.execute("SELECT 1 FROM sessions WHERE id = 'expired'").fetchone(), "the row has gone")
         shutil.copyfile(node.database, pending)
 
 
-def views(executable: str, file: pathlib.Path) -> list[dict[str, Any]]:
+def views(executable: str, file: pathlib.Path, has_counters: bool) -> list[dict[str, Any]]:
     """For both declarations, the answers of a node that opens the file. They are texts, which keep each digit."""
     result = []
-    for collections in [NARROW, WIDE]:
+    opened = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
+    for collections in declarations(has_counters):
         with standalone(executable, file, collections) as node:
             paths = ["/todos", "/api/things?flag=false&sort=whole", *(f"/api/{name}" for name in collections)]
+            paths += counters.QUERIES if has_counters else []
+            entries = {"entries": counters.entries(node, opened)} if has_counters else {}
             answers = {path: node.request("GET", path) for path in paths}
         require(all(status == 200 for status, _ in answers.values()), f"a list of {file.name} has failed: {answers}")
         texts = {path: content.decode() for path, (_, content) in answers.items()}
-        result.append({"collections": json.dumps(collections), "answers": texts})
+        result.append({"collections": json.dumps(collections), "answers": texts, **entries})
     return result
