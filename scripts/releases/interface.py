@@ -10,7 +10,8 @@ PAGES: list[str] = ["/", "/docs", "/metrics", "/openapi.json", "/openapi.yaml"]
 # The values of these labels differ between nodes or builds.
 OPEN_LABELS: set[str] = {"peer", "version", "transport", "le"}
 # Users choose the keys of these sections. A line has the given name in place of each.
-NAMED_SECTIONS: dict[str, str] = {"collections": "things", "collections.things.fields": "label", "node.http.roles": "clerk"}
+NAMED_SECTIONS: dict[str, str] = {"collections": "things", "collections.things.fields": "label", "node.http.roles": "clerk",
+    "views": "report"}
 # Its routes stand for those of any collection.
 COLLECTIONS: dict[str, Any] = {"things": {"fields": {"label": "string"}, "ttl": "1h"}}
 
@@ -20,10 +21,11 @@ def interface(executable: str) -> list[str]:
         directory = pathlib.Path(name)
         lines = set(flags(json.loads(run(executable, "--experimental-dump-help"))["command"], []))
         lines.update(settings(executable, directory / "settings.yaml", []))
+        history = {"history": "1h"} if "setting collections.things.history" in lines else {}
         # Some metrics have series only on a node with a peer.
         with Node(directory, "one") as one, Node(directory, "two") as two:
             if "setting collections_file" in lines:
-                one.settings["collections"] = two.settings["collections"] = COLLECTIONS
+                one.settings["collections"] = two.settings["collections"] = {"things": COLLECTIONS["things"] | history}
             start_cluster([one, two], executable)
             document = one.ask("GET", "/openapi.json")
             lines.update(routes(document))
