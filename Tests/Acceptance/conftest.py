@@ -75,7 +75,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     with tempfile.TemporaryDirectory(prefix="acs-isolated-") as folder:
         report = pathlib.Path(folder, "report.xml")
         command = [*isolate, sys.executable, "-m", "pytest", f"{pyfuncitem.path}::{pyfuncitem.name}"]
-        command += ["-qqs", "--no-summary", f"--junitxml={report}", f"--basetemp={folder}/test"]
+        command += ["-qqs", "--no-summary", f"--junitxml={report}"]
         command += [f"--database={database}"] if database else []
         enter = functools.partial(enter_group, group) if group else None
         status = subprocess.run(command, env=isolated_environment(), preexec_fn=enter).returncode
@@ -86,6 +86,13 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     if outcomes:
         pytest.skip(outcomes[0].attrib["message"])
     return True
+
+
+@pytest.fixture
+def tmp_path() -> Iterator[pathlib.Path]:
+    """pytest's own folder has the user's name, so the root of a user namespace would meet that of the real root."""
+    with tempfile.TemporaryDirectory(prefix="acs-test-") as name:
+        yield pathlib.Path(name)
 
 
 @pytest.fixture(params=["udp", "zmq"])

@@ -128,6 +128,9 @@ class Login:
 
     def key_set(self) -> str:
         key = jwt.get_algorithm_by_name(self.algorithm).to_jwk(self.key.public_key(), as_dict=True)
+        # An RSA key that names no algorithm is one of RS256.
+        if key["kty"] == "RSA" and self.algorithm != "RS256":
+            key["alg"] = self.algorithm
         return json.dumps({"keys": [key | {"kid": self.kid}]})
 
     def settings(self, folder: pathlib.Path) -> Record:

@@ -38,8 +38,9 @@ collections:
     access: {{read: [till], write: [till]}}
 """
 # The block must also hold in a server that compresses JSON.
+# As root, nginx gives its folders to `user`, and a user namespace has no other. Without root it ignores that setting.
 NGINX: str = """
-daemon off; master_process off; pid nginx.pid; error_log stderr crit;
+user root root; daemon off; master_process off; pid nginx.pid; error_log stderr crit;
 events {{}}
 http {{
     access_log access.log;

@@ -8,7 +8,7 @@ the cluster's first one. After 0.3.0, which has no counters, an integer becomes 
 
 After a failure the nodes' logs and databases stay in the directory that the output names.
 """
-import base64, contextlib, os, pathlib, time
+import base64, contextlib, os, pathlib, shutil, tempfile, time
 
 import pytest
 from harness.writers import Clients
@@ -234,8 +234,10 @@ def old(pytestconfig: pytest.Config) -> str:
     return old
 
 
-def test_a_cluster_upgrades_node_by_node_and_loses_no_write(transport: str, old: str, tmp_path: pathlib.Path) -> None:
+def test_a_cluster_upgrades_node_by_node_and_loses_no_write(transport: str, old: str) -> None:
     for name, path in [("old", old), ("new", executable())]:
         print(f"{name}: {path}, version {run(path, '--version').strip()}", flush=True)
-    print(f"logs and databases: {tmp_path}")
-    Upgrade(tmp_path, transport, old, executable()).run()
+    directory = pathlib.Path(tempfile.mkdtemp(prefix=f"acs-upgrade-{transport}-"))
+    print(f"logs and databases: {directory}")
+    Upgrade(directory, transport, old, executable()).run()
+    shutil.rmtree(directory)
