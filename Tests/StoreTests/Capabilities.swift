@@ -1,9 +1,10 @@
 import ACSRuntime
 import Glibc
 
+private struct CapabilitiesStay: Error {}
+
 /// Runs `body` on a thread that has no capabilities, so that the modes of files bind it even if it is root.
 func withoutCapabilities<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async throws -> Value {
-    struct CapabilitiesStay: Error {}
     typealias Capset = @convention(c) (UnsafePointer<UInt32>, UnsafePointer<UInt32>) -> Int32
 
     return try await Blocking.run {
