@@ -1,8 +1,8 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
 # make bench    tells which transport is faster on this machine
-# make test     runs everything that checks this project
-# make check    the same without the Debian package, deployment files, browser, DocC and the examples' packages
-# make quick    checks the format, and runs the fast tests, which start no node
+# make test     runs lint, the Swift tests, the acceptance suite and the simulator's regression seeds
+# make test-extended  runs the rest: packages, browser, DocC, examples and all other seeds
+# make quick    runs the fast Swift tests in a debug build, which compiles an edit sooner
 # make test-upgrade   upgrades real nodes from the last release, or from FROM=0.2.0, which it builds once
 # make test-install   builds a package that depends on a clone, and runs it as a cluster
 # make soak     runs chaos in virtual time until stopped
@@ -11,12 +11,14 @@
 # make build    builds the release executable
 # make dist     writes the executable without symbols into dist/, and the symbols beside it
 # make deb      writes the Debian package into dist/
+# make release  writes the archive and the package into dist/, with checksums and licences, and tests them
 # make format   formats the Swift code
 # make clean    removes everything that was built, and the databases of make run
 #
 # All but clean first install what is missing.
 
-.PHONY: run bench test check quick test-upgrade test-install soak fuzz docs build dist deb format clean install install-for-packages install-for-tests
+.PHONY: run bench test test-extended quick test-upgrade test-install soak fuzz docs build build-tests dist deb release
+.PHONY: format clean install install-for-packages install-for-tests install-for-extended
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -24,20 +26,21 @@ run: build
 bench: build
 	.build/release/auto-cluster-sync bench transports
 
-test: install-for-tests
-	scripts/check
+test: build-tests
+	scripts/run-tests lint acceptance swift regressions
 
-check: install-for-tests
-	scripts/check --everyday
+test-extended: build-tests install-for-extended
+	scripts/run-tests extended campaigns
 
 quick: install-for-tests
-	scripts/check-quick
+	swift build --build-tests
+	scripts/run-tests swift --debug --skip '^(Fuzz|Process|Simulation|TransportConformance|TransportZMQ)Tests'
 
-test-upgrade: build
-	AUTO_CLUSTER_SYNC=.build/release/auto-cluster-sync scripts/test-upgrade $(FROM)
+test-upgrade: build install-for-tests
+	.build/checkers/bin/pytest -s Tests/Acceptance/test_upgrade.py $(if $(FROM),--release $(FROM))
 
-test-install: install
-	scripts/check-library --install
+test-install: install-for-tests
+	.build/checkers/bin/pytest -s Tests/Acceptance/test_install.py
 
 soak: install
 	scripts/soak
@@ -45,17 +48,23 @@ soak: install
 fuzz: install-for-tests
 	scripts/fuzz
 
-docs: install-for-tests
-	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 swift test --filter 'AppTests.*(Document|ShippedConfiguration)'
+docs: build-tests
+	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 scripts/run-tests swift --width 1 --only 'AppTests.*(Document|ShippedConfiguration)'
 
 build: install
 	swift build -c release --product auto-cluster-sync
+
+build-tests: install-for-tests
+	scripts/build-tests
 
 dist: build install-for-packages
 	scripts/make-dist
 
 deb: build install-for-packages
 	scripts/make-deb
+
+release: build install-for-packages install-for-tests
+	scripts/make-release
 
 format: install
 	swift format --in-place --parallel --recursive --configuration .swift-format Package.swift Sources Tests Examples
@@ -71,3 +80,7 @@ install-for-packages:
 
 install-for-tests:
 	scripts/install-missing --for-tests
+	scripts/install-checkers
+
+install-for-extended:
+	scripts/install-missing --for-extended

@@ -4,7 +4,6 @@ import PackageDescription
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let deques: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let heaps: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
-let httpClient: Target.Dependency = .product(name: "AsyncHTTPClient", package: "async-http-client")
 let httpTypes: Target.Dependency = .product(name: "HTTPTypes", package: "swift-http-types")
 let hummingbird: Target.Dependency = .product(name: "Hummingbird", package: "hummingbird")
 let hummingbirdCore: Target.Dependency = .product(name: "HummingbirdCore", package: "hummingbird")
@@ -45,8 +44,12 @@ let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: 
 /// The tests link the modules of the release build, so that they and their dependencies compile once.
 let testable: [SwiftSetting] = [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
 
-/// Optimising the tests would take longer than running them.
-let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+/// Optimising the tests would take longer than running them. Nothing imports them, so they need no early interface.
+let unoptimized: [SwiftSetting] = [
+    .unsafeFlags(
+        ["-Onone", "-no-emit-module-separately-wmo", "-Xfrontend", "-gline-tables-only"], .when(configuration: .release)
+    )
+]
 
 /// The release executable has Swift's libraries inside, so its machine needs no Swift. The static Foundation needs the
 /// libraries that the shared one brings along. No library looks up symbols of the program, so the linker drops unused ones.
@@ -112,8 +115,6 @@ let package = Package(
         .package(url: "https://github.com/vapor/jwt-kit", from: "5.7.1"),
         // The reader of YAML imports Yams' module CYaml, which is no product. A minor release may change it.
         .package(url: "https://github.com/jpsim/Yams", .upToNextMinor(from: "6.2.2")),
-        // Only for tests.
-        .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
         // Only for `swift package generate-documentation`.
         .package(url: "https://github.com/swiftlang/swift-docc-plugin", from: "1.5.0"),
     ],
@@ -250,7 +251,7 @@ let package = Package(
         tests("BenchmarksTests", ["ACSBenchmarks", "TransportInMemory"]),
         tests("ClusterTests", ["ACSSimulationSupport"]),
         tests("FuzzTests", ["ACSSimulationSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"]),
-        tests("HummingbirdSupportTests", ["ACSTestSupport", "AutoClusterSyncHummingbird", httpClient, nioHTTP1]),
+        tests("HummingbirdSupportTests", ["ACSTestSupport", "AutoClusterSyncHummingbird", nioHTTP1, nioPosix]),
         tests("MembershipTests", ["ACSMembership", "ACSTestSupport"], resources: [.copy("Fixtures")]),
         tests("NodeTests", ["ACSTestSupport", "AutoClusterSyncNode", "TransportInMemory", "TransportUDP"]),
         tests("OperationsTests", ["ACSServer", inMemoryTracing]),

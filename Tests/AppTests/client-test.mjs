@@ -8,7 +8,7 @@ import { createServer } from "node:http";
 import { test } from "node:test";
 
 // Node.js takes a file in `.js` for a module only beside a package.json.
-const source = readFileSync(new URL("../../Sources/CShims/CPages/client/client.js", import.meta.url));
+const source = readFileSync(new URL("../../Sources/Web/client/client.js", import.meta.url));
 const { Client } = await import(`data:text/javascript;base64,${source.toString("base64")}`);
 
 const json = (status, value, headers = {}) => (response) => {

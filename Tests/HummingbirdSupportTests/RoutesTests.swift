@@ -1,4 +1,3 @@
-import AsyncHTTPClient
 import AutoClusterSyncHummingbird
 import AutoClusterSyncNode
 import Foundation
@@ -24,20 +23,18 @@ struct RoutesTests {
         let group: ServiceGroup
 
         func open(_ line: String, _ body: String? = nil, _ headers: HTTPHeaders = [:]) async throws
-            -> HTTPClientResponse
+            -> StreamedResponse
         {
-            let words = line.split(separator: " ")
-            var request = HTTPClientRequest(url: "http://127.0.0.1:\(port)\(words[1])")
-            (request.method, request.headers) = (HTTPMethod(rawValue: String(words[0])), headers)
-            request.body = body.map { .bytes(ByteBuffer(string: $0)) }
-            return try await HTTPClient.shared.execute(request, timeout: .seconds(60))
+            let words = line.split(separator: " ").map(String.init)
+            return try await StreamedResponse(words[0], words[1], port: port, body: body ?? "", headers: headers)
         }
 
         func call(_ line: String, _ body: String? = nil, _ headers: HTTPHeaders = [:]) async throws
             -> (status: UInt, headers: HTTPHeaders, text: String)
         {
             let answer = try await open(line, body, headers)
-            return (answer.status.code, answer.headers, String(buffer: try await answer.body.collect(upTo: 1 << 20)))
+            let text = String(buffer: try await answer.body().collect(upTo: 1 << 20))
+            return (answer.head.status.code, answer.head.headers, text)
         }
     }
 
@@ -128,7 +125,7 @@ struct RoutesTests {
             try $0.addRoutes(of: $1)
         } _: { (site: Site) async throws in
             var (text, hasWritten) = ("", false)
-            for try await part in try await site.open("GET /events/notes").body {
+            for try await part in try await site.open("GET /events/notes").body() {
                 text += String(buffer: part)
                 if text.contains("event: ready"), !hasWritten {
                     hasWritten = true
@@ -142,7 +139,7 @@ struct RoutesTests {
 
     @Test("A client that does not read its long answer does not hold up the stop")
     func stalledReader() async throws {
-        var unread: HTTPClientResponse?
+        var unread: StreamedResponse?
         try await withSite {
             try $0.addRoutes(of: $1)
         } _: { (site: Site) async throws in
@@ -155,7 +152,7 @@ struct RoutesTests {
             }
             unread = try await site.open("GET /events/notes?snapshot=true")
         }
-        let body = try #require(unread).body
+        let body = try #require(unread).body()
         await #expect(throws: (any Error).self) { try await body.collect(upTo: 100 << 20) }
     }
 

@@ -1,0 +1,117 @@
+"""Runs jobs side by side from one queue."""
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import time
+from collections.abc import Generator
+from pathlib import Path
+
+from .jobs import Job, Kind
+
+CORES: list[int] = sorted(os.sched_getaffinity(0))
+# Most suites wait for timers of the protocol, so several share a core.
+SUITES_PER_CORE: int = 4
+# A job that takes longer hangs.
+LIMIT_SECONDS: dict[Kind, int] = {Kind.SUITE: 1200, Kind.BACKGROUND: 3600, Kind.PREPARATION: 3600}
+
+
+def namespace_launcher() -> tuple[list[str], str]:
+    """A command prefix for a network, mounts and process ids of one's own; or none, and the system's reason.
+
+    The shell stays as process 1. It collects orphans, and its end kills all that a suite has left behind.
+    """
+    user = [] if os.geteuid() == 0 else ["--map-root-user"]
+    namespaces = ["--net", "--mount-proc", "--pid", "--kill-child"]
+    launcher = ["unshare", *user, *namespaces, "sh", "-c", 'ip link set lo up && "$@"; exit $?', "sh"]
+    trial = subprocess.run([*launcher, "true"], capture_output=True, text=True, check=False)
+    return (launcher, "") if trial.returncode == 0 else ([], trial.stderr.strip())
+
+
+class Run:
+    """The process of a job, and its files."""
+
+    def __init__(self, job: Job, stem: Path, launcher: list[str]) -> None:
+        self.job = job
+        self.log, self.report = Path(f"{stem}.log"), Path(f"{stem}.xml")
+        self.seconds: float = 0
+        self.began = time.monotonic()
+        command = {
+            Kind.SUITE: [*launcher, *job.command, str(self.report)],
+            Kind.BACKGROUND: ["nice", "-n", "19", "chrt", "--idle", "0", *job.command],
+            Kind.PREPARATION: job.command,
+        }[job.kind]
+        with self.log.open("ab") as log:
+            # In a session of its own, a job would get a full share of the processor whatever its priority.
+            self.process = subprocess.Popen(
+                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=os.setpgrp
+            )
+
+    def has_ended(self) -> bool:
+        self.seconds = time.monotonic() - self.began
+        if self.process.poll() is None:
+            if self.seconds < LIMIT_SECONDS[self.job.kind]:
+                return False
+            with self.log.open("a") as log:
+                log.write(f"\nKilled after {self.seconds:.0f} s.\n")
+        self.kill()
+        return True
+
+    def kill(self) -> None:
+        with contextlib.suppress(ProcessLookupError):
+            os.killpg(self.process.pid, signal.SIGKILL)
+        self.process.wait()
+
+
+class Headroom:
+    """Keeps suites that compute from piling up, since others beside them would miss their deadlines."""
+
+    def __init__(self) -> None:
+        self.time, self.ticks = time.monotonic(), self.read()
+
+    @staticmethod
+    def read() -> tuple[int, int]:
+        """The spare ticks of our cores, and all their ticks. Background jobs count as spare: see proc_stat(5)."""
+        rows = {words[0]: words[1:9] for words in map(str.split, Path("/proc/stat").read_text().splitlines())}
+        ticks = [list(map(int, rows.get(f"cpu{core}", rows["cpu"]))) for core in CORES]
+        return sum(row[1] + row[3] + row[4] for row in ticks), sum(map(sum, ticks))
+
+    def admits_one(self) -> bool:
+        """Whether a quarter of the processor was spare since the last look. It looks five times a second at most."""
+        if time.monotonic() - self.time < 0.2:
+            return False
+        before, self.ticks, self.time = self.ticks, self.read(), time.monotonic()
+        return 4 * (self.ticks[0] - before[0]) >= self.ticks[1] - before[1]
+
+
+def run_all(jobs: list[Job], folder: Path, launcher: list[str], width: int) -> Generator[Run, None, None]:
+    """Yields each run at its end. At most `width` suites run at once. Closing the generator kills all runs."""
+    waiting = list(jobs)
+    running: list[Run] = []
+    headroom = Headroom()
+
+    def has_room(kind: Kind) -> bool:
+        count = sum(run.job.kind == kind for run in running)
+        if kind != Kind.SUITE:
+            return count < len(CORES)
+        if any(job.kind == Kind.PREPARATION for job in [*waiting, *(run.job for run in running)]):
+            return False
+        return (headroom.admits_one() or count < len(CORES)) and count < width
+
+    try:
+        while waiting or running:
+            for kind in Kind:
+                job = next((job for job in waiting if job.kind == kind), None)
+                if job and has_room(kind):
+                    waiting.remove(job)
+                    name = re.sub(r"[^\w.]+", "-", job.name)[:100]
+                    running.append(Run(job, folder / f"{len(jobs) - len(waiting):03}-{name}", launcher))
+            time.sleep(0.02)
+            for run in [run for run in running if run.has_ended()]:
+                running.remove(run)
+                yield run
+    finally:
+        for run in running:
+            run.kill()
