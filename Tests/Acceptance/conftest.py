@@ -25,7 +25,8 @@ def absolute(text: str) -> pathlib.Path:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     add = parser.getgroup("acceptance").addoption
-    add("--seed", type=int, default=1, help="test_queries.py: the seed of the data and the queries")
+    add("--seed", type=int, default=1, help="test_queries.py, test_model.py: the seed of their random choices")
+    add("--model-minutes", type=float, default=0, help="test_model.py: the least time for each transport")
     add("--chinook", type=absolute, metavar="FOLDER", help="test_queries.py: the folder of ChinookData.json[.gz]")
     add("--database", type=absolute, metavar="FILE", help="test_init.py: the SQLite database that goes to three hosts")
     add("--release", metavar="VERSION", help="test_upgrade.py: the release to upgrade from; default: the last one")
@@ -77,6 +78,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         command = [*isolate, sys.executable, "-m", "pytest", f"{pyfuncitem.path}::{pyfuncitem.name}"]
         command += ["-qqs", "--no-summary", f"--junitxml={report}"]
         command += [f"--database={database}"] if database else []
+        command += [f"{name}={pyfuncitem.config.getoption(name)}" for name in ["--seed", "--model-minutes"]]
         enter = functools.partial(enter_group, group) if group else None
         status = subprocess.run(command, env=isolated_environment(), preexec_fn=enter).returncode
         outcomes = ElementTree.parse(report).findall(".//testcase/*[@message]") if report.exists() else []

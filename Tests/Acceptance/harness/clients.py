@@ -46,6 +46,7 @@ class Client:
     """A request is a method and a path, such as `GET /api`."""
 
     def __init__(self, node: Node, token: str | None = None) -> None:
+        self.host: str = node.host
         self.port: int = node.port
         self.headers = {"Authorization": f"Bearer {token}"} if token else {}
 
@@ -53,7 +54,7 @@ class Client:
         self, request: str, body: object = None, headers: dict[str, str] | None = None
     ) -> http.client.HTTPConnection:
         method, path = request.split(" ")
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS)
+        connection = http.client.HTTPConnection(self.host, self.port, timeout=PATIENCE_SECONDS)
         headers = {"Content-Type": "application/json", **self.headers, **(headers or {})}
         connection.request(method, path, None if body is None else json.dumps(body), headers)
         return connection

@@ -66,6 +66,8 @@ def todo_path(key: str) -> str:
 class Endpoint:
     """The REST API of a node, whoever has started it."""
 
+    host: str = "127.0.0.1"
+
     def __init__(self, port: int, name: str, token: str | None = None) -> None:
         self.port, self.name, self.token = port, name, token
         self.url = f"http://127.0.0.1:{port}"
@@ -81,7 +83,7 @@ class Endpoint:
         """Status, headers and body of the answer. Raises one of `NO_ANSWER`."""
         if self.token:
             headers = {"Authorization": f"Bearer {self.token}", **(headers or {})}
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE_SECONDS)
+        connection = http.client.HTTPConnection(self.host, self.port, timeout=PATIENCE_SECONDS)
         try:
             if body is None:
                 connection.request(method, path, None, headers or {})

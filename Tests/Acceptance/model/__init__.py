@@ -1,0 +1,15 @@
+"""The model of test_model.py. It follows the manual, and knows nothing of the source.
+
+ideal.py is one node. Nodes that reach each other must answer exactly as the ideal node with their writes. When nodes
+meet again, merging.py says what they may show, and names a row of docs/differences.md for each exception.
+
+A new verb is a function in writes.py, reads.py, history.py or admin.py. Its turn has a node, a caller and a key:
+
+    @step("POST /api/{name}/{id}/like")
+    def like(turn: Turn) -> None:
+        turn.send(f"POST {turn.path}/like", expect=200 if turn.visible else 404)
+        turn.wrote(Change(add=1))
+
+An expected error ends the step as refused. After each step the nodes are compared with the ideal one.
+A new kind of past is a function in pasts.py.
+"""

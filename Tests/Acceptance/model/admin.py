@@ -1,0 +1,142 @@
+"""Steps of an operator."""
+
+import concurrent.futures
+import dataclasses
+import json
+import pathlib
+import signal
+
+from harness.clients import same
+from harness.nodes import eventually, executable, require, run
+
+from .ideal import KEYS, Change, Ideal, by_key, fields, keys_of
+from .steps import Refused, Skipped, Turn, step
+from .world import rescued
+from .writes import await_sql, run_sql
+
+RELOADED = 'reloaded="collections'
+
+
+@dataclasses.dataclass
+class Backup:
+    path: pathlib.Path
+    ideal: Ideal
+
+
+def keep_export(turn: Turn, text: str, ideal: Ideal) -> None:
+    found = by_key(turn.collection, list(map(json.loads, text.splitlines())))
+    same(found, ideal.records(turn.collection), "the export")
+    if found:
+        turn.world.outputs["exports"].append((turn.collection, text, Ideal(ideal), turn.start))
+
+
+@step("export", "GET /admin/export/{collection}", weight=2)
+def export(turn: Turn) -> None:
+    keep_export(turn, turn.command("export", "--collection", turn.collection), turn.ideal)
+
+
+@step(
+    "import", "POST /admin/import/{collection}", "GET /admin/collections", "GET /admin/collections/{collection}/ids",
+    weight=2,
+)
+def import_export(turn: Turn) -> None:
+    collection, text, source, made = turn.pick(turn.world.outputs["exports"][-3:])
+    turn.aim(keys_of(collection)[0])
+    turn.aim_at_collection()
+    options = turn.pick([[], [], ["--update"], ["--replace"], ["--replace", "--dry-run"]])
+    turn.world.tell(f"-- the next input is the export of {made}")
+    turn.command("import", "--collection", collection, *options, text=text, refusal="could count twice")
+    for key in [] if "--dry-run" in options else keys_of(collection):
+        line, present = source.record(key), turn.ideal.record(key)
+        if line and (not present or options):
+            # Only in these two cases may the increments in the export count on top of it.
+            is_plain = not turn.host.settings["cluster"]["seeds"] or (turn.ideal.writes[key] and not present)
+            turn.wrote(Change(line, by="import", includes=frozenset() if is_plain else source.writes[key]), key)
+        elif present and not line and "--replace" in options:
+            turn.wrote(Change(deletes=True, by="import"), key)
+
+
+@step("backup", "verify", "POST /admin/backup")
+def backup(turn: Turn) -> None:
+    """Another program counts by SQL meanwhile. The backup may have any first part of its increments."""
+    if turn.host.is_outside:
+        raise Skipped
+    turn.aim_at(turn.ideal.record)
+    path, count = turn.world.folder / f"backup-{turn.text()}.db", 0
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        command = pool.submit(turn.command, "backup", path)
+        while count < 20 and concurrent.futures.wait([command], 0.005).not_done:
+            run_sql(turn.host, f"UPDATE {turn.collection} SET hits = hits + 1 WHERE id = '{turn.id}'")
+            count += 1
+    command.result()
+    run(executable(), "verify", path)
+    text = run(executable(), "export", "--from", path, "--collection", turn.collection, statuses=(0, 3))
+    saved = by_key(turn.collection, list(map(json.loads, text.splitlines()))).get(turn.key)
+    states, told = [Ideal(turn.ideal)], len(turn.world.story)
+    for _ in range(count):
+        turn.wrote(Change(add=1, by="sql"))
+        states.append(Ideal(turn.ideal))
+    turn.world.story[told:-1] = [f"{'':18}{count} increments by SQL meanwhile; the backup has {saved}"]
+    await_sql(turn)
+    ideal = next((state for state in states if state.record(turn.key) == saved), None)
+    require(ideal, f"the backup has {turn.key} as {saved}")
+    keep_export(turn, text, ideal)
+    turn.world.outputs["backups"].append(Backup(path, ideal))
+
+
+def require_named(turn: Turn, output: str) -> None:
+    """A member must name the members that it could not ask."""
+    absent = [host for host in turn.world.hosts if host not in turn.world.side(turn.host) and not host.is_outside]
+    for host in [] if turn.host.is_outside else absent:
+        require(host.name in json.loads(output).get("not_asked", []), f"{host.name} is not named in {output}")
+
+
+@step("compact", "POST /admin/collections/{collection}/compact")
+def compact(turn: Turn) -> None:
+    turn.aim_at(turn.ideal.record)
+    output = turn.command("compact", "--collection", turn.collection, "--id", turn.id, "--json", refusal="synced")
+    turn.wrote(Change(by="compact"))
+    require_named(turn, output)
+
+
+@step("drop", "POST /admin/collections/{collection}/drop")
+def drop(turn: Turn) -> None:
+    # Frequent drops would leave the other steps no past.
+    if any(write.change.by == "drop" for key in KEYS for write in turn.ideal.log(key)[-4:]):
+        raise Skipped
+    turn.aim_at_collection()
+    output = turn.command("drop", "--collection", turn.collection, "--yes", "--json", refusal="synced")
+    for key in turn.reach:
+        turn.wrote(Change(deletes=True, by="drop"), key)
+    require_named(turn, output)
+
+
+@step()
+def reload(turn: Turn) -> None:
+    """Adds or removes an index."""
+    host = turn.host
+    declaration = host.settings["collections"][turn.collection]
+    declaration["indexes"] = [] if declaration.get("indexes") else [["hits"]]
+    count = host.log.read_text().count(RELOADED)
+    turn.world.tell(f"{host.name} reloads {turn.collection}")
+    host.configuration.write_text(json.dumps(host.settings))
+    host.process.send_signal(signal.SIGHUP)
+    eventually(f"{host.name} has reloaded", lambda: host.log.read_text().count(RELOADED) > count)
+
+
+@step(
+    "rescued list", "rescued restore", "rescued drop",
+    "GET /admin/rescued", "POST /admin/rescued/restore", "POST /admin/rescued/drop", weight=2,
+)
+def decide_on_rescued(turn: Turn) -> None:
+    lines = rescued(turn.host)
+    turn.aim_at(lambda key: key in lines)
+    require(turn.id in turn.command("rescued", "list"), f"the command does not list {turn.key}")
+    verb = turn.pick(["restore", "restore", "drop"])
+    is_blocked = verb == "restore" and turn.record
+    turn.command("rescued", verb, turn.id, "--collection", turn.collection, refusal="" if is_blocked else None)
+    same(turn.key in rescued(turn.host), bool(is_blocked), f"whether {turn.key} is still rescued")
+    if is_blocked:
+        raise Refused
+    if verb == "restore":
+        turn.wrote(Change(fields(lines[turn.key]), by="import"))

@@ -1,0 +1,181 @@
+"""Steps for history, undo and conflicts."""
+
+import itertools
+
+from harness.clients import Record, same
+from harness.nodes import await_equal, require
+
+from .differences import Row
+from .hosts import Host
+from .ideal import KEYS, TEXTS, Change, Key, fields, keys_of, texts, unexpired
+from .merging import undone
+from .steps import Refused, Turn, step
+from .world import World, read, shown
+
+
+def admitted(turn: Turn) -> list[int]:
+    """The statuses of a request for the past of a record."""
+    return [200] if turn.visible else [404] if turn.record else [200, 404]
+
+
+def without_repeats(records: list[Record | None]) -> list[Record | None]:
+    return [record for record, _ in itertools.groupby(records)]
+
+
+def judge_version(turn: Turn, record: Record | None) -> None:
+    if record:
+        require(turn.owner in [None, record["author"]], f"{turn.caller} got a version of {turn.key}: {record}")
+        require(texts(record) <= turn.ideal.kept_texts(turn.key), f"{turn.key} has a dropped version: {record}")
+
+
+@step("GET /api/{name}/{id}/history", weight=4)
+def history(turn: Turn) -> None:
+    entries = turn.send(f"GET {turn.path}/history", expect=admitted(turn)).json
+    found = [fields(entry["record"]) for entry in entries]
+    for record in found:
+        judge_version(turn, record)
+    same(unexpired(found[0]) if found else None, turn.record, f"the newest version of {turn.key}")
+    turn.world.outputs["versions"] += [(turn.key, entry) for entry in turn.chance.sample(entries, min(3, len(entries)))]
+    kept = turn.ideal.kept(turn.key)
+    ideal = without_repeats([write.after for write in reversed(kept) if write.after])
+    found = without_repeats([record for record in found if record])
+    if found == (ideal[: len(found)] if turn.owner else ideal):
+        return
+    complaint = f"the history of {turn.key} is {found}, not {ideal}"
+    if not turn.ideal.concurrent(turn.key).intersection(kept):
+        remaining = iter(ideal)
+        require(all(record in remaining for record in found), complaint)
+    # A node may notice several edits by SQL as one.
+    require(not turn.host.has_seen_all or any(write.change.by == "sql" for write in kept), complaint)
+    turn.world.excuse(Row.OWN_HISTORY)
+
+
+@step(weight=2)
+def history_pages(turn: Turn) -> None:
+    """A cursor goes to any node. A sweep may add a version to `sessions` at any time, so this reads `notes`."""
+    turn.aim_at(lambda key: key in turn.ideal.records("notes") and len(turn.ideal.kept(key)) > 2)
+    turn.caller = "office"
+    first = turn.send(f"GET {turn.path}/history?limit=2")
+    if not first.next:
+        raise Refused
+    whole = [entry["record"] for entry in turn.send(f"GET {turn.path}/history").json]
+    source, turn.host = turn.host, turn.pick(turn.world.running)
+    statuses = [200] if turn.host is source else [200, 410] if turn.host.ideal.record(turn.key) else [200, 404, 410]
+    pages = first.json + turn.send(f"GET {first.next}", expect=statuses).json
+    same([entry["record"] for entry in pages], whole[:4], f"two pages of the history of {turn.key}")
+
+
+def note_undo(turn: Turn, key: Key, record: Record | None) -> None:
+    if record or turn.ideal.stored[key]:
+        turn.wrote(Change(record or {}, deletes=not record, by="undo"), key)
+
+
+def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
+    """The record must be that of the time `to`, by all writes that this side has."""
+    log, present = [write for write in turn.ideal.log(key) if write.at <= to], turn.ideal.record(key)
+    require(texts(found) <= turn.ideal.kept_texts(key), f"{key} is back from a drop: {found}")
+    if found or not any(write.change.by == "drop" and write.at > to for write in turn.ideal.writes[key]):
+        turn.world.explain(key, log, found, lambda then: undone(unexpired(then, to), present))
+
+
+def undo_record(turn: Turn, body: Record, refusals: list[int]) -> Record | None:
+    statuses = admitted(turn) + refusals + ([403, 410] if turn.owner else [])
+    found = fields(turn.send(f"POST {turn.path}/undo", body, expect=statuses).json)
+    judge_version(turn, found)
+    return found
+
+
+def some_time(turn: Turn) -> str:
+    return turn.pick(turn.world.outputs["times"][-turn.pick([5, 20, 60]) :])
+
+
+def undo_to(turn: Turn, to: str) -> None:
+    found = undo_record(turn, {"to": to}, [410])
+    judge_undo(turn, turn.key, to, found)
+    note_undo(turn, turn.key, found)
+
+
+@step("POST /api/{name}/{id}/undo", weight=3)
+def undo_to_time(turn: Turn) -> None:
+    undo_to(turn, some_time(turn))
+
+
+@step(weight=2)
+def undo_to_listed_time(turn: Turn) -> None:
+    key, entry = turn.pick(turn.world.outputs["versions"][-12:])
+    turn.aim(key)
+    earlier = [write for write in turn.ideal.log(key) if write.at <= entry["at"]]
+    # The test does not know the times of the single statements in a step.
+    undo_to(turn, some_time(turn) if earlier and earlier[-1].change.by == "sql" else entry["at"])
+
+
+@step(weight=3)
+def undo_to_version(turn: Turn) -> None:
+    key, entry = turn.pick([one for one in turn.world.outputs["versions"][-12:] if "version" in one[1]])
+    turn.aim(key)
+    listed = turn.host.client().send(f"GET {turn.path}/history")
+    expected = undone(fields(entry["record"]), turn.record)
+    must_work = expected and listed.status == 200 and entry["version"] in [one["version"] for one in listed.json]
+    found = undo_record(turn, {"version": entry["version"]}, [] if must_work else [410])
+    same(found, expected, f"the restored version of {key}")
+    note_undo(turn, key, found)
+
+
+@step("undo", "POST /admin/collections/{collection}/undo", weight=2)
+def undo_collection(turn: Turn) -> None:
+    turn.aim_at_collection()
+    to, is_dry = some_time(turn), turn.one_in(5)
+    turn.command("undo", "--collection", turn.collection, "--to", to, *["--yes"] * (not is_dry), refusal="history")
+    found = shown(turn.host, turn.collection)
+    for key in [] if is_dry else keys_of(turn.collection):
+        judge_undo(turn, key, to, found.get(key))
+        if found.get(key) or turn.ideal.record(key):
+            note_undo(turn, key, found.get(key))
+
+
+def conflicts_on(host: Host, caller: str = "office") -> dict[tuple[str, ...], Record]:
+    listed = read(host, "/api/_conflicts", caller).json
+    return {(f"{one['collection']}/{one['id']}", one["field"], one["at"], str(one["lost"])): one for one in listed}
+
+
+def judge_conflicts(world: World, host: Host, caller: str) -> None:
+    for name, conflict in conflicts_on(host, caller).items():
+        key, complaint = name[0], f"{host.name} shows {caller} a conflict of {name[0]} that %s: {conflict}"
+        require(name not in host.ideal.dismissed, complaint % "was dismissed")
+        require(host.ideal.concurrent(key), complaint % "has no concurrent writes")
+        if conflict["field"] in TEXTS:
+            require(conflict["lost"] in {None, *host.ideal.kept_texts(key)}, complaint % "was dropped")
+            values = {conflict["lost"], conflict["kept"]} - {None}
+            require(caller == "office" or values <= world.owned[caller], complaint % "has the text of another owner")
+
+
+def require_conflicts(host: Host) -> None:
+    """If the last two writes of a record have each changed a text without seeing the other, the loser is listed."""
+    names = {*conflicts_on(host), *host.ideal.dismissed}
+    for key, field in itertools.product(KEYS, TEXTS):
+        last = host.ideal.log(key)[-2:]
+        are_plain = all(one.before and one.change.by == "api" and not one.is_outside for one in last)
+        if len(last) < 2 or last[0].seen != last[1].seen or not are_plain or not host.ideal.record(key):
+            continue
+        lost, kept = (one.change.values.get(field) for one in last)
+        if lost and kept and len({lost, kept, last[0].before[field]}) == 3:
+            require(any(name[3] == lost for name in names), f"{host.name} lists no conflict of {key} for {lost}")
+
+
+@step("GET /api/_conflicts", weight=2)
+def conflicts(turn: Turn) -> None:
+    judge_conflicts(turn.world, turn.host, turn.caller)
+
+
+@step("POST /api/_conflicts/dismiss", weight=3)
+def dismiss(turn: Turn) -> None:
+    await_equal(turn.world.side(turn.host))
+    before = conflicts_on(turn.host)
+    key, field, *_ = turn.pick(sorted(before))
+    turn.aim(key)
+    body = {"collection": turn.collection, "id": turn.id} | ({"field": field} if turn.one_in(2) else {})
+    own = {name for name in conflicts_on(turn.host, turn.caller) if name[:2] == (key, body.get("field", name[1]))}
+    turn.send("POST /api/_conflicts/dismiss", body, expect=[204] if own else [204, 404])
+    same({*before} - {*conflicts_on(turn.host)}, own, f"the dismissed conflicts of {key}")
+    turn.ideal.dismissed |= own
+    await_equal(turn.world.side(turn.host))

@@ -1,0 +1,111 @@
+"""Three nodes in network namespaces. The test's namespace is their router, and reaches them during a cut too."""
+
+import copy
+import pathlib
+import shlex
+import subprocess
+
+import jwt
+from harness.clients import Client
+from harness.nodes import PATIENCE_SECONDS, Node, executable, run
+
+from .ideal import Ideal
+
+# A file system in memory, which ends with the namespaces.
+WORK = pathlib.Path("/run")
+NUMBERS = [1, 2, 3]
+OWNERS = ["ann", "ben"]
+SECRET = "the secret of the model's login service"
+TOKENS = {name: f"the-token-of-the-{name}" for name in ["admin", "office"]}
+TOKENS |= {name: jwt.encode({"sub": name}, SECRET, "HS256") for name in OWNERS}
+NOTES = {
+    "fields": {"author": "string", "title": "string", "text": "string", "hits": "counter", "tags": "set"},
+    "owner": "author", "access": {"read": ["owner", "office"], "write": ["owner", "office"]}, "history": "1d",
+}
+DECLARATIONS = {
+    "collections": {"notes": NOTES, "sessions": {**NOTES, "ttl": "never"}},
+    "views": {"scores": {
+        "sql": "SELECT author AS id, sum(hits) AS hits FROM sessions GROUP BY author",
+        "owner": "id", "access": {"read": ["owner", "office"]},
+    }},
+}
+
+
+def make_network() -> None:
+    run("mount", "-t", "tmpfs", "tmpfs", WORK)
+    pathlib.Path("/proc/sys/net/ipv4/ip_forward").write_text("1")
+    run("ip", "link", "set", "lo", "up")
+    for n in NUMBERS:
+        for command in [
+            f"netns add host{n}", f"link add port{n} up type veth peer eth0 netns host{n}",
+            f"address add 192.0.2.254 peer 192.0.2.{n} dev port{n}",
+            f"-n host{n} address add 192.0.2.{n} peer 192.0.2.254 dev eth0",
+            f"-n host{n} link set lo up", f"-n host{n} link set eth0 up",
+            f"-n host{n} route add default via 192.0.2.254",
+        ]:
+            run("ip", *command.split())
+
+
+def protect(node: Node) -> None:
+    """Gives the node its callers, and writes their tokens into files beside its database."""
+    folder = node.database.parent
+    for name, text in {**TOKENS, "secret": SECRET}.items():
+        (folder / name).write_text(text)
+        (folder / name).chmod(0o600)
+    node.settings["node"]["http"] |= {
+        "admin_token": TOKENS["admin"], "roles": {"office": {"token": TOKENS["office"]}},
+        "jwt": {"secret_file": str(folder / "secret")},
+    }
+
+
+class Host(Node):
+    def __init__(self, folder: pathlib.Path, number: int, transport: str) -> None:
+        super().__init__(folder, f"n{number}", transport)
+        self.host = f"192.0.2.{number}"
+        self.url, self.address = f"http://{self.host}:{self.port}", f"{self.host}:7946"
+        self.settings |= copy.deepcopy(DECLARATIONS)
+        self.settings["node"]["http"]["host"] = self.host
+        self.settings["node"]["transport"]["bind_addr"] = self.address
+        self.settings["node"]["database"]["collection_interval"] = 0.3
+        self.settings["cluster"] = {"allow_clear": True, "seeds": [f"192.0.2.{other}:7946" for other in NUMBERS]}
+        protect(self)
+        self.program = folder / f"start-{self.name}"
+        self.program.write_text(f'#!/bin/sh\nexec ip netns exec host{number} {shlex.quote(executable())} "$@"\n')
+        self.program.chmod(0o700)
+        # Nodes that reach each other share one.
+        self.ideal = Ideal()
+        self.is_cut = False
+        # From this monotonic time on, a start finds no timestamp of the future in its file.
+        self.clock_is_right = 0.0
+        # It is evicted, or has not joined.
+        self.is_outside = False
+        # It has been with the cluster's other nodes for each write.
+        self.has_seen_all = True
+
+    @property
+    def is_up(self) -> bool:
+        return self.process is not None and self.process.returncode is None
+
+    def launch(self) -> None:
+        self.settings["cluster"]["join_timeout"] = 0.3 if self.is_cut else PATIENCE_SECONDS
+        self.start(str(self.program))
+
+    def set_cut(self, is_cut: bool) -> None:
+        if is_cut != self.is_cut:
+            others = [f"192.0.2.{number}" for number in NUMBERS if f"192.0.2.{number}" != self.host]
+            pairs = [pair for other in others for pair in [(self.host, other), (other, self.host)]]
+            rules = [f"rule {'add' if is_cut else 'del'} from {one} to {other} prohibit\n" for one, other in pairs]
+            run("ip", "-batch", "-", text="".join(rules))
+        self.is_cut = is_cut
+
+    def wipe(self) -> None:
+        for path in self.database.parent.glob(f"{self.database.name}*"):
+            path.unlink()
+        self.ideal, self.is_outside, self.has_seen_all = Ideal(), True, False
+
+    def client(self, caller: str = "office") -> Client:
+        return Client(self, TOKENS[caller])
+
+    def command(self, *words: object, caller: str = "admin", text: str = "") -> subprocess.CompletedProcess[str]:
+        line = [executable(), *map(str, words), "--url", self.url, "--token-file", str(self.database.parent / caller)]
+        return subprocess.run(line, input=text, capture_output=True, text=True, timeout=PATIENCE_SECONDS)

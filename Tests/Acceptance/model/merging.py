@@ -1,0 +1,182 @@
+"""What a record may be after writes that have not all seen each other.
+
+Each exception from their plain order is an excuse: a row of the manual, and the one write that it concerns.
+"""
+
+import dataclasses
+import itertools
+from collections.abc import Iterator
+from typing import Any
+
+from harness.clients import Record
+
+from .differences import Row
+from .ideal import EMPTY, Write, unexpired
+
+Excuse = tuple[Row, Write]
+# Where the manual says "may": what happens to which write.
+Choice = tuple[str, Write]
+ROWS = {
+    "begins anew": Row.WRITTEN_ANEW, "displaces": Row.RESCUED, "is set aside": Row.RESCUED,
+    "ends only what it saw": Row.FORGOTTEN_DELETE, "finds no row": Row.RENEWAL,
+    "meets an unexpired create": Row.TWO_CREATES,
+}
+MOST_CHOICES = 4
+
+
+@dataclasses.dataclass
+class Outcome:
+    # The record, expired or not.
+    stored: Record | None
+    excuses: set[Excuse]
+
+
+def outcomes(log: list[Write], rescued_until: int) -> Iterator[Outcome]:
+    """The plainest one comes first. A node has listed the key as rescued after the write `rescued_until`."""
+    log = since_last_common_delete(log)
+    possible = list(choices(log, rescued_until))
+    for count in range(MOST_CHOICES + 1):
+        for chosen in itertools.combinations(possible, count):
+            excuses = {(ROWS[what], write) for what, write in chosen}
+            life = last_life(log, set(chosen), excuses)
+            if not life:
+                yield Outcome(None, excuses)
+                continue
+            for found in itertools.product(*(candidates(life, name, set(chosen)) for name in EMPTY)):
+                values, further = zip(*found, strict=True)
+                yield Outcome(dict(zip(EMPTY, values, strict=True)), excuses.union(*further))
+
+
+def since_last_common_delete(log: list[Write]) -> list[Write]:
+    for index, write in reversed(list(enumerate(log))):
+        is_common = write.seen.issuperset(log[:index]) and all(write in later.seen for later in log[index + 1 :])
+        if is_common and write.change.deletes and write.before:
+            return log[index + 1 :]
+    return log
+
+
+def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
+    for index, write in enumerate(log):
+        unseen = [old for old in log[:index] if old not in write.seen]
+        is_concurrent = unseen or any(write not in later.seen for later in log[index + 1 :])
+        meets_outsider = any(begins(old) and (old.is_outside or write.is_outside) for old in unseen)
+        is_rescued = write.number <= rescued_until
+        if is_concurrent and write.change.by == "undo" and write.before and write.after:
+            if sum(map(begins, write.seen)) > 1:
+                yield "begins anew", write
+        if is_rescued and meets_outsider and begins(write):
+            yield "displaces", write
+        if is_rescued and write.is_outside and write.after:
+            yield "is set aside", write
+        if write.creates and write.stored and any(map(begins, unseen)):
+            yield "meets an unexpired create", write
+        if meets_outsider and write.change.deletes:
+            yield "ends only what it saw", write
+        if is_concurrent and write.change.deletes and write.stored and not write.before:
+            yield "finds no row", write
+
+
+def begins(write: Write) -> bool:
+    return write.creates or write.change.by == "compact"
+
+
+def is_anew(write: Write, chosen: set[Choice]) -> bool:
+    return write.change.by == "compact" or ("begins anew", write) in chosen
+
+
+def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> list[Write]:
+    """The writes that show in the record."""
+    # Each write with the create that it belongs to.
+    life: dict[Write, Write] = {}
+    cause = Row.DELETE_WINS
+    for write in log:
+        end = next(candidates(list(life), "expires_at", chosen))[0]
+        has_expired = bool(end) and end <= write.at
+        is_alone = has_expired or ("displaces", write) in chosen
+        if ("is set aside", write) in chosen:
+            life = {old: create for old, create in life.items() if old not in write.seen}
+        elif ("ends only what it saw", write) in chosen:
+            life = {old: create for old, create in life.items() if create not in write.seen}
+        elif write.change.deletes:
+            if write.stored and ("finds no row", write) not in chosen:
+                life, cause = {}, Row.DELETE_WINS
+        elif is_anew(write, chosen):
+            # It ends the record that its node has, and merges with a later create as any create does.
+            born = max(old.number for old in write.seen if old.creates or is_anew(old, chosen))
+            later = {old: create for old, create in life.items() if create.number > born and not is_alone}
+            excuses |= {(Row.WRITTEN_ANEW, old) for old in life if old not in write.seen}
+            life, cause = later | {write: write}, Row.WRITTEN_ANEW
+        elif write.creates:
+            if ("meets an unexpired create", write) in chosen:
+                life = {old: create for old, create in life.items() if create not in write.seen}
+            elif is_alone:
+                life = {}
+            elif write.stored:
+                life = {old: create for old, create in life.items() if create.at >= write.stored["expires_at"]}
+            if life:
+                excuses.add((Row.TWO_CREATES, write))
+            life[write] = write
+        elif creates := [create for create in life.values() if create in write.seen]:
+            life[write] = max(creates, key=lambda create: create.number)
+            if has_expired:
+                excuses.add((Row.RENEWAL, write))
+        else:
+            excuses.add((cause, write))
+    return list(life)
+
+
+def written(write: Write, chosen: set[Choice]) -> tuple[Record, Record]:
+    """The values that a write names, and those that it replaces."""
+    return (write.after, EMPTY) if is_anew(write, chosen) else (write.change.values, write.before or EMPTY)
+
+
+def candidates(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[Any, set[Excuse]]]:
+    """The values that a field may have."""
+    if name == "tags":
+        yield from (elements(life, chosen, keeps) for keeps in [False, True])
+        return
+    found: list[Any] = []
+    passed: set[Excuse] = set()
+    for write in [*(write for write in reversed(life) if name in written(write, chosen)[0]), None]:
+        creator = next((old.change.creator for old in life if old.creates and old.change.creator), None)
+        values, replaced = written(write, chosen) if write else ({**EMPTY, "author": creator}, EMPTY)
+        value, excuses = values[name], set()
+        if name == "hits":
+            increments = uncounted(life, write)
+            value += sum(other.change.add for other in increments)
+            excuses = {(Row.ON_TOP, other) for other in increments if write and other.number < write.number}
+        if value not in found:
+            found.append(value)
+            yield value, passed | excuses
+        if not write or values[name] != replaced[name] or (name == "expires_at" and write.change.by == "api"):
+            return
+        passed = passed | {(Row.EQUAL_VALUE, write)}
+
+
+def uncounted(life: list[Write], total: Write | None) -> list[Write]:
+    """The increments that are not a part of the total that this write has set."""
+    counted = total.seen | total.change.includes if total else frozenset()
+    return [write for write in life if write.change.add and write not in counted]
+
+
+def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[str], set[Excuse]]:
+    """`keeps`: the compaction of an empty set leaves unseen elements alone."""
+    present: dict[str, bool] = {}
+    excuses = set()
+    for write in life:
+        values, replaced = written(write, chosen)
+        if write.change.by == "compact" and (values["tags"] or not keeps):
+            present = {}
+        if "tags" in values:
+            present |= {tag: tag in values["tags"] for tag in set(values["tags"]) ^ set(replaced["tags"])}
+            if set(filter(present.get, present)) != set(values["tags"]):
+                excuses.add((Row.EQUAL_VALUE, write))
+        present |= write.change.elements
+    return sorted(filter(present.get, present)), excuses
+
+
+def undone(then: Record | None, present: Record | None) -> Record | None:
+    """What an undo to a version gives. Its expiry is final unless the record has outlived it."""
+    if then and not unexpired(then):
+        return {**then, "expires_at": present["expires_at"]} if present else None
+    return then

@@ -1,0 +1,165 @@
+"""What happens to a node. Steps run at each `yield`, and all nodes are together again at the end."""
+
+import random
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from harness.nodes import await_equal, executable, require, run
+
+from .history import judge_conflicts, require_conflicts
+from .hosts import OWNERS, Host
+from .ideal import Ideal
+from .steps import Skipped, Step
+from .world import COLLECTIONS, World, patiently
+
+PASTS: dict[str, Step] = {}
+# The clock of a node that starts from a killed node's file, or from a backup, can be this far ahead of that moment.
+CLOCK_LEAD_SECONDS = 1.1
+
+
+def past(*covers: str) -> Callable[[Any], Any]:
+    def add(function: Any) -> Any:
+        PASTS[function.__name__] = Step(function, covers)
+        return function
+
+    return add
+
+
+def part(world: World, host: Host, how: str) -> None:
+    if host.is_up:
+        await_equal(world.side(host))
+    world.tell(f"-- {host.name} {how}")
+    host.ideal = Ideal(host.ideal)
+
+
+def cut(world: World, host: Host) -> None:
+    part(world, host, "is cut off")
+    host.set_cut(True)
+
+
+def stop(world: World, host: Host, kills: bool = False) -> None:
+    part(world, host, "is killed" if kills else "stops")
+    if kills:
+        host.kill()
+    else:
+        host.stop()
+    host.clock_is_right = time.monotonic() + CLOCK_LEAD_SECONDS
+
+
+def start(world: World, host: Host) -> None:
+    time.sleep(max(0, host.clock_is_right - time.monotonic()))
+    world.tell(f"-- {host.name} starts")
+    host.launch()
+    host.await_state("ready")
+    for collection in COLLECTIONS if host.is_cut else []:
+        world.compare(host, collection)
+
+
+def rejoin(world: World, host: Host) -> None:
+    world.tell(f"-- {host.name} comes back")
+    host.set_cut(False)
+    if not host.is_up:
+        start(world, host)
+    world.settle()
+    for member in world.running:
+        patiently(require_conflicts, member)
+        for caller in ["office", *OWNERS]:
+            judge_conflicts(world, member, caller)
+
+
+def come_back(world: World, host: Host, is_cut: bool) -> Iterator[None]:
+    if is_cut:
+        cut(world, host)
+        start(world, host)
+        yield
+    rejoin(world, host)
+
+
+def other_than(world: World, host: Host, chance: random.Random) -> Host:
+    return chance.choice([other for other in world.hosts if other is not host])
+
+
+def operate(world: World, host: Host, *words: str) -> None:
+    def attempt() -> None:
+        result = host.command(*words)
+        require(result.returncode == 0, f"{words[0]} failed: {result.stderr}")
+
+    world.tell(f"-- {host.name} $ {' '.join(words)}")
+    patiently(attempt)
+
+
+@past()
+def cut_off(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    """A third node may be down while the two sides meet."""
+    cut(world, host)
+    yield
+    if chance.randrange(2):
+        stop(world, third := other_than(world, host, chance))
+        rejoin(world, host)
+        yield
+        host = third
+    rejoin(world, host)
+
+
+@past("check")
+def returned(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    stop(world, host, kills=bool(chance.randrange(2)))
+    yield
+    run(executable(), "check", host.database)
+    yield from come_back(world, host, chance.randrange(3) == 0)
+
+
+@past("adopt")
+def new(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    """The node gets an empty disk, or only a new identity."""
+    stop(world, host)
+    if chance.randrange(4):
+        world.tell(f"-- {host.name} gets an empty disk")
+        host.wipe()
+    else:
+        world.tell(f"-- {host.name} adopts its file")
+        run(executable(), "adopt", host.database)
+        host.is_outside, host.has_seen_all = True, False
+    yield from come_back(world, host, chance.randrange(3) > 0)
+
+
+@past("restore")
+def restored(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    if not world.outputs["backups"]:
+        raise Skipped
+    backup = chance.choice(world.outputs["backups"])
+    stop(world, host)
+    host.wipe()
+    world.tell(f"-- {host.name} is restored from {backup.path.name}")
+    run(executable(), "restore", backup.path, host.database)
+    host.ideal = Ideal(backup.ideal)
+    yield from come_back(world, host, bool(chance.randrange(2)))
+
+
+@past("evict", "POST /admin/evict")
+def evicted(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    cut(world, host)
+    operate(world, other_than(world, host, chance), "evict", "--force", host.name)
+    host.is_outside = True
+    yield
+    rejoin(world, host)
+
+
+@past("leave", "POST /admin/leave", "detach")
+def joined_from_outside(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    """The node leaves, begins a cluster of its own, and brings that cluster's records along."""
+    part(world, host, "begins another cluster")
+    patiently(lambda: host.client("admin").expect(200, "POST /admin/rescued/drop", {"all": True}))
+    operate(world, host, "leave")
+    host.await_end()
+    host.wipe()
+    settings = host.settings["cluster"]
+    host.settings["cluster"] = {**settings, "name": "outside", "seeds": []}
+    cut(world, host)
+    start(world, host)
+    yield
+    stop(world, host)
+    run(executable(), "detach", host.database)
+    host.settings["cluster"] = settings
+    rejoin(world, host)

@@ -1,0 +1,91 @@
+"""Steps in which clients read the present."""
+
+import csv
+import json
+
+from harness.clients import Record, Stream, same
+from harness.nodes import require
+
+from .ideal import Key, by_key, fields, texts
+from .steps import Turn, step
+from .world import COLLECTIONS, patiently
+
+
+def some_query(turn: Turn) -> tuple[str, dict[Key, Record]]:
+    """A condition, and the records that the caller finds by it."""
+    query, holds = turn.pick([
+        ("author:null=false", lambda record: True),
+        ("author=ben", lambda record: record["author"] == "ben"),
+        ("hits:gte=40", lambda record: record["hits"] >= 40),
+        ("tags:has=a", lambda record: "a" in record["tags"]),
+        ("q=1", lambda record: any("1" in text for text in texts(record))),
+    ])
+    return query, {key: one for key, one in turn.ideal.records(turn.collection, turn.owner).items() if holds(one)}
+
+
+def scores(turn: Turn, collection: str) -> dict[str, int]:
+    records = turn.ideal.records(collection, turn.owner).values()
+    authors = {record["author"] for record in records}
+    return {author: sum(record["hits"] for record in records if record["author"] == author) for author in authors}
+
+
+@step("GET /api/{name}/{id}", weight=2)
+def get(turn: Turn) -> None:
+    answer = turn.send(f"GET {turn.path}", expect=200 if turn.visible else 404)
+    same(fields(answer.json), turn.record, turn.key)
+    turn.world.outputs["bodies"].append((turn.key, answer.json, answer.headers["ETag"]))
+
+
+@step()
+def get_with_token(turn: Turn) -> None:
+    key, token, write = turn.pick(turn.world.outputs["tokens"])
+    turn.aim(key)
+    statuses = [410, 422, 200 if turn.visible else 404]
+    answer = turn.send(f"GET {turn.path}", None, {"Sync-Token": token}, expect=statuses)
+    require(write in turn.ideal.writes[key] or write.before == write.after, f"{key} lacks the write of the token")
+    same(fields(answer.json), turn.record, key)
+
+
+@step("GET /api/{name}")
+def list_pages(turn: Turn) -> None:
+    """Each page comes from any node of the side."""
+    query, expected = some_query(turn)
+    path, found = f"/api/{turn.collection}?{query}&sort=hits&limit=2&count=true", []
+    while path and len(found) <= len(expected):
+        answer = turn.send(f"GET {path}")
+        same(int(answer.headers["X-Total-Count"]), len(expected), "the count")
+        found += by_key(turn.collection, answer.json).items()
+        path, turn.host = answer.next, turn.pick(turn.world.side(turn.host))
+    same(found, sorted(expected.items(), key=lambda item: (item[1]["hits"], item[0])), "the pages")
+
+
+@step("GET /api", "GET /api/{view}", "GET /api/{view}/{id}")
+def totals(turn: Turn) -> None:
+    table = turn.send(f"GET /api/{turn.collection}?group=author&total=sum:hits&format=csv").text.splitlines()
+    same({author: int(hits) for author, hits in csv.reader(table[1:])}, scores(turn, turn.collection), "the totals")
+    counts = {one["name"]: one["count"] for one in turn.send("GET /api").json if not one.get("view")}
+    same(counts, {name: len(turn.ideal.records(name, turn.owner)) for name in COLLECTIONS}, "the counts")
+    expected = scores(turn, "sessions")
+    same({row["id"]: row["hits"] for row in turn.send("GET /api/scores").json}, expected, "the view")
+    row = turn.send("GET /api/scores/ann", expect=200 if "ann" in expected else 404).json
+    same(row["hits"], expected["ann"], "the view's row")
+
+
+@step("GET /events/{name}")
+def live_query(turn: Turn) -> None:
+    query, expected = some_query(turn)
+    path = f"/events/{turn.collection}?{query}&snapshot=true"
+    turn.world.tell(f"{turn.host.name} {turn.caller} GET {path}")
+    with patiently(lambda: Stream(turn.host.client(turn.caller), path)) as stream:
+        snapshot = stream.events[: stream.summary.index("ready")]
+    same(by_key(turn.collection, [record for name, record in snapshot if name == "created"]), expected, "the snapshot")
+
+
+@step("records get", "records list")
+def read_by_command(turn: Turn) -> None:
+    query, expected = some_query(turn)
+    listed = turn.command("records", "list", turn.collection, query, "--json", caller=turn.caller)
+    same(by_key(turn.collection, list(map(json.loads, listed.splitlines()))), expected, "the list")
+    refusal = None if turn.visible else ""
+    found = turn.command("records", "get", turn.collection, turn.id, "--json", caller=turn.caller, refusal=refusal)
+    same(fields(json.loads(found)), turn.visible, turn.key)

@@ -1,0 +1,149 @@
+"""The list of steps, and what a step works with."""
+
+import dataclasses
+import json
+import random
+import time
+from collections.abc import Callable
+from typing import Any
+
+from harness.clients import Answer, Record
+from harness.nodes import NO_ANSWER, await_equal, require
+
+from .differences import Row
+from .hosts import OWNERS, Host
+from .ideal import KEYS, Change, Key, keys_of, now
+from .world import COLLECTIONS, World, read
+
+
+class Refused(Exception):
+    """The node has refused the step, so nothing may have changed."""
+
+
+class Skipped(Exception):
+    """The step lacks an input."""
+
+
+class Unknown(Exception):
+    """A write may or may not have happened."""
+
+
+@dataclasses.dataclass
+class Step:
+    take: Callable[..., Any]
+    covers: tuple[str, ...]
+    weight: int = 1
+
+
+STEPS: dict[str, Step] = {}
+
+
+def step(*covers: str, weight: int = 1) -> Callable[[Any], Any]:
+    """Adds a step, which uses these routes and commands."""
+    def add(function: Any) -> Any:
+        STEPS[function.__name__] = Step(function, covers, weight)
+        return function
+
+    return add
+
+
+class Turn:
+    def __init__(self, world: World, host: Host, chance: random.Random) -> None:
+        self.world, self.host, self.ideal, self.chance = world, host, host.ideal, chance
+        self.start = now()
+        self.token: str | None = None
+        self.has_written = False
+        self.aim(chance.choice(KEYS))
+
+    def aim(self, key: Key) -> None:
+        """Chooses a caller too, mostly one who may reach the record."""
+        self.key, self.path = key, f"/api/{key}"
+        self.collection, self.id = key.split("/")
+        # The keys that the step may change.
+        self.reach = [key]
+        rightful = self.record["author"] if self.record else self.id.split(":")[0]
+        self.caller = self.chance.choice(["office"] * 4 + [rightful] * 3 + OWNERS)
+
+    def aim_at(self, condition: Callable[[Key], object]) -> None:
+        self.aim(self.pick([key for key in KEYS if condition(key)]))
+
+    def aim_at_collection(self) -> None:
+        self.reach = keys_of(self.collection)
+
+    @property
+    def owner(self) -> str | None:
+        return self.caller if self.caller in OWNERS else None
+
+    @property
+    def record(self) -> Record | None:
+        return self.ideal.record(self.key)
+
+    @property
+    def visible(self) -> Record | None:
+        return self.ideal.records(self.collection, self.owner).get(self.key)
+
+    def pick(self, among: list[Any]) -> Any:
+        if not among:
+            raise Skipped
+        return self.chance.choice(among)
+
+    def one_in(self, count: int) -> bool:
+        return self.chance.randrange(count) == 0
+
+    def text(self) -> str:
+        return f"t{next(self.world.numbers)}"
+
+    def send(
+        self, request: str, body: object = None, headers: dict[str, str] | None = None, *, expect: int | list[int] = 200
+    ) -> Answer:
+        """Returns a success, and raises `Refused` for an expected error."""
+        said = [json.dumps(part) for part in [body, headers] if part]
+        self.world.tell(" ".join([self.host.name, self.caller, request, *said]))
+        try:
+            answer = self.host.client(self.caller).send(request, body, headers)
+        except NO_ANSWER as error:
+            require(self.host.process.poll() is None, f"{self.host.name} has ended")
+            raise Refused if request.startswith("GET") else Unknown from error
+        self.world.story[-1] += f" -> {answer.status}"
+        if answer.status == 503:
+            raise Refused if request.startswith("GET") else Unknown
+        statuses = expect if isinstance(expect, list) else [expect]
+        require(answer.status in statuses, f"{request} got {answer.status}, not {expect}: {answer.text:.600}")
+        self.token = answer.headers.get("Sync-Token")
+        if answer.status >= 400:
+            raise Refused
+        return answer
+
+    def command(self, *words: object, caller: str = "admin", text: str = "", refusal: str | None = None) -> str:
+        """The output of a success. Raises `Refused` for a failure whose message has the words of `refusal`."""
+        self.world.tell(f"{self.host.name} {caller} $ {' '.join(map(str, words))}")
+        result = self.host.command(*words, caller=caller, text=text)
+        self.world.story[-1] += f" -> {result.returncode} {' '.join(result.stderr.split()):.300}"
+        if result.returncode == 1 and refusal is not None and refusal in result.stderr:
+            raise Refused
+        if result.returncode == 1 and any(word in result.stderr for word in ["503", "not ready", "no answer"]):
+            raise Unknown
+        require(result.returncode in [0, 3], f"{words[0]} ended with {result.returncode}: {result.stderr}")
+        return result.stdout
+
+    def wrote(self, change: Change, key: Key | None = None) -> None:
+        self.has_written = True
+        self.world.write(self.host, key or self.key, change, self.start)
+
+    def conclude(self) -> None:
+        """Compares the nodes of this side with their ideal node. A token must be enough to see a write."""
+        side = self.world.side(self.host)
+        if self.world.lacks_writes(self.host, self.key):
+            self.world.excuse(Row.STALE)
+        if self.has_written and not self.token:
+            await_equal(side)
+        for host in side if self.has_written else [self.host]:
+            if self.token and host is not self.host:
+                read(host, "/api/notes?limit=1", token=self.token)
+            for collection in COLLECTIONS if host is self.host else [self.collection]:
+                self.world.compare(host, collection)
+        if self.has_written:
+            # Times have milliseconds, and this one must lie between two writes.
+            time.sleep(0.002)
+            self.world.outputs["times"].append(now())
+            time.sleep(0.002)
