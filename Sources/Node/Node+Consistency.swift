@@ -51,6 +51,19 @@ extension Node {
         return token
     }
 
+    /// Fetches all that the reachable replicas have stored by now, for at most 5 s. Returns the names of the replicas that
+    /// are down, or whose data has not come by then. A node that has not met its cluster adds `Wait.unknownMembers`.
+    package func catchUp() async throws(NodeError) -> [String] {
+        let store: Store = try servingStore
+        guard !standsAlone else { return store.holdupsAlone.map(\.replica.name).sorted() }
+        guard let driver else { throw NodeError(notReady: readiness) }
+        let end: Wait.End = await driver.wait(.caughtUp)
+        guard end.cause == .met || !end.notAsked.isEmpty else {
+            throw NodeError(end.cause == .crowded ? StoreError.overloaded : StoreError.closed)
+        }
+        return end.notAsked
+    }
+
     /// The form of a token that `awaited` reads.
     package func text(of token: SyncToken) throws(NodeError) -> String {
         guard let store else { throw NodeError(notReady: readiness) }

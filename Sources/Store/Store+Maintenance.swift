@@ -74,7 +74,7 @@ extension Store {
             let label = BackupLabel(
                 fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds,
                 doubt: doubt)
-            return try Snapshot(of: core.database.files, label: label)
+            return try Snapshot(of: core.database.files, label: label, keepsEdits: core.rows.hasWaitingEdits)
         }
     }
 }

@@ -24,6 +24,13 @@ extension Store {
         return row?.record?.isAlive(at: wallMilliseconds) == true ? row : nil
     }
 
+    /// When the record was deleted or last written, in milliseconds since 1970; `nil`: it has neither row nor tombstone.
+    package func lastWrite(of key: RowKey) async throws(StoreError) -> Int64? {
+        try await chore { (core) throws(StoreError) in
+            try core.rows.row(key)?.encoded.header.latestStamp.time.milliseconds
+        }
+    }
+
     /// One snapshot of a declared collection. Throws `cancelled` after `timeLimit`.
     package func page(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> RecordQuery.Page {
         try await read(query) { (reader, query) throws(StoreError) in

@@ -108,6 +108,33 @@ def test_a_doubtful_backup_displaces_no_good_one() -> None:
         eventually("the fault has ended", lambda: "fault" not in node.info()["backup"])
 
 
+@pytest.mark.parametrize("is_copy", [False, True], ids=["new", "renamed copy"])
+def test_a_namesake_in_another_cluster_has_its_own_backups(tmp_path: pathlib.Path, is_copy: bool) -> None:
+    with scheduled(1, keep=2) as ([shop], directory), Node(tmp_path, shop.name) as staging:
+        start(shop)
+        add(shop, "milk")
+        await_backups(shop, 3)
+        shop.stop()
+        of_shop = set(names(directory))
+        staging.settings["node"]["backup"] = dict(shop.settings["node"]["backup"])
+        if is_copy:
+            run(executable(), "restore", directory / max(of_shop), staging.database)
+            staging.settings["cluster"]["name"] = "staging"
+        start(staging)
+        add(staging, "test")
+        await_backups(staging, 4)
+        eventually("staging keeps two", lambda: len(set(names(directory)) - of_shop) == 2)
+        require(of_shop <= set(names(directory)), "staging has removed backups of the shop")
+        shop.settings["node"]["backup"]["interval"] = "1h"
+        start(shop)
+        eventually("the shop knows a backup", lambda: "file" in shop.info()["backup"])
+        same(shop.info()["backup"]["file"], str(directory / max(of_shop)), "the shop's last backup")
+        shop.stop()
+        shop.settings["node"]["backup"]["interval"] = "1s"
+        start(shop)
+        eventually("the shop replaces its backups", lambda: not of_shop & set(names(directory)))
+
+
 def fill(directory: pathlib.Path, free_bytes: int, node: Node) -> bool:
     """Fills the disk, and tells whether a backup has found it so. One that was under way may have freed room."""
     room = os.statvfs(directory)

@@ -1,5 +1,8 @@
+import ACSReplication
+import ACSStore
 import Foundation
 import Testing
+import Transport
 
 @testable import AutoClusterSyncNode
 
@@ -12,10 +15,21 @@ struct BackupDirectoryTests {
 
     init() throws { nodes = try TestNodes() }
 
-    /// The files that stay for the node `a`, which keeps two.
-    private func pruned(_ names: [String]) throws -> [String] {
-        for name in names { try Data().write(to: URL(fileURLWithPath: "\(nodes.folder)/\(name)")) }
-        try BackupDirectory(nodes.folder, nodeName: "a", interval: .seconds(3_600), keepCount: 2).prune(at: Self.now)
+    private static func source(_ number: UInt64) -> BackupSource {
+        BackupSource(nodeID: NodeID(number), cluster: ClusterIdentity(madeAt: 0, key0: number, key1: 0))
+    }
+
+    /// The files that stay for the node `a` of cluster 1, which keeps two. A file's content is the number of its cluster.
+    private func pruned(_ names: [String], content: String = "1") throws -> [String] {
+        for name in names { try Data(content.utf8).write(to: URL(fileURLWithPath: "\(nodes.folder)/\(name)")) }
+        let directory = BackupDirectory(nodes.folder, nodeName: "a", interval: .seconds(3_600), keepCount: 2) { paths in
+            var sources: [String: BackupSource] = [:]
+            for path in paths {
+                sources[path] = UInt64((try? String(contentsOfFile: path, encoding: .utf8)) ?? "").map(Self.source)
+            }
+            return sources
+        }
+        try directory.prune(of: Self.source(1), at: Self.now)
         return try FileManager.default.contentsOfDirectory(atPath: nodes.folder).sorted()
     }
 
@@ -46,9 +60,19 @@ struct BackupDirectoryTests {
         #expect(try pruned(others + [name(1), name(2), name(3), name(4, ".1f.partial")]) == kept)
     }
 
+    @Test("Files of another cluster stay, and so do unreadable ones, except for old drafts")
+    func foreign() throws {
+        let theirs: [String] = [name(1), name(2, ".doubtful"), name(3, ".1f.partial"), name(11)]
+        let unreadable: [String] = [name(0), name(12, ".1f.partial")]
+        _ = try pruned(theirs, content: "2")
+        _ = try pruned(unreadable + [name(4, ".1f.partial")], content: "")
+        let own: [String] = [name(5)] + (6...8).map { "a-2026-01-02T0\($0)0000Z.\(Self.source(1).tag).db" }
+        #expect(try pruned(own) == (theirs + unreadable + own.suffix(2)).sorted())
+    }
+
     @Test("A node's name does not lead out of the directory")
-    func slash() {
-        let directory = BackupDirectory("b/", nodeName: "../a", interval: .seconds(1), keepCount: 1)
-        #expect(directory.path(at: Self.now + 999) == "b/..%2Fa-2026-01-02T120000Z.db")
+    func slash() throws {
+        let directory = BackupDirectory("b/", nodeName: "../a", interval: .seconds(1), keepCount: 1) { _ in [:] }
+        #expect(try directory.path(of: Self.source(1), at: Self.now + 999) == "b/..%2Fa-2026-01-02T120000Z.db")
     }
 }

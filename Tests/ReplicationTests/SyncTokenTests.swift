@@ -167,6 +167,26 @@ struct SyncTokenTests {
             ends(node.engine.advanceWaits(at: milliseconds(2_000))) == [Wait.End(isWhole ? .writerGone : .timedOut)])
     }
 
+    @Test("waits for catching up share one walk, and name a silent replica after 5 s")
+    func catchUp() {
+        var node = engine(node: 1, peers: [2])
+        node.knows([2])
+        var effects: [ReplicationEngine.Effect] = []
+        for id in 1...100 as ClosedRange<UInt64> {
+            effects += node.engine.begin(.caughtUp, id: id, at: .zero) + node.engine.advanceWaits(at: .zero)
+        }
+        #expect(effects == [.walk(ReplicationPeer(nodeID: NodeID(2), address: address(1)))])
+        #expect(ends(node.engine.advanceWaits(at: milliseconds(5_000))).count { $0.notAsked.count == 1 } == 100)
+    }
+
+    @Test("catching up does not wait for replicas that are down")
+    func catchUpAlone() {
+        var node = engine(node: 1, peers: [])
+        node.knows([2])
+        _ = node.engine.begin(.caughtUp, id: 1, at: .zero)
+        #expect(ends(node.engine.advanceWaits(at: .zero)).map(\.notAsked.count) == [1])
+    }
+
     @Test("a silent replica confirms nothing, even before the first write")
     func nothingWritten() {
         var node = engine(node: 1, peers: [2])

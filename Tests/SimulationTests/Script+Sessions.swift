@@ -27,6 +27,16 @@ extension Script {
             }
             return token.heads.count == 1 && [1, 2].allSatisfy { world.end(of: .token(token), on: $0)?.cause == .met }
         },
+        Script(.catchUp, nodes: 3, "a node catches up with the running replicas, and names the other one") { world in
+            world.found(0..<3)
+            guard world.end(of: .caughtUp, on: 2) == Wait.End(.met) else { return false }
+            world.cut([2])
+            _ = world.token(afterWriteOn: 0)
+            world.kill(0)
+            world.mend([2])
+            return world.end(of: .caughtUp, on: 2)?.notAsked.count == 1
+                && world.nodes[2].replica.rows["written-1"] != nil
+        },
         Script(.confirmations, nodes: 3, "a write that has reached a majority survives the loss of its disk") { world in
             world.found(0..<3)
             world.cut([0])

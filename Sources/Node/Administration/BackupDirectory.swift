@@ -3,7 +3,8 @@ internal import ACSStore
 internal import Foundation
 
 /// The scheduled backups of one node: `NODE-2026-01-02T030405Z.db`, perhaps with `doubtfulSuffix`. A file gets such a name
-/// only after it was verified, so the names are all that a restarted node needs. Other files are left alone.
+/// only after it was verified, so the directory is all that a restarted node needs. A node of another cluster may have the
+/// same name, so a file counts only if its content is of this cluster. Other files are left alone.
 ///
 /// The methods that use the disk block.
 struct BackupDirectory: Sendable {
@@ -14,23 +15,52 @@ struct BackupDirectory: Sendable {
         let isGood: Bool
     }
 
+    /// A file whose name begins like that of a good backup.
+    private struct Entry {
+        let path: String
+        let milliseconds: Int64
+        /// The rest of the name.
+        let suffix: Substring
+        var source: BackupSource?
+    }
+
     /// Marks a backup that may lack writes. So `*.db` finds only good ones.
     static let doubtfulSuffix: String = ".doubtful"
     private static let spareBytes: Int64 = 32 << 20
+    /// A younger draft that cannot be read may be one that another cluster is writing.
+    private static let draftLifeMilliseconds: Int64 = 3_600_000
 
     private let path: String
     private let prefix: String
     private let intervalMilliseconds: Int64
     private let keepCount: Int
+    private let sources: @Sendable ([String]) -> [String: BackupSource]
 
-    init(_ path: String, nodeName: String, interval: Duration, keepCount: Int) {
+    /// `sources`: see `BackupSources.read`.
+    init(
+        _ path: String, nodeName: String, interval: Duration, keepCount: Int,
+        sources: @escaping @Sendable ([String]) -> [String: BackupSource]
+    ) {
+        self.sources = sources
         (self.path, self.keepCount) = (path.hasSuffix("/") ? path : path + "/", keepCount)
         prefix = nodeName.replacingOccurrences(of: "/", with: "%2F") + "-"
         intervalMilliseconds = Int64(interval / .milliseconds(1))
     }
 
-    /// The path of a good backup of this time.
-    func path(at milliseconds: Int64) -> String { path + goodName(at: milliseconds) }
+    /// The path of a good backup of this time. Beside files of another cluster, which may want the same name, it has the
+    /// cluster's tag: `….9f3a61c0.db`.
+    func path(of own: BackupSource, at milliseconds: Int64) throws -> String {
+        let isShared: Bool = try entries().contains { entry in
+            entry.source.map { !own.isSameCluster(as: $0) } ?? (entry.milliseconds / 1_000 == milliseconds / 1_000)
+        }
+        return path + stem(at: milliseconds) + (isShared ? ".\(own.tag).db" : ".db")
+    }
+
+    /// The newest good backup of any cluster with this one's name. A node that has lost its disk has lost its identity too.
+    func lastNamesake(of own: BackupSource) throws -> String? {
+        try entries().filter { $0.suffix.isEmpty && $0.source?.hasClusterName(of: own) == true }
+            .max { $0.milliseconds < $1.milliseconds }?.path
+    }
 
     /// Whether the file is less than an interval away from `now`.
     func isRecent(_ file: File?, at now: Int64) -> Bool {
@@ -38,23 +68,28 @@ struct BackupDirectory: Sendable {
     }
 
     /// The newest first. Files from a clock that was ahead come last, or they would outlive all later backups.
-    func files(at now: Int64) throws -> [File] {
+    func files(of own: BackupSource, at now: Int64) throws -> [File] {
         func rank(_ file: File) -> (Int, Int64, Int) {
             (file.milliseconds < now + intervalMilliseconds ? 1 : 0, file.milliseconds, file.isGood ? 1 : 0)
         }
-        let files: [File] = try entries().compactMap { name, milliseconds, suffix in
-            guard suffix.isEmpty || suffix == Self.doubtfulSuffix else { return nil }
-            return File(path: path + name, milliseconds: milliseconds, isGood: suffix.isEmpty)
+        let files: [File] = try entries().compactMap { entry in
+            guard entry.suffix.isEmpty || entry.suffix == Self.doubtfulSuffix,
+                entry.source?.isSameCluster(as: own) == true
+            else { return nil }
+            return File(path: entry.path, milliseconds: entry.milliseconds, isGood: entry.suffix.isEmpty)
         }
         return files.sorted { rank($0) > rank($1) }
     }
 
     /// Leaves the newest good backups, and a doubtful one if it is newer than all others. Also removes the drafts of a
     /// node that was killed, so no backup may be under way.
-    func prune(at now: Int64) throws {
-        let all: [File] = try files(at: now)
+    func prune(of own: BackupSource, at now: Int64) throws {
+        let all: [File] = try files(of: own, at: now)
         let surplus: [File] = all.filter(\.isGood).dropFirst(keepCount) + all.dropFirst().filter { !$0.isGood }
-        let drafts: [String] = try entries().filter { $0.suffix.hasSuffix(".partial") }.map { path + $0.name }
+        let drafts: [String] = try entries().filter { entry in
+            let isAbandoned: Bool = abs(now - entry.milliseconds) > Self.draftLifeMilliseconds
+            return entry.suffix.hasSuffix(".partial") && (entry.source?.isSameCluster(as: own) ?? isAbandoned)
+        }.map(\.path)
         for file in surplus.map(\.path) + drafts {
             guard unlink(file) == 0 || errno == ENOENT else { throw SystemFailure(cannot: "remove \(file)") }
         }
@@ -74,23 +109,28 @@ struct BackupDirectory: Sendable {
         throw SystemFailure(code: ENOSPC, "the disk of \(path) is too full: a backup needs \((needed >> 20) + 1) MiB")
     }
 
-    private func goodName(at milliseconds: Int64) -> String {
-        prefix + String(Timestamp.format(milliseconds).prefix(19).filter { $0 != ":" }) + "Z.db"
+    private func stem(at milliseconds: Int64) -> String {
+        prefix + String(Timestamp.format(milliseconds).prefix(19).filter { $0 != ":" }) + "Z"
     }
 
-    /// The names that begin like that of a good backup, each with its time and the rest of the name.
-    private func entries() throws -> [(name: String, milliseconds: Int64, suffix: String)] {
+    private func entries() throws -> [Entry] {
         guard access(path, R_OK) == 0 else {
             guard errno == ENOENT else { throw SystemFailure(cannot: "read \(path)") }
             return []
         }
-        return try FileManager.default.contentsOfDirectory(atPath: path).compactMap { name in
+        var all: [Entry] = try FileManager.default.contentsOfDirectory(atPath: path).compactMap { name in
             var time: [Character] = Array(name.dropFirst(prefix.count).prefix(18))
             guard time.count == 18 else { return nil }
             for place in [15, 13] { time.insert(":", at: place) }
             guard let milliseconds = Timestamp.parse(String(time)) else { return nil }
-            let good: String = goodName(at: milliseconds)
-            return name.hasPrefix(good) ? (name, milliseconds, String(name.dropFirst(good.count))) : nil
+            let start: String = stem(at: milliseconds) + "."
+            var rest: Substring = name.dropFirst(start.count)
+            if rest.prefix(8).allSatisfy(\.isHexDigit), rest.dropFirst(8).first == "." { rest = rest.dropFirst(9) }
+            guard name.hasPrefix(start), rest.hasPrefix("db") else { return nil }
+            return Entry(path: path + name, milliseconds: milliseconds, suffix: rest.dropFirst(2))
         }
+        let found: [String: BackupSource] = sources(all.map(\.path))
+        for index in all.indices { all[index].source = found[all[index].path] }
+        return all
     }
 }

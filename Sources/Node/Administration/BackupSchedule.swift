@@ -14,8 +14,10 @@ struct BackupSchedule: Sendable {
     init?(_ settings: Settings) {
         guard let path = settings.backup.directory else { return nil }
         interval = settings.backup.interval
+        let sources: BackupSources = BackupSources()
         directory = BackupDirectory(
-            path, nodeName: settings.nodeName, interval: interval, keepCount: settings.backup.keepCount)
+            path, nodeName: settings.nodeName, interval: interval, keepCount: settings.backup.keepCount,
+            sources: { sources.read($0) })
         state = LockedBox(BackupStatus(interval: interval))
     }
 
@@ -40,39 +42,44 @@ struct BackupSchedule: Sendable {
     }
 
     private func backUpIfDue(_ node: Node, isStarting: Bool) async throws {
-        let files: [BackupDirectory.File] = try await list()
+        guard let store = node.store else { return }
+        let own: BackupSource = BackupSource(nodeID: store.nodeID, cluster: store.cluster)
+        let files: [BackupDirectory.File] = try await list(of: own)
         let (lastGood, now): (BackupDirectory.File?, Int64) = (files.first(where: \.isGood), WallClock.milliseconds())
         guard !directory.isRecent(lastGood, at: now) else { return note(nil, node.logger) }
-        guard let store = node.store, node.isServing else { return }
+        guard node.isServing else { return }
         if let doubt = await node.doubt {
             guard !isStarting else { return }
             note(doubt, node.logger)
             guard !directory.isRecent(files.first, at: now) else { return }
         }
-        try await Blocking.run {
+        let path: String = try await Blocking.run {
             // A node that has lost its database would otherwise replace its backups by empty ones.
-            if store.summary.count == 0, let rows = lastGood.flatMap({ try? FileCheck($0.path) })?.rows,
+            if store.summary.count == 0, let last = try lastGood?.path ?? directory.lastNamesake(of: own),
+                let rows = (try? FileCheck(last))?.rows,
                 rows.todoCount + rows.recordCount > 0
             {
                 throw NodeError(.refused, "the database is empty, and the last good backup is not")
             }
             // A lower number to keep makes room on a full disk. The second call reports a failure.
-            try? directory.prune(at: now)
+            try? directory.prune(of: own, at: now)
             try directory.prepare(for: store.path)
+            return try directory.path(of: own, at: now)
         }
-        let path: String = directory.path(at: now)
         let backup: Node.Backup = try await node.backup(to: path, doubtfulSuffix: BackupDirectory.doubtfulSuffix)
-        try await list()
+        try await list(of: own)
         let suffix: String = backup.warning == nil ? "" : BackupDirectory.doubtfulSuffix
         node.logger.log(.info, "Made a backup", [.path: path + suffix, .fingerprint: backup.fingerprint])
         note(backup.warning, node.logger)
-        try await Blocking.run { try directory.prune(at: WallClock.milliseconds()) }
+        try await Blocking.run { try directory.prune(of: own, at: WallClock.milliseconds()) }
     }
 
     /// Reads the directory, and updates the status from it.
     @discardableResult
-    private func list() async throws -> [BackupDirectory.File] {
-        let files: [BackupDirectory.File] = try await Blocking.run { try directory.files(at: WallClock.milliseconds()) }
+    private func list(of own: BackupSource) async throws -> [BackupDirectory.File] {
+        let files: [BackupDirectory.File] = try await Blocking.run {
+            try directory.files(of: own, at: WallClock.milliseconds())
+        }
         state.update { $0.lastGood = files.first(where: \.isGood) }
         return files
     }

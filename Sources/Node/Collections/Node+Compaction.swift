@@ -10,17 +10,18 @@ extension Node {
     private static let crowdedEntryCount: Int = UserRecord.maxWrittenEntryCount / 4
 
     /// Compacts the record with this id. Returns whether there is one.
-    package func compact(_ id: String, by rules: RecordRules) async throws(NodeError) -> Bool {
-        try await write(each: [RecordWrite(.compact, try rules.key(id))], by: rules).first?.isFailure == false
+    package func compact(_ id: String, by rules: RecordRules, isDryRun: Bool) async throws(NodeError) -> Bool {
+        guard !isDryRun else { return try await row(rules.key(id)) != nil }
+        return try await write(each: [RecordWrite(.compact, try rules.key(id))], by: rules).first?.isFailure == false
     }
 
     /// Compacts the crowded ones of some records after `last`. `next` is `nil` at the end.
-    package func compact(after last: String?, by rules: RecordRules) async throws(NodeError) -> (
+    package func compact(after last: String?, by rules: RecordRules, isDryRun: Bool) async throws(NodeError) -> (
         ids: [String], next: String?
     ) {
         let page: [Item] = try await records(of: rules.declaration.name, after: last, maxBytes: 4 << 20)
         let keys: [RowKey] = page.filter { $0.record?.entries.count ?? 0 >= Self.crowdedEntryCount }.map(\.key)
-        _ = try await write(each: keys.map { RecordWrite(.compact, $0) }, by: rules)
+        if !isDryRun { _ = try await write(each: keys.map { RecordWrite(.compact, $0) }, by: rules) }
         return (keys.map(\.id), page.last?.key.id)
     }
 

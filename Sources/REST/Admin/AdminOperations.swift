@@ -126,12 +126,18 @@ extension Operation {
                     .optional("records", .array(of: .object(named: "ImportedRecord", []))),
                     .optional("delete", .array(of: .recordID, upTo: maximumIDCount)),
                     .optional("update", .boolean), Schema.dryRunOfImport,
+                    .optional(
+                        "force",
+                        Schema.boolean.noted(
+                            "Set exported counters although a replica is missing, which else gets 503.")),
                 ]),
             answer: Answer(
                 status: .ok, note: "The writes are on the disk.",
                 schema: .object(
                     named: "RecordImportResult",
-                    ["created", "updated", "deleted"].map { .required($0, count) } + [Schema.nextImportBytes]
+                    ["created", "updated", "deleted"].map { .required($0, count) } + [
+                        Schema.nextImportBytes, Schema.Property.notAsked,
+                    ]
                         + Schema.examplesOfImport)),
             errors: [.noSuchCollection], isAdmin: true
         ).onRecords()

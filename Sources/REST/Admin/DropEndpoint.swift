@@ -21,6 +21,7 @@ struct DropEndpoint: Sendable {
             try caller.demand(collection.readers, to: collection)
             try caller.demand(collection.writers, to: collection)
         }
+        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp() : []
         let (count, next): (Int, String?) = try await node.drop(
             name, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
         let doubt: String? = await node.doubt
@@ -28,6 +29,7 @@ struct DropEndpoint: Sendable {
             .ok,
             .object(ifAny: [
                 "records": .integer(count), "after": next.map(JSONValue.string), "doubt": doubt.map(JSONValue.string),
+                "not_asked": JSONValue.notAsked(notAsked),
             ]))
     }
 }
@@ -50,6 +52,7 @@ extension Operation {
                     [
                         .required("records", .integer(0...Int64.max)), .optional("after", .string()),
                         .optional("doubt", .string().noted("Why the node may lack records, which then stay.")),
+                        .notAsked,
                     ])), isAdmin: true
         ).onRecords()
     }

@@ -18,6 +18,8 @@ final class ImportEndpoints: Sendable {
     private let feed: EventFeed
     private let log: ImportLog
     private let otherWriters: LockedBox<OtherWriters> = LockedBox(OtherWriters())
+    /// The import that has caught up last, the time of its latest request, and the result.
+    private let caughtUp: LockedBox<(run: String, at: ContinuousClock.Instant, notAsked: [String])?> = LockedBox(nil)
     /// One request writes while the next one is read. So `otherWriters` can tell whose changes the store has counted.
     private let turns: AsyncSemaphore = AsyncSemaphore(1, maximumWaiting: 1_024)
 
@@ -55,16 +57,37 @@ final class ImportEndpoints: Sendable {
             let writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
                 try Self.writes(body, rules)
             }.value
+            let hasCounters: Bool = !writes.isEmpty && !rules.declaration.layout.counters.isEmpty
+            let notAsked: [String] = hasCounters ? try await catchUp(for: arguments) : []
+            if arguments.body.boolean("force") != true {
+                do { try await node.refuseTotals(in: writes, by: rules, notAsked: notAsked) } catch {
+                    caughtUp.update { $0 = nil }
+                    throw error
+                }
+            }
             if arguments.body.boolean("dry_run") == true { return try await foresee(writes) }
             let (counts, size) = try await write { try await carryOut(writes, rules) }
             log.add(counts, to: rules.declaration.name, by: arguments)
             return .json(
                 .ok,
-                [
+                .object(ifAny: [
                     "created": .integer(counts.created), "updated": .integer(counts.updated),
-                    "deleted": .integer(counts.deleted), "max_bytes": size,
-                ])
+                    "deleted": .integer(counts.deleted), "max_bytes": size, "not_asked": JSONValue.notAsked(notAsked),
+                ]))
         }
+    }
+
+    /// Catches up once for the requests of one import. Later comparisons would wait for its own rows to spread.
+    private func catchUp(for arguments: Arguments) async throws -> [String] {
+        guard let run = arguments.text(Operation.Parameter.importRun.name) else { return try await node.catchUp() }
+        let notAsked: [String]
+        if let last = caughtUp.value, last.run == run, last.at.duration(to: .now) < .seconds(10) {
+            notAsked = last.notAsked
+        } else {
+            notAsked = try await node.catchUp()
+        }
+        caughtUp.update { $0 = (run, .now, notAsked) }
+        return notAsked
     }
 
     /// Returns the counts, and the size of the next request. Large commits write far fewer pages. But other writes wait for

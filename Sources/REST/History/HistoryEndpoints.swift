@@ -49,7 +49,9 @@ struct HistoryEndpoints: Sendable {
     private func admit(_ caller: Caller, to key: RowKey, of resource: RecordResource) async throws -> Owner? {
         if let problem = refusal(of: caller, by: resource) { throw problem }
         guard let owner = owner(caller, of: resource) else { return nil }
-        guard try await owner.ownedSince(key, resource.declaration, on: node) != nil else { throw Problem.noSuchRecord }
+        guard try await owner.ownsLastVersion(of: key, resource.declaration, on: node) else {
+            throw Problem.noSuchRecord
+        }
         return owner
     }
 
@@ -71,10 +73,14 @@ struct HistoryEndpoints: Sendable {
             try resource.rules.key(arguments.text("id") ?? ""), arguments.integer("limit")
         )
         let owner: Owner? = try await admit(arguments.caller, to: key, of: resource)
-        var cursor: Int64? = arguments.integer("cursor")
+        let count: Int = limit.map(Int.init) ?? 100
+        var cursor: Int64?
+        if let given = arguments.text("cursor") {
+            cursor = try await node.place(of: given, of: key, in: resource.declaration, limit: count)
+        }
         let body: ResponseBody = try await lists.body(for: arguments.client) {
             var page: (versions: [RecordVersion], next: Int64?) = try await node.versions(
-                of: key, in: resource.declaration, before: cursor, limit: limit.map(Int.init) ?? 100)
+                of: key, in: resource.declaration, before: cursor, limit: count)
             // The history of an owner begins where the record became its own.
             if let owner, let other = page.versions.firstIndex(where: { $0.record.map(owner.owns) == false }) {
                 page = (Array(page.versions[..<other]), nil)
@@ -87,12 +93,13 @@ struct HistoryEndpoints: Sendable {
                 $1.writeJSON([
                     "at": .string(Timestamp.format(version.milliseconds)),
                     "origin": .string(node.name(of: version.origin)),
-                    "record": version.record.map(resource.json) ?? .null,
+                    "record": version.record.map(resource.json) ?? .null, "version": .string(version.name),
                 ])
             }
         }
         var headers: HTTPFields = .privateJSON
-        if let limit, let cursor {
+        if let limit, let place = cursor {
+            let cursor: String = try await node.cursor(at: place, of: key, in: resource.declaration, limit: count)
             headers.setNextPage("\(resource.location(of: key))/history?limit=\(limit)&cursor=\(cursor)")
         }
         return Response(status: .ok, headers: headers, body: body)
@@ -100,17 +107,24 @@ struct HistoryEndpoints: Sendable {
 
     private func undo(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
         let key: RowKey = try resource.rules.key(arguments.text("id") ?? "")
+        if let problem = refusal(of: arguments.caller, by: resource) { throw problem }
+        let target: Node.UndoTarget =
+            try arguments.body.string("version").map(Node.UndoTarget.version) ?? .time(time(in: arguments.body))
+        _ = try await node.catchUp()
         let owner: Owner? = try await admit(arguments.caller, to: key, of: resource)
-        let past: PastRecord = try await node.past(of: key, in: resource.declaration, at: time(in: arguments.body))
+        let (past, undo): (PastRecord, RecordWrite?) = try await node.planUndo(of: key, to: target, by: resource.rules)
         if past.then == nil, past.now == nil {
             _ = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
         }
         if let owner, past.then.map(owner.owns) == false { throw Problem.otherOwner }
-        var write: RecordWrite = resource.rules.undoing(past, at: node.figures?.wallMilliseconds ?? 0)
-        if let owner { write.condition = { $0?.record.map(owner.owns) != false } }
+        guard var write = undo else {
+            await node.cover([key])
+            return .json(.ok, JSONValue.null)
+        }
+        if let owner { write.condition = { $0?.record.map(owner.owns) != false && undo?.condition?($0) != false } }
         let outcomes: [RecordOutcome] = try await node.write([write], .atomic)
         await node.cover([write], outcomes)
-        guard outcomes.first != .refused else { throw Problem.noSuchRecord }
+        guard outcomes.first != .refused else { throw NodeError.undoOvertaken }
         guard past.then != nil, let outcome = outcomes.first else { return .json(.ok, JSONValue.null) }
         let plan: RecordResource.Plan = RecordResource.Plan(write: write, broken: nil, miss: nil)
         return .json(
@@ -125,15 +139,12 @@ struct HistoryEndpoints: Sendable {
         }
         var pages: ConflictPages = ConflictPages(
             of: chosen.map(\.declaration), id: arguments.text("id"), after: arguments.text("cursor")
-        ) { [chosen, caller = arguments.caller, known = LockedBox<[RowKey: Int64]>([:])] (conflict) throws(NodeError) in
+        ) { [chosen, caller = arguments.caller] (conflict) throws(NodeError) in
             let key: RowKey = conflict.key
             guard let resource = chosen.first(where: { $0.declaration.name == key.collection }) else { return false }
             guard let owner = owner(caller, of: resource) else { return true }
-            if known.value[key] == nil {
-                let since: Int64? = try await owner.ownedSince(key, resource.declaration, on: node)
-                known.update { $0[key] = since ?? .max }
-            }
-            return conflict.stamp.time.milliseconds >= known.value[key] ?? .max
+            guard conflict.owner == owner.value else { return false }
+            return try await node.row(key)?.record.map(owner.owns) != false
         }
         let limit: Int? = arguments.integer("limit").map(Int.init)
         let body: ResponseBody = try await lists.body(for: arguments.client) {
@@ -166,21 +177,23 @@ struct HistoryEndpoints: Sendable {
 
     private func dismiss(_ arguments: Arguments) async throws -> Response {
         let resource: RecordResource = try resource(named: arguments.body.string("collection"), for: arguments.caller)
-        let rules: RecordRules = resource.rules
-        if let owner = owner(arguments.caller, of: resource),
-            try await owner.ownedSince(rules.key(arguments.body.string("id") ?? ""), resource.declaration, on: node)
-                == nil
-        {
-            throw Problem.noSuchRecord
+        let (id, owner): (String, Owner?) = (arguments.body.string("id") ?? "", owner(arguments.caller, of: resource))
+        let key: RowKey = try resource.rules.key(id)
+        if let owner, try await node.row(key)?.record.map(owner.owns) == false { throw Problem.noSuchRecord }
+        // A deleted record may have the owner's conflicts, whatever this node knows of its versions.
+        var visible: ConflictPages = ConflictPages(of: [resource.declaration], id: id) { $0.owner == owner?.value }
+        if owner != nil, try await visible.next(upTo: 1, from: node).isEmpty {
+            _ = try await admit(arguments.caller, to: key, of: resource)
         }
         try await node.dismissConflicts(
-            of: arguments.body.string("id") ?? "", field: arguments.body.string("field"), in: rules)
+            of: id, field: arguments.body.string("field"), owner: owner?.value, in: resource.rules)
         return Response(status: .noContent)
     }
 
     private func undoCollection(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
         let time: Int64 = try time(in: arguments.body)
+        let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp() : []
         let (changes, next) = try await node.undo(
             rules, to: time, after: arguments.body.string("after"), isDryRun: arguments.body.boolean("dry_run") == true)
         return .json(
@@ -188,19 +201,25 @@ struct HistoryEndpoints: Sendable {
             .object(ifAny: [
                 "to": .string(Timestamp.format(time)),
                 "records": .array(changes.map { ["id": .string($0.id), "change": .string($0.change.rawValue)] }),
-                "after": next.map(JSONValue.string),
+                "after": next.map(JSONValue.string), "not_asked": JSONValue.notAsked(notAsked),
             ]))
     }
 
     private func compact(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
-        if let id = arguments.body.string("id") {
-            guard try await node.compact(id, by: rules) else { throw Problem.noSuchRecord }
-            return .json(.ok, ["ids": [.string(id)]])
+        let (id, after): (String?, String?) = (arguments.body.string("id"), arguments.body.string("after"))
+        let isDryRun: Bool = arguments.body.boolean("dry_run") == true
+        let notAsked: JSONValue? = JSONValue.notAsked(id != nil || after == nil ? try await node.catchUp() : [])
+        if let id {
+            guard try await node.compact(id, by: rules, isDryRun: isDryRun) else { throw Problem.noSuchRecord }
+            return .json(.ok, .object(ifAny: ["ids": .array([.string(id)]), "not_asked": notAsked]))
         }
-        let (ids, next) = try await node.compact(after: arguments.body.string("after"), by: rules)
+        let (ids, next) = try await node.compact(after: after, by: rules, isDryRun: isDryRun)
         return .json(
-            .ok, .object(ifAny: ["ids": .array(ids.map(JSONValue.string)), "after": next.map(JSONValue.string)]))
+            .ok,
+            .object(ifAny: [
+                "ids": .array(ids.map(JSONValue.string)), "after": next.map(JSONValue.string), "not_asked": notAsked,
+            ]))
     }
 }
 

@@ -13,6 +13,17 @@ extension Schema {
             guard case .string(let text) = $0, PastTime(text) == nil else { return nil }
             return "expected \(PastTime.expectation)"
         }
+
+    fileprivate static let undoTarget: Schema = closedObject(
+        named: "Undo",
+        [.optional("to", .pastTime), .optional("version", .string().noted("From the history of any node."))]
+    )
+    .checked(documentedAs: [("minProperties", 1), ("maxProperties", 1)]) {
+        guard case .object(let body) = $0, (body.string("to") == nil) == (body.string("version") == nil) else {
+            return nil
+        }
+        return "expected either to or version"
+    }
 }
 
 extension Problem {
@@ -30,6 +41,7 @@ extension RecordResource {
             [
                 .required("at", .string(format: "date-time")), .required("origin", .string()),
                 .required("record", .either(.null, shown)),
+                .required("version", .string().noted("Names this state of the record on every node.")),
             ])
         let list: Operation = Operation(
             id: "list-\(name)-versions", method: .get, path: "/api/\(name)/{id}/history", tag: "/api/\(name)",
@@ -38,17 +50,17 @@ extension RecordResource {
             parameters: [
                 id, .pageLimit(upTo: Int64(RecordSelection.maximumLimit), items: "versions"),
                 .init(
-                    "cursor", in: .query, .integer(0...Int64.max),
+                    "cursor", in: .query, .string(),
                     "Take it from the `Link` header of the previous page."),
             ],
             answer: Operation.Answer(
                 status: .ok, note: "The latest first. `record` is null for a delete.", schema: .array(of: version),
-                headers: [.nextPage]), errors: [.noSuchRecord])
+                headers: [.nextPage]), errors: [.noSuchRecord, .beyondHistory])
         let undo: Operation = Operation(
             id: "undo-\(name)-record", method: .post, path: "/api/\(name)/{id}/undo", tag: "/api/\(name)",
-            summary: "Make a record what this node showed at an earlier time",
+            summary: "Make a record what it was at an earlier time, or in an earlier version",
             note: "An ordinary write or delete, to which no rule applies. It needs the rights to read and to write.",
-            parameters: [id], body: .closedObject(named: "Undo", [.required("to", .pastTime)]),
+            parameters: [id], body: .undoTarget,
             answer: Operation.Answer(
                 status: .ok, note: "The record as it is now; null if there was none then.",
                 schema: .either(.null, shown)),
@@ -105,7 +117,8 @@ extension Operation {
             id: "admin-undo", method: .post, path: "/admin/collections/\(collection)/undo",
             tag: AdminEndpoints.tag.name,
             summary: "Undo the changes of a collection since some time",
-            note: "Each request does up to 1,000 records. Repeat it with the `to` and `after` of its answer.",
+            note: "Each request does up to 1,000 records. Repeat it with the `to` and `after` of its answer. "
+                + "Any page can get 410, so go through all with `dry_run` first.",
             parameters: [.collection],
             body: .closedObject(
                 named: "CollectionUndo",
@@ -116,7 +129,7 @@ extension Operation {
                     named: "CollectionUndone",
                     [
                         .required("to", .string()), .required("records", .array(of: change)),
-                        .optional("after", .string()),
+                        .optional("after", .string()), .notAsked,
                     ])),
             errors: [.noSuchCollection, .beyondHistory], isAdmin: true
         ).onRecords()
@@ -128,13 +141,17 @@ extension Operation {
             id: "admin-compact", method: .post, path: "/admin/collections/\(collection)/compact",
             tag: AdminEndpoints.tag.name, summary: "Drop the old entries of counters and sets",
             note: "Without `id`, each request looks at some records. Repeat it with the `after` of its answer. "
-                + "Writes to these records that this node has not received yet are lost.",
+                + "The first request fetches the writes of all replicas. Writes to these records that are still missing "
+                + "are lost, so look at `not_asked` after a `dry_run`.",
             parameters: [.collection],
-            body: .closedObject(named: "Compaction", [.optional("id", .recordID), .optional("after", .string())]),
+            body: .closedObject(
+                named: "Compaction",
+                [.optional("id", .recordID), .optional("after", .string()), .optional("dry_run", .boolean)]),
             answer: Answer(
                 status: .ok, note: "The compacted records. `after` is missing at the end.",
                 schema: .object(
-                    named: "Compacted", [.required("ids", .array(of: .string())), .optional("after", .string())])),
+                    named: "Compacted",
+                    [.required("ids", .array(of: .string())), .optional("after", .string()), .notAsked])),
             errors: [.noSuchCollection], isAdmin: true
         ).onRecords()
     }

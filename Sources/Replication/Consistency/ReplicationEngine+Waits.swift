@@ -31,6 +31,8 @@ extension ReplicationEngine {
         var lacking: [StreamID: UInt64] = [:]
         var unconfirmed: UInt64 = 0
         var asksForCopies: Bool = false
+        let caughtUp: EngineInstant? =
+            waits.entries.contains { $0.wait == .caughtUp } ? caughtUpUntil(with: replicas, at: now) : nil
         waits.entries = waits.entries.filter { entry in
             let isOverdue = now - entry.began >= entry.wait.timeout
             let end: Wait.End?
@@ -50,6 +52,9 @@ extension ReplicationEngine {
                 end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
                 if end == nil { unconfirmed = max(unconfirmed, head) }
                 asksForCopies = asksForCopies || end == nil || count > 1
+            case .caughtUp:
+                let isMet: Bool = caughtUp.map { $0 >= entry.began } ?? false
+                end = isMet || isOverdue ? endOfCatchUp(since: entry.began) : nil
             }
             if let end { effects.append(.waitEnded(entry.id, end)) }
             return end == nil
@@ -64,6 +69,7 @@ extension ReplicationEngine {
             let late: [NodeID] = replicas.filter { waits.confirmed[$0] ?? 0 < unconfirmed }
             effects += ask(late, for: [Head(stream: own.id, head: waits.askedHead)])
         }
+        effects += catchUp(with: replicas, at: now)
         guard !lacking.isEmpty, uses(.tokenWalks) else { return effects }
         return effects + seek(lacking, asks: isDue, holding)
     }

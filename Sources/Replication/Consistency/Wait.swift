@@ -19,6 +19,8 @@ package enum Wait: Hashable, Sendable {
     case token(SyncToken)
     /// Enough replicas for each concern have this node's stream up to that number.
     case replicas([WriteConcern], upTo: UInt64)
+    /// This node has all that the reachable replicas have stored by now.
+    case caughtUp
 
     /// The result of a wait.
     package struct End: Hashable, Sendable {
@@ -35,11 +37,15 @@ package enum Wait: Hashable, Sendable {
         package let cause: Cause
         /// For `replicas`: those that have the write.
         package let replicaCount: Int
+        /// For `caughtUp`: the names of the replicas whose data may be missing, sorted, and perhaps `unknownMembers`.
+        package internal(set) var notAsked: [String] = []
 
         /// Creates a result.
         package init(_ cause: Cause, replicaCount: Int = 1) { (self.cause, self.replicaCount) = (cause, replicaCount) }
     }
 
+    /// Stands for the replicas of a cluster that the node has not met yet.
+    package static let unknownMembers: String = "unknown members"
     /// Most waits of one node.
     package static let maxCount: Int = 4_096
 

@@ -25,6 +25,8 @@ struct Waits: Sendable {
     var entries: [Entry] = []
     /// How far each peer has stored this node's stream.
     var confirmed: [NodeID: UInt64] = [:]
+    /// For each peer, the beginning of the last complete walk that this node has led.
+    var walkedAt: [NodeID: EngineInstant] = [:]
     var debts: [NodeID: Debt] = [:]
     /// The number of this node's stream in the last question for confirmations.
     var askedHead: UInt64 = 0
@@ -33,5 +35,5 @@ struct Waits: Sendable {
     /// When the store last passed a row over. The streams have counted it, so they prove nothing until a later comparison.
     var passedOverAt: EngineInstant?
 
-    mutating func forget(_ node: NodeID) { (confirmed[node], debts[node]) = (nil, nil) }
+    mutating func forget(_ node: NodeID) { (confirmed[node], walkedAt[node], debts[node]) = (nil, nil, nil) }
 }

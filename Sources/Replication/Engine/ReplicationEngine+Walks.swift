@@ -71,6 +71,7 @@ extension ReplicationEngine {
         if outcome.isComplete, let start, start.origin == node {
             heldHeads.noteWalk(with: start, since: walk.began)
             if uses(.earlierStarts) { heldHeads.holdStarts(before: start) }
+            if table.has(node) { waits.walkedAt[node] = walk.began }
             noteSweepWalk(with: node, since: walk.began)
         }
         return effects + gcWalkEnded(with: node, outcome, began: walk.began, at: now) + advanceSweep(at: now)

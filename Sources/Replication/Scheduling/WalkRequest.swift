@@ -22,6 +22,8 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
     case token
     /// The peer may have renewed a record that has expired here.
     case sweep
+    /// A request waits for all that the peer has.
+    case catchUp
 
     /// Whether a walk has done its job, or is a miss. `outcome` is `nil` after a failure.
     func isServed(by outcome: WalkOutcome?) -> Bool {
@@ -31,7 +33,7 @@ enum WalkReason: Hashable, Sendable, CaseIterable {
         case .hole: return outcome.isProductive
         case .handOver: return outcome.isHandedOver
         case .round: return outcome.isProof
-        case .token, .sweep: return outcome.isComplete
+        case .token, .sweep, .catchUp: return outcome.isComplete
         // Only the peer's next heartbeat tells.
         case .mark: return false
         }
@@ -72,6 +74,7 @@ extension WalkReason {
         case .token:
             WalkRule(maxWalks: 2, stagger: .milliseconds(250), backoff: .milliseconds(200) ... .seconds(2))
         case .sweep: WalkRule(maxWalks: limit, isBackground: true, backoff: .seconds(2) ... .seconds(2))
+        case .catchUp: WalkRule(maxWalks: 4, pause: .milliseconds(20), backoff: .milliseconds(100) ... .seconds(1))
         case .round: WalkRule(maxWalks: 4, backoff: .seconds(2) ... .seconds(2))
         // The peer's disk may be full, and every node would walk with it.
         case .mark: WalkRule(backoff: .milliseconds(100) ... .seconds(64))

@@ -24,13 +24,15 @@ package struct BackupLabel: Hashable, Sendable {
 
     /// A file stops being a backup when a node writes to it.
     static func remove(_ connection: borrowing Connection) throws(StoreError) {
+        try connection.revertLateEditsOfOldBackup()
         try connection.execute("DROP TABLE IF EXISTS acs_backup")
     }
 
+    /// The column `is_settled` tells a backup without late edits from one of 0.4.0.
     func write(_ connection: borrowing Connection) throws(StoreError) {
         try connection.execute(
-            "CREATE TABLE acs_backup (fingerprint TEXT NOT NULL, made_at INTEGER NOT NULL, doubt TEXT)")
-        let insert = try Statement("INSERT INTO acs_backup VALUES (?1, ?2, ?3)", on: connection)
+            "CREATE TABLE acs_backup (fingerprint TEXT NOT NULL, made_at INTEGER NOT NULL, doubt TEXT, is_settled)")
+        let insert = try Statement("INSERT INTO acs_backup VALUES (?1, ?2, ?3, 1)", on: connection)
         try insert.run(fingerprint, madeAtMilliseconds, doubt)
     }
 }

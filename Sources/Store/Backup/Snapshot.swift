@@ -12,14 +12,17 @@ package struct Snapshot: Sendable {
     package let label: BackupLabel
     private let files: WatchedFiles
     private let reader: Handover<Reader>
+    /// The node may not write records yet, so the edits of other programs are all that it has of them.
+    private let keepsEdits: Bool
 
     /// For the writer's thread, between two transactions.
-    init(of files: WatchedFiles, label: BackupLabel) throws(StoreError) {
+    init(of files: WatchedFiles, label: BackupLabel, keepsEdits: Bool) throws(StoreError) {
         let reader = try Reader(files)
         try reader.connection.beginSnapshot()
         self.reader = Handover(reader)
         self.files = files
         self.label = label
+        self.keepsEdits = keepsEdits
     }
 
     /// Writes the backup into a temporary file, and gives its path to `body`. The file is removed afterwards. Blocks, and
@@ -52,6 +55,7 @@ package struct Snapshot: Sendable {
         let connection = try Connection(path: path, mode: .readWrite, vfsName: files.system.vfsName)
         // Without a write-ahead log the backup stays one file, also on a medium that is read-only.
         try connection.execute("PRAGMA journal_mode = OFF")
+        if !keepsEdits { try connection.transaction { () throws(StoreError) in try connection.revertLateEdits() } }
         try label.write(connection)
     }
 }

@@ -77,12 +77,28 @@ extension CollectionLayout {
     }
 
     /// The same for the triggers that fill `EditTimes`. A table without them is intact, and gets them.
-    var createTimeTriggers: [String: String] {
+    /// Release 0.4.0 made them without `withCounters`.
+    func createTimeTriggers(withCounters: Bool = true) -> [String: String] {
         Dictionary(
             uniqueKeysWithValues: EditTimes.notes(in: name, key: "id", columns: fields.map(\.quoted)).map {
                 let trigger: String = "\(ownPrefix)time of \($0.write)"
-                return (trigger, "CREATE TRIGGER \"\(trigger)\" AFTER \($0.write) ON \(quoted) BEGIN\n\($0.body)END")
+                let body: String = withCounters ? notingCounters(around: $0.body, after: $0.write) : $0.body
+                return (trigger, "CREATE TRIGGER \"\(trigger)\" AFTER \($0.write) ON \(quoted) BEGIN\n\(body)END")
             })
+    }
+
+    /// Turns NULL in a counter into 0, since `n + 1` would stay NULL, and notes the values that a write has set. A default
+    /// of the column would miss an explicit NULL. The update comes first, so that its own notes precede those of the write.
+    private func notingCounters(around body: String, after write: String) -> String {
+        let names: [String] = counters.map(\.quoted)
+        guard !names.isEmpty, write != "delete" else { return body }
+        let hasNull: String = names.map { "NEW.\($0) ISNULL" }.joined(separator: " OR ")
+        let zeros: String = names.map { "\($0) = ifnull(\($0), 0)" }.joined(separator: ", ")
+        let values: String = fields.indices.filter { fields[$0].kind == .counter }
+            .map { " || ' \($0)=' || quote(NEW.\(fields[$0].quoted))" }.joined()
+        let condition: String = write == "insert" ? "" : " WHERE OLD.id IS NOT NEW.id OR \(hasNull)"
+        return "UPDATE \(quoted) SET \(zeros) WHERE id = NEW.id AND (\(hasNull));\n" + body
+            + EditTimes.note(in: name, key: "NEW.id", what: "'counters'" + values, condition)
     }
 }
 

@@ -79,6 +79,8 @@ package struct CollectionLayout: Hashable, Sendable {
     package var history: HistoryLimits?
     /// The stored names of the fields that each write sets. They have no conflicts.
     package var automatic: Set<ArraySlice<UInt8>> = []
+    /// The stored name of the field with the record's owner.
+    package var owner: ArraySlice<UInt8>?
     /// For a view, which has no table. Its `fields` are all of its columns.
     package private(set) var view: ViewQuery?
 
@@ -121,6 +123,9 @@ package struct CollectionLayout: Hashable, Sendable {
 
     /// Whether the table shows when its records expire.
     package var hasExpiry: Bool { fields.last == .expiresAt }
+
+    /// The fields that are counters.
+    package var counters: [Column] { fields.filter { $0.kind == .counter } }
 
     /// See `FieldChanges.sets`.
     package var sets: [ArraySlice<UInt8>] { fields.filter { $0.kind == .set }.map(\.storedName) }

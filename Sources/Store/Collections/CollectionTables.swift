@@ -22,6 +22,8 @@ final class CollectionTables {
         var hasTriggers: (edits: Bool, times: Bool) = (false, false)
         /// See `CollectionLayout.createTriggers`.
         var hasCheckView: Bool = false
+        /// Whether the triggers that note times are those of this release.
+        var notesCounters: Bool = false
         /// For an altered table; `nil` also if its rows cannot be found by their ids.
         var altered: TableReader?
     }
@@ -71,9 +73,10 @@ final class CollectionTables {
         for (index, each) in made.enumerated() {
             guard let layout = CollectionLayout(each.name, text: each.text) else { continue }
             made[index].hasCheckView = views.contains(layout.checkView)
+            made[index].notesCounters = found.isSuperset(of: layout.createTimeTriggers().values)
             made[index].hasTriggers = (
                 found.isSuperset(of: layout.createTriggers(withView: made[index].hasCheckView).values),
-                found.isSuperset(of: layout.createTimeTriggers.values)
+                made[index].notesCounters || found.isSuperset(of: layout.createTimeTriggers(withCounters: false).values)
             )
             // The times are older than the writes that followed without them.
             if made[index].hasTriggers == (true, false) { try EditTimes.clear(each.name, connection) }
@@ -194,7 +197,7 @@ final class CollectionTables {
             let layout = declared.first { $0.name == each.name }
             let isBeingFilled: Bool = each.isPartial && tables[each.name]?.fillPlace != nil
             if let layout, !each.isStale || isBeingFilled, tables[each.name] != nil, layout.text == each.text {
-                guard !each.hasTriggers.times || each.hasCheckView != withViews else { continue }
+                guard !each.notesCounters || each.hasCheckView != withViews else { continue }
                 creates += try dropTriggers(of: layout, withView: withViews, connection)
             } else {
                 theirs += try retire(each.name, connection)
@@ -241,7 +244,7 @@ final class CollectionTables {
         throws(StoreError) -> [String]
     {
         let all: [(key: String, value: String)] =
-            layout.createTriggers(withView: withView).sorted(by: <) + layout.createTimeTriggers.sorted(by: <)
+            layout.createTriggers(withView: withView).sorted(by: <) + layout.createTimeTriggers().sorted(by: <)
         try connection.execute("DROP VIEW IF EXISTS \"\(layout.checkView)\"")
         for (name, _) in all { try connection.execute("DROP TRIGGER IF EXISTS \"\(name)\"") }
         return all.map(\.value)

@@ -104,7 +104,7 @@ package struct FileCheck: Sendable {
     }
 
     /// Opens a snapshot of a node's file.
-    private static func open(_ path: String) throws(StoreError) -> Connection {
+    static func open(_ path: String) throws(StoreError) -> Connection {
         var status = stat()
         guard stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
             throw .cannotOpen(path: path, reason: "it is not a regular file")

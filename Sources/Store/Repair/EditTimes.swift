@@ -9,6 +9,8 @@ final class EditTimes {
         fileprivate(set) var inserted: Int64?
         /// The changes since the insert, by the place of their column.
         fileprivate(set) var updated: [Int: Int64] = [:]
+        /// The value to which an insert or a NULL has last set a counter, by the place of its column.
+        fileprivate(set) var starts: [Int: Start] = [:]
         /// Whether the last write was a delete.
         fileprivate(set) var isGone: Bool = false
         fileprivate var last: Int64?
@@ -17,8 +19,16 @@ final class EditTimes {
         func of(column: Int) -> Int64? { updated[column] ?? inserted ?? last }
     }
 
-    /// `what` is `insert`, `delete`, or a digit for each column: 1 if an update has changed it. The table has no key, since
-    /// the conflict clause of a write overrides those in its triggers.
+    /// A write that has set a counter. Later updates are increments.
+    struct Start {
+        let count: Int64
+        let at: Int64
+        let isInsert: Bool
+    }
+
+    /// `what` is `insert`, `delete`, or a digit for each column: 1 if an update has changed it. A write that sets counters
+    /// adds a row such as `counters 0=5 3=NULL`, with the place and value of each counter. The table has no key, since the
+    /// conflict clause of a write overrides those in its triggers.
     static let install: String = """
         CREATE TABLE IF NOT EXISTS acs_times (collection, record_id, at, what);
         CREATE INDEX IF NOT EXISTS acs_times_by_row ON acs_times (collection, record_id);
@@ -36,17 +46,24 @@ final class EditTimes {
         defer { select.reset() }
         try select.bind([table, key])
         var times: Times = Times()
+        var followsInsert: Bool = false
         while try select.step() {
             let (time, what): (Int64, String) = (select.integer(0), select.text(1))
             (times.last, times.isGone) = (time, what == "delete")
             switch what {
             case "delete": times.deleted = time
-            case "insert": (times.inserted, times.updated) = (time, [:])
+            case "insert": (times.inserted, times.updated, times.starts) = (time, [:], [:])
+            case _ where what.hasPrefix("counters "):
+                for pair in what.split(separator: " ").map({ $0.split(separator: "=") }) where pair.count == 2 {
+                    guard let place = Int(pair[0]), followsInsert || pair[1] == "NULL" else { continue }
+                    times.starts[place] = Start(count: Int64(pair[1]) ?? 0, at: time, isInsert: followsInsert)
+                }
             default:
                 for (place, digit) in what.utf8.enumerated() where digit == UInt8(ascii: "1") {
                     times.updated[place] = time
                 }
             }
+            followsInsert = what == "insert"
         }
         return times
     }

@@ -78,6 +78,20 @@ extension RowWriter {
         for (place, column, given) in row.fields {
             let shown: FieldValue.Content = record.content(of: column)
             let written: FieldValue.Content = column.kind == .plain ? given : column.content(of: FieldValue(given))
+            if terms.hasLives, column.kind == .counter, let start = edit.times.starts[place] {
+                let total: Int64 = FieldValue(written).count
+                let first: Stamp =
+                    living == nil && start.isInsert
+                    ? record.presence.stamp
+                    : try self.stamp(ofEditAt: start.at, after: record.latestStamp.time, at: wall)
+                let last: Stamp =
+                    total == start.count
+                    ? first : try self.stamp(ofEditAt: edit.times.of(column: place), after: first.time, at: wall)
+                if let counted = new.counting(column.storedName, from: start, at: first, to: total, at: last, terms) {
+                    new = counted
+                    continue
+                }
+            }
             // A value that was changed back is a write too. The triggers cannot tell that from a new spelling.
             let hasOneSpelling: Bool = column.type != .json && column.type != .timestamp
             let isUpdated: Bool = edit.times.updated[place] != nil && (isNew || hasOneSpelling)
@@ -123,5 +137,24 @@ extension RowWriter {
             old?.isDeleted == false ? old?.values.filter { $0.value.bytes.count <= FieldValue.maxBytes } ?? [] : []
         let empty: UserRecord = UserRecord(creating: edit.key, atMilliseconds: createdAt, over: old, at: stamp, terms)
         return (try? empty.applying(FieldChanges(kept), at: stamp, terms)) ?? empty
+    }
+}
+
+extension UserRecord {
+    /// Sets a counter, and adds the rest of `total` as an increment. An inserted value that the record shows already is no
+    /// write. `nil`: the record cannot take the increment.
+    fileprivate func counting(
+        _ name: ArraySlice<UInt8>, from start: EditTimes.Start, at first: Stamp, to total: Int64, at last: Stamp,
+        _ terms: WriteTerms
+    ) -> UserRecord? {
+        guard case (let amount, false) = total.subtractingReportingOverflow(start.count) else { return nil }
+        var record: UserRecord? = self
+        if !start.isInsert || start.count != self[name].count {
+            record = try? applying(FieldChanges([(name, FieldValue(.integer(start.count)))]), at: first, terms)
+        }
+        guard amount != 0 else { return record }
+        var increment: FieldChanges = FieldChanges()
+        increment.operations = [(name, .add(amount, within: .min ... .max))]
+        return try? record?.applying(increment, at: last, terms)
     }
 }

@@ -3,6 +3,7 @@ internal import ACSCommands
 internal import ACSOperations
 internal import ACSREST
 internal import ArgumentParser
+internal import Glibc
 
 /// Makes room in records whose counters and sets have gathered many entries.
 struct CompactCommand: AsyncParsableCommand {
@@ -10,27 +11,64 @@ struct CompactCommand: AsyncParsableCommand {
         "compact", "Drops the old entries of counters and sets.",
         """
         A counter keeps an entry for each node that has ever changed it, and a set one for each removed element. This command \
-        writes the records that have many entries anew, with the values that they show. Writes to these records that the \
-        node has not received yet are lost, so run it while all nodes are synced and the records are at rest.
+        writes the records that have many entries anew, with the values that they show. The node first fetches the writes of all \
+        members. Writes to these records that it still lacks are lost, so run it while all nodes are up and the records are \
+        at rest. A warning names the members that the node cannot ask. At a terminal, the command then asks before it writes.
         """, failure: "some records may be left")
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
     var collection: String
     @Option(name: CommandLineNames.both("id"), help: "Only this record, however few entries it has.") var id: String?
+    @Flag(name: CommandLineNames.both("dry-run"), help: "Only count the records, and name the missing members.")
+    var isDryRun: Bool = false
+    @Flag(name: CommandLineNames.both("yes"), help: "Do not ask if a member is missing.") var isConfirmed: Bool = false
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
 
     func run() async throws {
-        var (count, after): (Int, String?) = (0, nil)
+        var (count, after, notAsked): (Int, String?, NotAsked) = (0, nil, NotAsked())
         try await NodeClient.with(node) { client in
             _ = try await client.declaration(of: collection)
+            try await confirm(client)
             repeat {
-                let answer: JSONObject = try await client.call(
-                    .compact(of: collection),
-                    .object(ifAny: ["id": id.map(JSONValue.string), "after": after.map(JSONValue.string)]))
+                let answer: JSONObject = try await page(after: after, isDryRun: isDryRun, client)
+                notAsked.note(answer)
                 (count, after) = (count + answer.strings("ids").count, answer.string("after"))
             } while after != nil
         }
-        try result.show("Compacted \(count.counted("record")).", ["compacted": .integer(count)])
+        notAsked.warn(Self.loss)
+        try result.show(
+            "\(isDryRun ? "Would compact" : "Compacted") \(count.counted("record")).",
+            .object(ifAny: [
+                "compacted": .integer(count), "dry_run": isDryRun ? .boolean(true) : nil, "not_asked": notAsked.json,
+            ]))
+    }
+
+    private static let loss: String = "A compacted record loses the writes that only they have."
+
+    private func page(after: String?, isDryRun: Bool, _ client: NodeClient) async throws -> JSONObject {
+        try await client.call(
+            .compact(of: collection),
+            .object(ifAny: [
+                "id": id.map(JSONValue.string), "after": after.map(JSONValue.string),
+                "dry_run": isDryRun ? .boolean(true) : nil,
+            ]))
+    }
+
+    /// Asks a person at a terminal before the writes of a missing member are given up.
+    private func confirm(_ client: NodeClient) async throws {
+        guard !isDryRun, !isConfirmed, isatty(STDIN_FILENO) == 1, isatty(STDERR_FILENO) == 1 else { return }
+        var notAsked: NotAsked = NotAsked()
+        do {
+            notAsked.note(try await page(after: nil, isDryRun: true, client))
+        } catch let refusal as NodeClient.Refusal where refusal.status == 422 {
+            // A node of 0.4.0 has no dry run.
+            return
+        }
+        guard !notAsked.isEmpty else { return }
+        notAsked.warn(Self.loss + " Go on? [y/N]")
+        guard ["y", "yes"].contains(FieldNames.key(readLine() ?? "")) else {
+            throw CommandFailure("Nothing is changed.")
+        }
     }
 }

@@ -11,8 +11,8 @@ struct DropCommand: AsyncParsableCommand {
         "drop", "Removes a collection's records, history and conflicts.",
         """
         They leave every node, whether it declares the collection or not, and no undo brings them back. Without --yes the \
-        command only prints the number of records. Records that the node has not received yet stay, so run it while all \
-        nodes are synced. Declarations stay as they are.
+        command only prints the number of records. The node first fetches the writes of all members. Records of a member \
+        that it cannot ask stay, and a warning names the member. Declarations stay as they are.
         """, failure: "some records may be left")
 
     @Option(name: CommandLineNames.both("collection"), help: ArgumentHelp("The collection.", valueName: "name"))
@@ -29,6 +29,7 @@ struct DropCommand: AsyncParsableCommand {
 
     func run() async throws {
         var (count, after, doubt): (Int64, String?, String?) = (0, nil, nil)
+        var notAsked: NotAsked = NotAsked()
         try await NodeClient.with(node) { client in
             repeat {
                 let body: JSONValue = .object(ifAny: [
@@ -38,12 +39,15 @@ struct DropCommand: AsyncParsableCommand {
                 do { answer = try await client.call(.drop(of: collection), body) } catch  where after != nil {
                     throw CommandFailure("\(error)\nSome records are deleted. To go on, repeat the command")
                 }
+                notAsked.note(answer)
                 count += answer.integer("records") ?? 0
                 (after, doubt) = (answer.string("after"), answer.string("doubt") ?? doubt)
             } while after != nil
         }
+        notAsked.warn("Records that only they have stay, so repeat the drop when they are back.")
+        let reach: String = notAsked.isEmpty ? " from all nodes" : ""
         var lines: [String] = [
-            "\(isConfirmed ? "Dropped" : "Would drop") \(collection) from all nodes: \(count.counted("record")), "
+            "\(isConfirmed ? "Dropped" : "Would drop") \(collection)\(reach): \(count.counted("record")), "
                 + "and any history and conflicts."
         ]
         if let doubt { lines.append(Terminal.output.paint("Other nodes may have more records: \(doubt).", .warning)) }
@@ -52,6 +56,7 @@ struct DropCommand: AsyncParsableCommand {
             lines: lines,
             .object(ifAny: [
                 "records": .integer(count), "dry_run": .boolean(!isConfirmed), "doubt": doubt.map(JSONValue.string),
+                "not_asked": notAsked.json,
             ]))
     }
 }

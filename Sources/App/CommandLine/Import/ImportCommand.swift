@@ -38,6 +38,10 @@ struct ImportCommand: AsyncParsableCommand {
     var isDryRun: Bool = false
     @Flag(name: CommandLineNames.both("yes"), help: "Do not ask before --replace deletes most of a collection.")
     var isConfirmed: Bool = false
+    @Flag(
+        name: CommandLineNames.both("force"),
+        help: "Set exported counters although a member is missing. Increments that only it has can count twice.")
+    var isForced: Bool = false
     @OptionGroup var options: ReadingOptions
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
@@ -107,7 +111,8 @@ struct ImportCommand: AsyncParsableCommand {
     private func importRecords(from source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
         async throws
     {
-        let importer: Importer = Importer(client, into: declaration.name, updates: mode != .skip, isDryRun: isDryRun)
+        let importer: Importer = Importer(
+            client, into: declaration.name, updates: mode != .skip, isDryRun: isDryRun, isForced: isForced)
         do {
             var records: CollectionFile = try CollectionFile(source, into: declaration, mode: mode)
             defer { ((source.table?.notes ?? []) + records.notes).map(source.locate).forEach(TerminalProgress.warn) }
@@ -129,6 +134,7 @@ struct ImportCommand: AsyncParsableCommand {
             throw CommandFailure("\(source.locate("\(error)"))\n\(importer.failureSummary)")
         }
         await importer.finish()
+        importer.tally.notAsked.warn("Increments that only they have count on top of the imported counters.")
         try show(importer, naming: collection == nil ? declaration.name : nil)
     }
 

@@ -14,6 +14,7 @@ final class Importer {
         var updated: Int = 0
         var deleted: Int = 0
         var skipped: Int = 0
+        var notAsked: NotAsked = NotAsked()
         fileprivate var size: ImportRequestSize
         /// In a dry run: for each of `changes`, the first ids.
         fileprivate var ids: [[String]] = [[], [], []]
@@ -27,6 +28,7 @@ final class Importer {
         let collection: String?
         let updates: Bool
         let isDryRun: Bool
+        let isForced: Bool
         let tally: LockedBox<Tally>
         /// The node logs the requests of one run in one line.
         let run: String = String(UInt64.random(in: 0...UInt64.max), radix: 16)
@@ -35,14 +37,18 @@ final class Importer {
         func body(_ range: Range<Int>, of batch: ImportBatch, as name: String? = nil, updates: Bool) -> ByteBuffer {
             let rest: String =
                 (collection == nil ? "" : #","update":\#(updates)"#) + (isDryRun ? #","dry_run":true"# : "")
-            return batch.body(range, as: name ?? (collection == nil ? "todos" : "records"), rest: rest)
+            let force: String = isForced ? #","force":true"# : ""
+            return batch.body(range, as: name ?? (collection == nil ? "todos" : "records"), rest: rest + force)
         }
 
         func call(_ body: ByteBuffer, isLast: Bool = false) async throws -> JSONObject {
             let answer: JSONObject = try await client.call(
                 collection.map(Operation.importRecords) ?? .importTodos, text: body,
                 headers: [(Operation.Parameter.importRun.name, isLast ? run + " last" : run)])
-            tally.update { $0.hasAnswer = true }
+            tally.update { tally in
+                tally.hasAnswer = true
+                tally.notAsked.note(answer)
+            }
             return answer
         }
     }
@@ -54,10 +60,11 @@ final class Importer {
     private let progress: TerminalProgress = TerminalProgress()
     private var requests: [Task<Void, any Error>] = []
 
-    init(_ client: NodeClient, into collection: String?, updates: Bool, isDryRun: Bool) {
+    init(_ client: NodeClient, into collection: String?, updates: Bool, isDryRun: Bool, isForced: Bool = false) {
         let tally: Tally = Tally(size: ImportRequestSize(forRecords: collection != nil))
         target = Target(
-            client: client, collection: collection, updates: updates, isDryRun: isDryRun, tally: LockedBox(tally))
+            client: client, collection: collection, updates: updates, isDryRun: isDryRun, isForced: isForced,
+            tally: LockedBox(tally))
     }
 
     var tally: Tally { target.tally.value }
@@ -93,7 +100,7 @@ final class Importer {
         let members: [(String, JSONValue?)] = [
             ("created", .integer(tally.created)), ("updated", isTodos ? nil : .integer(tally.updated)),
             ("deleted", isTodos ? nil : .integer(tally.deleted)), ("skipped", .integer(tally.skipped)),
-            ("dry_run", target.isDryRun ? .boolean(true) : nil),
+            ("dry_run", target.isDryRun ? .boolean(true) : nil), ("not_asked", tally.notAsked.json),
         ]
         return members.compactMap { name, value in value.map { (name, $0) } }
     }

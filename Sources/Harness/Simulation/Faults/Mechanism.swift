@@ -136,6 +136,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case tokenWait
     /// A node walks with a peer that holds the writes of a token, if their stream does not bring them.
     case tokenWalks
+    /// A node that has to catch up walks with each replica.
+    case catchUp
     /// A write with a concern waits until peers confirm that they have stored it.
     case confirmations
     /// Expired records become tombstones.
@@ -164,4 +166,10 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case shareWriter
     /// A merge writes a record for each value that it drops unseen, with `StoreKind.memory`.
     case conflicts
+    /// A create ends no life for the collected deletes of other keys, with `StoreKind.memory`.
+    case collectedKeys
+    /// A node rescues a record whose end a create only presumes, with `StoreKind.memory`.
+    case presumedEnds
+    /// A create ends an expired record that its node has never seen, with `StoreKind.memory`.
+    case unseenExpiry
 }
