@@ -64,6 +64,12 @@ package final class SteppedStore {
     /// A row as the database has it, which may be a tombstone. Not to be called while a transaction is being made.
     package func row(_ key: RowKey) throws(StoreError) -> EncodedRow? { try opened.core.rows.row(key)?.encoded }
 
+    /// The rescued copy of the record with this key.
+    package func rescued(_ key: RowKey) throws(StoreError) -> UserRecord? {
+        try opened.core.database.connection.rescued(.record, from: key.text.string, maxBytes: 1)
+            .first { $0.key == key }?.record
+    }
+
     /// See `Store.page(_:timeLimit:)`.
     package func page(_ query: RecordQuery) throws(StoreError) -> RecordQuery.Page {
         try reader.page(query, timeLimit: .seconds(3_600))

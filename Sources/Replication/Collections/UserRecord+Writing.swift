@@ -6,7 +6,7 @@ package struct WriteTerms: Sendable {
     package var hasLives: Bool
     /// The share that this node's increments go to. The node must have the latest version of each such share.
     package var writer: UInt64
-    /// The latest time in a collected tombstone.
+    /// See `Fence.collectedUpTo`.
     package var collectedUpTo: HybridTime
     /// Whether the collection keeps history. A record that has marks keeps getting them in any case.
     package var keepsHistory: Bool
@@ -71,7 +71,7 @@ extension UserRecord {
         creating key: RowKey, atMilliseconds: Int64, defaults: [RecordWrite.Value] = [], over old: UserRecord?,
         at stamp: Stamp, _ terms: WriteTerms
     ) {
-        let ended: Stamp = Stamp(time: max(old?.life.time ?? .zero, terms.collectedUpTo), origin: NodeID(.max))
+        let ended: Stamp = Self.end(of: old, collectedUpTo: terms.collectedUpTo, before: stamp)
         self.init(
             key: key, presence: Register(.created(atMilliseconds: atMilliseconds), stamp),
             since: terms.hasLives ? ended : stamp,

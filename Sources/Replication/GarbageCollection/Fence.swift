@@ -39,6 +39,7 @@ package struct Fence: Sendable {
     /// The join of this replica's floor and the floors that it has met since its start.
     private var awaited: Floor
     private var prepared: (proposal: Proposal, ticket: Ticket)?
+    private var collected: CollectedKeys
 
     /// The part of `state.buried` that this process has seen end, without stamps that were ahead.
     private var timelyBuried = VersionVector()
@@ -48,7 +49,7 @@ package struct Fence: Sendable {
     /// The fence at the start of a process.
     package init(_ state: GCState = GCState()) {
         self.state = state
-        awaited = state.floor
+        (awaited, collected) = (state.floor, CollectedKeys(under: state.floor))
     }
 
     // MARK: Writes and merges
@@ -60,6 +61,13 @@ package struct Fence: Sendable {
         let time = isWrong(awaited.time) ? awaited.stamps[node] ?? .zero : awaited.time
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
+
+    /// No collected tombstone of this record is later. A create ends the lives up to then, since old copies may still come.
+    package func collectedUpTo(_ key: RowKey) -> HybridTime { collected[key] }
+
+    /// The floor that a rejoining replica has yet to adopt, if it never had its tombstones; otherwise an empty one. A member
+    /// that has only restarted within a round has had them.
+    package var missedFloor: Floor { awaited.time > max(state.floor.time, state.proposed) ? awaited : Floor() }
 
     /// `floor`: the sender's floor before it read the rows. A broadcast may be of any age, and counts as without one.
     package func trust(in floor: Floor) -> Trust {
@@ -74,12 +82,14 @@ package struct Fence: Sendable {
     }
 
     /// Whether the store keeps a rescued copy of `stored`, which a merge turns into `merged`. No sweep has waited for an
-    /// evicted node, so the tombstone may end a renewal that the sweep has not seen.
+    /// evicted node, so the tombstone may end a renewal that the sweep has not seen. And a create may end a life
+    /// that nobody has deleted.
     package func rescues(_ stored: EncodedRow, endedBy merged: EncodedRow, on node: NodeID, at wall: WallReading)
         -> Bool
     {
         guard let stored = stored.record, let merged = merged.record else { return false }
-        return merged.isDeleted && state.roster.isOut(node) && stored.mayBeAlive(at: wall)
+        guard merged.isDeleted else { return stored.isCutShort(in: merged, at: wall) }
+        return state.roster.isOut(node) && stored.mayBeAlive(at: wall)
             && stored.fields.shown(UserRecord.expiryName).map { $0.stamp > merged.presence.stamp } == true
     }
 
@@ -105,6 +115,7 @@ package struct Fence: Sendable {
     package mutating func noteAdoption(of new: ClusterIdentity, after old: ClusterIdentity) {
         guard new.isFounded, old.stage == .begun || !old.isSameCluster(as: new), !state.floor.isEmpty else { return }
         (state.floor, awaited, prepared, refused) = (Floor(), Floor(), nil, [:])
+        collected = CollectedKeys(under: state.floor)
         ticket.arrivals += 1
         ticket.removals += 1
     }
@@ -151,6 +162,7 @@ package struct Fence: Sendable {
             if !state.floor.includes(floor) {
                 guard earlier.arrivals == ticket.arrivals, awaited.includes(floor) else { return .outdated }
                 raise(to: floor)
+                collected = CollectedKeys(under: state.floor)
             }
             defer { refused = [:] }
             let named: [EncodedRow] = refused.values.sorted { $0.key < $1.key }
@@ -182,6 +194,7 @@ package struct Fence: Sendable {
     ) throws(Rows.Failure) -> GCAnswer {
         guard earlier.removals == ticket.removals else { return .outdated }
         raise(to: proposal.floor)
+        collected.add(proposal.tombstones)
         return .done(removed: try remove(proposal.tombstones, &rows) { $0.header.isDeleted && $0.bytes == $1.bytes })
     }
 

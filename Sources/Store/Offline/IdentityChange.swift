@@ -35,6 +35,7 @@ package enum IdentityChange: Sendable {
             case .adopt: break
             case .detach:
                 try GCRecord.forgetMembers(connection)
+                _ = try connection.rewriteRecords { $0.detached == $0 ? nil : $0.detached }
                 try GCRecord.forgetDeletes(connection)
                 try connection.execute("DELETE FROM cluster")
             case .newCluster:

@@ -107,20 +107,6 @@ extension Restamping {
 
     /// The same for records. A damaged one gets the least stamp at the next start.
     private func restampRecords(_ connection: borrowing Connection) throws(StoreError) -> Int {
-        let (table, lookup) = (try RecordTable(on: connection), try RowLookup(on: connection))
-        var references: [RowReference] = []
-        for space in [RowSpace.records, .recordTombstones] {
-            let rows = try RowScanner(space, .all, on: connection)
-            while try rows.next() {
-                if let row = rows.verifiedRow(), moves(row.header.latestStamp.time) {
-                    references.append(rows.reference)
-                }
-            }
-        }
-        for reference in references {
-            guard let record = try lookup.verifiedRow(reference)?.record else { continue }
-            _ = try table.store(EncodedRow(record.restamped(stamp)), at: reference)
-        }
-        return references.count
+        try connection.rewriteRecords { moves($0.latestStamp.time) ? $0.restamped(stamp) : nil }
     }
 }

@@ -54,6 +54,7 @@ final class RowWriter {
     var reportedExpiry: ExpiryPlace
     private let commonVersion: @Sendable () -> UInt8
     private let isProved: @Sendable () -> Bool
+    let caughtUpTo: @Sendable () -> Int64
 
     init(
         on connection: borrowing Connection, nodeID: NodeID, cluster: ClusterIdentity,
@@ -66,6 +67,7 @@ final class RowWriter {
         (wallClock, self.clock) = (configuration.wallClock, clock)
         (collections, commonVersion) = (configuration.collections, configuration.commonVersion)
         (shareWriter, isProved) = (ShareWriter(nodeID, at: configuration.wallClock()), configuration.isProved)
+        caughtUpTo = configuration.caughtUpTo
         recordVersion = try RecordTable.recordVersion(connection)
         reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
     }
@@ -80,7 +82,7 @@ final class RowWriter {
     func terms(for key: RowKey) -> WriteTerms {
         WriteTerms(
             hasLives: admits(ReplicationMessage.livesVersion), writer: shareWriter.writer(isProved: isProved()),
-            collectedUpTo: fence.state.floor.time, keepsHistory: table.records.history.limits(of: key) != nil)
+            collectedUpTo: fence.collectedUpTo(key), keepsHistory: table.records.history.limits(of: key) != nil)
     }
 
     /// The changes since the last call. Call this after each commit.
@@ -169,12 +171,14 @@ final class RowWriter {
         else { return .passedOver }
         let stored: RowHeader? = old?.encoded.header
         guard !fence.refuses(header, over: stored, trust) else { return .refused }
-        let merged: EncodedRow = old?.encoded.merged(with: encoded) ?? encoded
-        if let old { try keepConflicts(of: old.encoded, with: encoded, in: merged) }
+        let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(old?.encoded, at: wall)
+        let merged: EncodedRow = old?.encoded.merged(with: theirs) ?? theirs
+        if let old { try keepConflicts(of: old.encoded, with: theirs, in: merged) }
         guard merged.body != old?.encoded.body else { return .known }
         noteMerge(of: header, over: stored, trust, at: wall)
         if let old, fence.rescues(old.encoded, endedBy: merged, on: nodeID, at: wall) { try rescue(old) }
         try write(merged, over: old, from: header.latestStamp.origin)
+        if isWritten { changes.local.append(merged) }
         return .news(over: stored?.latestStamp)
     }
 
@@ -206,6 +210,12 @@ final class RowWriter {
 
     func collect(_ request: GCRequest) throws(StoreError) -> GCAnswer {
         var rows = self
+        let (hasMissed, before): (Bool, HybridTime) = (!fence.missedFloor.isEmpty, fence.state.floor.time)
+        defer {
+            if case .enter = request, hasMissed, fence.state.floor.time > before {
+                changes.drops.missedUpTo = fence.state.floor.time
+            }
+        }
         return try fence.carryOut(request, on: &rows, at: wallClock())
     }
 
