@@ -34,7 +34,7 @@ struct Script: Sendable, CustomStringConvertible {
     }
 
     static let all: [Script] =
-        bridges + duplicates + foundings + oldFiles + outsideWrites + records + sessions + deployments
+        bridges + duplicates + foundings + oldFiles + outsideWrites + records + creates + sessions + deployments
 
     private static let records: [Script] = [
         Script(.recordGate, nodes: 3, "a replica of an old release stays synced until its upgrade") { world in
@@ -235,7 +235,7 @@ extension World {
 
     /// Whether clients have sent this many increments to the record, and each node shows their sum.
     func counts(increments count: Int, of key: ByteString) -> Bool {
-        let amounts = Array((traces.increments[key] ?? [:]).keys)
+        let amounts = Array((tallies.entries[key] ?? [:]).keys)
         return amounts.count == count
             && nodes.allSatisfy { $0.replica.rows[key]?.record?[Things.count].count == amounts.reduce(0, +) }
     }

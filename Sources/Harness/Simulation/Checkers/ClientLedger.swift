@@ -69,7 +69,8 @@ package struct ClientLedger: Sendable {
     /// The latest time that a write has arrived at or was stamped with, in milliseconds.
     private(set) var latestMilliseconds: Int64 = 0
 
-    /// The writes of other programs, and the nodes that stamp them. A restored backup may stamp one a second time.
+    /// The writes of other programs, and the nodes that stamp them. Each copy of the file stamps a write that waits
+    /// in it. These writes change no counter.
     private var outside: [ByteString: [(kind: WriteKind, origin: NodeID)]] = [:]
 
     init() {}
@@ -78,6 +79,9 @@ package struct ClientLedger: Sendable {
     mutating func allow(_ write: OutsideWrite, by origin: NodeID) {
         outside[write.key, default: []].append((write.kind, origin))
     }
+
+    /// The lives of the record before this stamp are accounted for.
+    mutating func noteEnd(of key: ByteString, upTo stamp: Stamp) { todos[key]?.replacedUpTo = stamp }
 
     mutating func noteTime(_ milliseconds: Int64) { latestMilliseconds = max(latestMilliseconds, milliseconds) }
 

@@ -16,6 +16,10 @@ package enum Excuse: String, Sendable, CaseIterable {
     case oldForm = "old form"
     case oldShare = "old share"
     case collectedDelete = "collected delete"
+    case replicaCount = "replica count"
+    case forgottenWrite = "forgotten write"
+    case forgottenRenewal = "forgotten renewal"
+    case noHistory = "no history"
 
     /// The words of the manual. A test looks for them there.
     package var limit: (page: String, words: String) {
@@ -26,14 +30,22 @@ package enum Excuse: String, Sendable, CaseIterable {
         case .snapshot: ("docs/repair.md", "deleted todos, which the snapshot has brought back")
         case .rescued: ("docs/operations.md", "quarantined if the cluster deleted a later todo from the same node")
         case .unknownCreate:
-            ("docs/operations.md", "even if the cluster has deleted and garbage-collected another todo with its id")
+            (
+                "docs/operations.md",
+                "even if the cluster has deleted and garbage-collected another todo or record with its id"
+            )
         case .wrongClock: ("README.md", "The nodes' clocks should agree within 2 s.")
         case .evictedRenewal: ("docs/consistency.md", "No sweep waits for an evicted node")
         case .secondCreate:
-            ("docs/collections.md", "a create on a node that was evicted, or has not joined yet, can lose its fields")
+            ("docs/collections.md", "the later create stays, and the earlier record is")
         case .oldForm: ("docs/upgrading.md", "Until every replica has the new release, writes keep their old form")
         case .oldShare: ("docs/counters.md", "can overwrite increments of its own that it has forgotten")
         case .collectedDelete: ("docs/history.md", "an evicted node's write to a record that the cluster has deleted")
+        case .replicaCount: ("docs/consistency.md", "can count too many replicas, or take too few for a majority")
+        case .forgottenWrite:
+            ("docs/internals/records.md", "can replace a write that it has forgotten without a conflict")
+        case .forgottenRenewal: ("docs/internals/records.md", "can make a sweep miss a renewal")
+        case .noHistory: ("docs/history.md", "on all nodes, or conflicts can be missed")
         case .partOfBatch: ("docs/collections.md", "peers can keep a part of a batch whose writer is lost")
         }
     }
@@ -72,8 +84,11 @@ extension EncodedRow {
     /// The latest write that the row shows.
     var latestWrite: ExcuseLedger.Write { ExcuseLedger.Write(key: key.text, stamp: header.latestStamp) }
 
-    /// Whether this row has all that `other` has, or later writes.
-    func includes(_ other: EncodedRow) -> Bool { bytes == other.bytes || merged(with: other).body == body }
+    /// Whether this row has all that `other` has, or later writes, or was created after its expiry.
+    func includes(_ other: EncodedRow) -> Bool {
+        bytes == other.bytes || merged(with: other).body == body
+            || other.record.flatMap { record?.succeeds($0, at: .max) } == true
+    }
 }
 
 extension World {
@@ -90,6 +105,7 @@ extension World {
         node.discardedAt = now
         let others: [any Replica] = nodes.filter { $0.index != index && !$0.isLost }.map(\.replica)
         noteLoss(of: node)
+        noteRescues(among: lost.sortedRows, on: node)
         exemptTraces(in: lost, survivors: (others + [replacement].compactMap { $0 }).map(\.rows))
         for write in ledger.exempt(lost, survivors: others + [replacement].compactMap { $0 }) {
             excuses.exempt(write, .lostDisk)
@@ -102,6 +118,7 @@ extension World {
             if copies.count(where: { $0[key]?.includes(row) == true }) < 2 {
                 excuses.lastCopies.insert(row.latestWrite)
             }
+            traces.noteForgotten(row, by: node.nodeID)
             if node.disk.isDamaged { excuses.forgottenKeys[key] = .damage }
             if kept != nil, !node.disk.isDamaged { excuses.forgottenKeys[key] = .oldFile }
         }

@@ -51,7 +51,10 @@ struct Graveyard {
     }
 
     /// Why the row is contested; `nil`: it is not.
-    func excuse(for row: Row) -> Excuse? { isContested(row.key, row.presence.stamp) ? contested[row.key]?.excuse : nil }
+    func excuse(for row: Row) -> Excuse? { excuse(for: row.key, life: row.presence.stamp) }
+
+    /// Why the writes of this life are contested; `nil`: they are not.
+    func excuse(for key: ByteString, life: Stamp) -> Excuse? { isContested(key, life) ? contested[key]?.excuse : nil }
 
     /// Whether a replica may lack the row with this stamp of presence.
     func excuses(_ key: ByteString, _ presence: Stamp) -> Bool { hasEnded(key, presence) || isContested(key, presence) }

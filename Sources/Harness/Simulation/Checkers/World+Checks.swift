@@ -13,11 +13,34 @@ extension World {
     func violate(_ checker: Violation.Checker, _ detail: String) {
         stats.violations += 1
         say("VIOLATION \(checker.rawValue): \(detail)")
+        if stats.violations == 1 { sayWrites(toRecordIn: detail) }
         // The first of each kind is always kept.
         guard violations.count < Self.maxViolations || !violations.contains(where: { $0.checker == checker }) else {
             return
         }
         violations.append(Violation(checker: checker, detail: detail, at: now - .zero))
+    }
+
+    /// Tells each write to the record that the text names, and what the nodes have now.
+    private func sayWrites(toRecordIn detail: String) {
+        guard
+            let key = detail.split(separator: " ").map({ ByteString(String($0)) }).first(where: {
+                lives.versions[$0] != nil
+            })
+        else { return }
+        func text(_ record: UserRecord) -> String {
+            let registers: [String] = (record.fields + record.entries).map {
+                "\(String(decoding: $0.name.prefix(6), as: UTF8.self)) \($0.value.count) at \($0.stamp) in \($0.life)"
+            }
+            return
+                "\(record.isDeleted ? "deleted" : "created") \(record.presence.stamp), since \(record.since), \(registers)"
+        }
+        for (record, isAcknowledged) in lives.versions[key] ?? [] {
+            say("\(key), \(isAcknowledged ? "written" : "tried") at \(record.latestStamp): \(text(record))")
+        }
+        for node in present {
+            say("\(key) on \(node.name), \(node.nodeID): \(node.replica.rows[key]?.record.map(text) ?? "none")")
+        }
     }
 
     // MARK: Clocks
@@ -120,7 +143,8 @@ extension World {
     func checkData() {
         for disorder in ledger.disorders { violate(.disorder, disorder) }
         for overtaking in ledger.overtakings { violate(.hangingDisk, overtaking) }
-        contestSecondCreates()
+        checkPresumedEnds()
+        checkTallies()
         checkTraces()
         for (write, excuse) in ledger.contestedLosses(in: present[0].replica, graveyard) {
             excuses.exempt(write, excuse)
@@ -134,17 +158,6 @@ extension World {
             let hasEqualRoot = node.replica.summary == present[0].replica.summary
             if !isEqual { violate(.notEqual, "\(node.name) and \(present[0].name)") }
             if isEqual != hasEqualRoot { violate(.fingerprint, "\(node.name) and \(present[0].name)") }
-        }
-    }
-
-    /// A create ends the lives below its node's floor. That can hit a concurrent create which no round has waited for.
-    private func contestSecondCreates() {
-        guard graveyard.expectsGuests || hasShortRetention || !astray.isEmpty else { return }
-        for (key, row) in present[0].replica.rows {
-            guard let record = row.record, let todo = ledger.todos[key], case let end = todo.ends.possible,
-                todo.presence.contains(where: { $0.value != .deleted && $0.stamp >= end && $0.stamp < record.since })
-            else { continue }
-            graveyard.contest(key, upTo: record.presence.stamp, .secondCreate)
         }
     }
 

@@ -48,18 +48,18 @@ extension World {
             other.discardedAt ?? .zero >= began || has(row, other.replica.rows[row.key.text])
         }
         let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds), members)
-        let excuse: Excuse? = excuses.unreliable[node.nodeID] ?? graveyard.excuse(for: row.todo)
+        let excuse: Excuse? = excuses.unreliable[node.nodeID] != nil ? .replicaCount : graveyard.excuse(for: row.todo)
         if holders < end.replicaCount {
             let isDamaged: Bool = nodes.count { holds($0) || $0.disk.isDamaged } >= end.replicaCount
             let detail: String = "\(node.name) says that \(end.replicaCount) have \(row.key), and \(holders) have it"
-            violate(.concern, detail, of: row, unless: isDamaged ? .damage : excuse)
+            violate(.concern, detail, of: row, unless: isDamaged ? .replicaCount : excuse)
         }
         // Version 1 stands for release 0.1.0, which has neither a roster nor write concern.
         guard end.cause == .met, node.versions.hasGC,
             concern == .all ? end.replicaCount < members.count : end.replicaCount * 2 <= members.count
         else { return }
         let detail: String = "\(node.name) takes \(end.replicaCount) of \(members.count) members for \(concern)"
-        violate(.concern, detail, of: row, unless: excuses.isRewound(node.nodeID) ? .oldFile : nil)
+        violate(.concern, detail, of: row, unless: excuses.isRewound(node.nodeID) ? .replicaCount : nil)
     }
 
     private func has(_ written: EncodedRow, _ found: EncodedRow?) -> Bool {
@@ -74,13 +74,10 @@ extension World {
 
     /// The tombstones of a sweep are no invention, and no client was told of them.
     func noteSweep(_ result: DatabaseResult, on node: SimulatedNode) {
-        var tombstones = result.attempts
-        for attempt in tombstones { traces.noteUntraced(attempt.key, upTo: attempt.latestStamp) }
+        var tombstones: [Row] = result.attempts.map(\.row.todo)
+        for attempt in result.attempts { traces.noteSeen(attempt.before) }
         if case .swept(let records) = result.outcome {
-            for record in records {
-                guard let text = record.fields.shown(Things.text) else { continue }
-                traces.seen.insert(.init(key: record.key.text, stamp: text.stamp))
-            }
+            for record in records { traces.noteSeen(EncodedRow(record).todo) }
             tombstones += records.map { EncodedRow($0.swept(by: node.nodeID)).todo }
         }
         for tombstone in tombstones {
@@ -114,7 +111,7 @@ extension World {
                 dismissed.contains(other.nodeID)
                 ? .evictedRenewal
                 : isOutvoted
-                    ? .wrongClock : isOld ? .oldFile : [node, other].contains(where: \.disk.isDamaged) ? .damage : nil
+                    ? .wrongClock : isOld || [node, other].contains(where: \.disk.isDamaged) ? .forgottenRenewal : nil
             fail(", which \(other.name) has renewed", of: merged, unless: excuse)
         }
     }

@@ -53,6 +53,8 @@ final class MemoryDatabase: NodeDatabase {
 
     func read(_ key: ByteString) -> FoundRow? { FoundRow(row: replica.rows[key]) }
 
+    func rescued(_ key: RowKey) -> UserRecord? { replica.rescued[key] }
+
     func submit(_ work: DatabaseWork) -> DatabaseResult? {
         guard !stall.isStalled else { return DatabaseResult(work: work, outcome: .failed(.diskHangs)) }
         switch work {
@@ -105,8 +107,8 @@ final class MemoryDatabase: NodeDatabase {
         (batch, stall) = ([], StallWatch())
         if faults.isFull { return results }
         replica.commit()
-        if !replica.newConflicts.isEmpty { committed.append(replica.newConflicts) }
-        replica.newConflicts = []
+        if !replica.writtenByMerges.isEmpty { committed.append(replica.writtenByMerges) }
+        replica.writtenByMerges = []
         for result in results {
             if case .written(let row, _) = result.outcome { committed.append([row]) }
             if case .swept(let records) = result.outcome {

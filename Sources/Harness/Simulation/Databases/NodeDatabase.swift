@@ -72,6 +72,8 @@ protocol NodeDatabase: Replica, AnyObject {
     func answer(_ question: WalkQuestion, at wall: WallReading) throws(StoreError) -> WalkAnswer
     /// A client reads a todo. The result holds `nil` where there is no row, and is `nil` where the read fails.
     func read(_ key: ByteString) -> FoundRow?
+    /// The rescued copy of a record; `nil` also where it cannot be read now.
+    func rescued(_ key: RowKey) -> UserRecord?
     /// Rows of local commits that the peers have not been told of yet.
     var committed: BatchQueue<EncodedRow> { get }
 
@@ -142,7 +144,7 @@ struct DatabaseResult {
     var work: DatabaseWork
     var outcome: Outcome
     /// Rows that failed transactions tried to write. They may be in the database.
-    var attempts: [Row] = []
+    var attempts: [(row: EncodedRow, before: Row?)] = []
     /// The caller has an answer already: that the disk hangs.
     var isLate = false
 }
@@ -193,8 +195,8 @@ struct ClientWrite: Sendable {
     var batch: [ByteString] = []
     /// The number under which a session awaits the answer.
     var request: UInt64?
-    /// The write also adds this to the counter of each record.
-    var increment: Int64?
+    /// What the write also does to the counter and the set of each record.
+    var tally: Tally?
 
     var namesText: Bool {
         switch kind {
@@ -207,7 +209,7 @@ struct ClientWrite: Sendable {
     var recordWrites: [RecordWrite] {
         let action: RecordWrite.Action =
             switch kind {
-            case .create: .create
+            case .create: tally?.isUpsert == true ? .upsert : .create
             case .update: .patch
             case .delete: .delete
             }
@@ -215,7 +217,7 @@ struct ClientWrite: Sendable {
             var write = RecordWrite(action, Things.key(key), Things.values(of: self))
             write.timeToLive = timeToLive
             if declaration.hasCompleted { write.defaults = [(Things.completed, FieldValue(.boolean(false)))] }
-            if let increment { write.changes.operations = [(Things.count, .add(increment, within: .min ... .max))] }
+            tally?.add(to: &write.changes)
             return write
         }
     }

@@ -219,6 +219,8 @@ final class SQLiteDatabase: NodeDatabase {
         }
     }
 
+    func rescued(_ key: RowKey) -> UserRecord? { disk.undisturbed { try? store?.rescued(key) } }
+
     var committed: BatchQueue<EncodedRow> { store?.committed ?? none }
 
     /// The rows in the file, whether or not a process runs. Where the file cannot be read, the rows of the last time.
@@ -400,7 +402,8 @@ final class SQLiteDatabase: NodeDatabase {
     ) {
         results.append(
             DatabaseResult(
-                work: request.work, outcome: outcome, attempts: attempts.compactMap { $0.after?.todo },
+                work: request.work, outcome: outcome,
+                attempts: attempts.compactMap { attempt in attempt.after.map { ($0, attempt.before?.todo) } },
                 isLate: request.isAnswered))
         request.isAnswered = true
     }

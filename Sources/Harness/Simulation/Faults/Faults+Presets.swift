@@ -87,6 +87,7 @@ extension Faults {
     /// Declarations change at many starts, while other programs write and old nodes come and go.
     private static let records = Faults {
         $0.records = 0.8
+        $0.sets = 0.5
         $0.outsideWrites = 60
         $0.oldVersions = 0.3
         $0.upgrades = 12
@@ -175,6 +176,7 @@ extension Faults {
     private static let sessions = Faults {
         $0.sessions = 600
         $0.records = 0.3
+        $0.sets = 0.5
         $0.quickGC = 0.5
         $0.crashes = 6
         $0.lostDisks = 1
@@ -193,6 +195,7 @@ extension Faults {
         $0.lostDisks = 6
         $0.downTime = .milliseconds(100)...(.seconds(3))
         $0.records = 0.5
+        $0.sets = 0.5
         $0.quickGC = 0.5
         $0.oldVersions = 0.2
         $0.upgrades = 2
@@ -204,6 +207,7 @@ extension Faults {
     private static let chaos = Faults {
         $0.smallPages = 0.5
         $0.records = 0.5
+        $0.sets = 0.5
         $0.sessions = 180
         $0.oldVersions = 0.15
         $0.upgrades = 4

@@ -135,6 +135,8 @@ package struct Faults: Hashable, Sendable {
     /// Share of the clients' keys that are those of records. Each start of a node then has another declaration,
     /// and some processes die while they make their tables.
     package var records = 0.0
+    /// Share of the writes of a record's text that also edit a set. Some of them set the counter, or have `?create=true`.
+    package var sets: Double = 0
     /// A client that carries its token from node to node writes. Some of its writes wait for a majority, and some have a
     /// time to live.
     package var sessions = 0.0
@@ -204,13 +206,13 @@ package struct Faults: Hashable, Sendable {
         "old-versions": \.oldVersions, "upgrades": \.upgrades, "old-nodes": \.oldNodes,
         "snapshots": \.snapshots, "silent-seeds": \.silentSeeds, "replacements": \.replacements,
         "key-rotations": \.keyRotations, "records": \.records, "sessions": \.sessions,
-        "small-pages": \.smallPages, "load-crashes": \.loadCrashes,
+        "small-pages": \.smallPages, "load-crashes": \.loadCrashes, "sets": \.sets,
     ]
 
     /// Names of rates that are shares or probabilities. The other rates are per minute and cluster.
     package static let shares: Set<String> = [
         "loss", "duplication", "corruption", "tails", "donor-deaths", "early-splits", "host-names", "short-memory",
-        "gone-seeds", "old-versions", "records", "small-pages", "load-crashes",
+        "gone-seeds", "old-versions", "records", "small-pages", "load-crashes", "sets",
         "wrong-clocks", "any-clock", "quick-collection", "short-retention", "late-changes",
     ]
 

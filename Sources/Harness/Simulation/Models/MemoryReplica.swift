@@ -16,8 +16,10 @@ package struct MemoryReplica: Replica, Sendable {
     /// Whether the process declares history.
     var keepsHistory: Bool = false
     private var shareWriter: ShareWriter
-    /// The records of conflicts that merges have written, until they are taken for the broadcast.
-    var newConflicts: [EncodedRow] = []
+    /// The records that merges have written, until they are taken for the broadcast.
+    var writtenByMerges: [EncodedRow] = []
+    /// The last copy of each record that a merge has rescued.
+    private(set) var rescued: [RowKey: UserRecord] = [:]
     /// When the records with a time to live expire.
     private(set) var expiries: [RowKey: Int64] = [:]
     /// The hash tree over all rows.
@@ -41,7 +43,7 @@ package struct MemoryReplica: Replica, Sendable {
     private(set) var resumeKey: RowKey?
     private var isBulkLoadOver: Bool = false
     /// Mechanisms that are switched off.
-    private let without: Set<Mechanism>
+    fileprivate let without: Set<Mechanism>
 
     /// An empty replica.
     package init(
@@ -69,7 +71,7 @@ package struct MemoryReplica: Replica, Sendable {
     package mutating func restart(_ wall: WallReading, forgetsBound: Bool = false) -> UInt64 {
         clock = HybridClock(bound: forgetsBound ? .zero : durableBound)
         (fence, isBulkLoadOver) = (Fence(fence.state), false)
-        (shareWriter, newConflicts) = (ShareWriter(nodeID, at: wall), [])
+        (shareWriter, writtenByMerges) = (ShareWriter(nodeID, at: wall), [])
         lastStart = max(lastStart + 1, UInt64(clamping: wall.milliseconds))
         return lastStart
     }
@@ -135,8 +137,10 @@ package struct MemoryReplica: Replica, Sendable {
         guard let old = old?.record, let theirs = theirs.record, let merged = merged.record,
             !without.contains(.conflicts)
         else { return }
-        for conflict in old.conflicts(with: theirs, in: merged, fence.state.floor) where self[conflict.ownKey] == nil {
-            newConflicts += write([conflict.create(forMilliseconds: Things.historyMilliseconds)], at: wall).map(\.new)
+        for conflict in old.conflicts(with: theirs, in: merged, fence.state.floor, missed: fence.missedFloor)
+        where self[conflict.ownKey] == nil {
+            writtenByMerges += write([conflict.create(forMilliseconds: Things.historyMilliseconds)], at: wall).map(
+                \.new)
         }
     }
 
@@ -263,15 +267,21 @@ package struct MemoryReplica: Replica, Sendable {
                 outcome.refused.append(header)
                 continue
             }
-            var merged = old.map { $0.bytes == encoded.bytes ? $0 : $0.merged(with: encoded) } ?? encoded.compacted
+            let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(
+                without.contains(.unseenExpiry) ? nil : old, at: wall)
+            var merged = old.map { $0.bytes == theirs.bytes ? $0 : $0.merged(with: theirs) } ?? encoded.compacted
             if without.contains(.fieldDrop) { merged = merged.keepingFields(of: old) }
-            keepConflicts(of: old, with: encoded, in: merged, wall)
+            keepConflicts(of: old, with: theirs, in: merged, wall)
             let isNews = merged.bytes != old?.bytes
             outcome.isNews.append(isNews)
             guard isNews else { continue }
             fence.noteMerge(of: header, over: old?.header, trust, at: wall)
             clock.observe(header.latestStamp.time, at: wall)
             outcome.noteNews(header.latestStamp, over: old?.header.latestStamp, at: wall)
+            if let old, !without.contains(.presumedEnds), fence.rescues(old, endedBy: merged, on: nodeID, at: wall) {
+                rescued[old.key] = old.record
+            }
+            if isWritten { writtenByMerges.append(merged) }
             put(merged)
         }
         return outcome
@@ -356,16 +366,19 @@ private final class Planner: RecordWriter {
     private let node: NodeID
     private let timeBeforeCreate: HybridTime
     private let terms: WriteTerms
+    /// `nil` without `Mechanism.collectedKeys`.
+    private let fence: Fence?
 
     init(_ replica: MemoryReplica, _ wall: WallReading) {
         (wallReading, clock, rows, node) = (wall, replica.clock, replica.rows, replica.nodeID)
         timeBeforeCreate = replica.fence.timeBeforeCreate(by: replica.nodeID, at: wall)
-        terms = replica.terms
+        (terms, fence) = (replica.terms, replica.without.contains(.collectedKeys) ? nil : replica.fence)
     }
 
     func terms(for key: RowKey) -> WriteTerms {
         var terms: WriteTerms = terms
         if Conflict.isKey(key) { terms.keepsHistory = false }
+        if let fence { terms.collectedUpTo = fence.collectedUpTo(key) }
         return terms
     }
 

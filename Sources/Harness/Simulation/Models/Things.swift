@@ -1,8 +1,8 @@
 internal import ACSReplication
 internal import ACSStore
 
-/// The collection of simulated clients. Its records have the fields of a todo, so most checkers judge them as todos, and a counter. A key
-/// with the collection's name before it is that of a record.
+/// The collection of simulated clients. Its records have the fields of a todo, so most checkers judge them as todos, a counter and a set.
+/// A key with the collection's name before it is that of a record.
 enum Things {
     /// What one process declares. A node has another one at each start.
     enum Declaration: CaseIterable {
@@ -34,6 +34,7 @@ enum Things {
     static let name = "things"
     static let (text, completed) = (ArraySlice("text".utf8), ArraySlice("completed".utf8))
     static let count: ArraySlice<UInt8> = ArraySlice("count".utf8)
+    static let tags: ArraySlice<UInt8> = ArraySlice("tags".utf8)
     /// No wrong clock makes a conflict expire.
     static let historyMilliseconds: Int64 = 36_500 * 86_400_000
 

@@ -33,7 +33,8 @@ extension World {
         if Things.key(write.key).kind == .record, write.namesText,
             admits(ReplicationMessage.livesVersion, on: nodes[index])
         {
-            write.increment = sendIncrement(to: keys, on: nodes[index])
+            // Sessions and stories rely on the 409 of a create.
+            write.tally = tallies.send(to: keys, varying: request == nil ? options.faults.sets : 0)
         }
         return commit(.write(write), on: index)
     }
@@ -137,6 +138,7 @@ extension World {
         case (.sweep, .swept(let records)): for record in records { checkSweep(of: record, on: node) }
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.todo.key, at: now) }
+            noteRescues(among: rows, on: node)
         case (_, .failed(let error)): noteFailure(error, of: node.index)
         default: break
         }
@@ -198,7 +200,8 @@ extension World {
     func note(_ result: DatabaseResult, isAcknowledged: Bool, on node: SimulatedNode) {
         if case .sweep = result.work { return noteSweep(result, on: node) }
         guard case .write(let write) = result.work else { return }
-        noteTraces(of: write, result, isAcknowledged: isAcknowledged)
+        tallies.note(write, result, isAcknowledged: isAcknowledged)
+        for (row, before) in result.attempts { noteTrace(of: row, over: before, isAcknowledged: false) }
         func note(
             _ row: Row, _ isTimely: Bool, _ isAcknowledged: Bool, _ record: UserRecord? = nil, over before: Row? = nil
         ) {
@@ -206,8 +209,9 @@ extension World {
                 askedAt: write.askedAt, answeredAt: now, isTimely: isTimely, horizon: write.horizon)
             ledger.committed(row, span, isAcknowledged: isAcknowledged, record: record, over: before)
         }
-        for attempt in result.attempts { note(attempt, false, false) }
+        for attempt in result.attempts { note(attempt.row.todo, false, false) }
         if case .written(let encoded, let before) = result.outcome {
+            noteTrace(of: encoded, over: before, isAcknowledged: isAcknowledged)
             // The stamp of a batch may follow another of its rows.
             note(
                 encoded.todo, isTimely(encoded.todo, after: write.batch.isEmpty ? before : encoded.todo, on: node),

@@ -63,7 +63,7 @@ extension World {
         let rest = logs.filter { options.without.contains($0.0) }.map { "; DELETE FROM \($0.1)" }.joined()
         guard database.runOutside(sql + rest, at: node.clock.milliseconds(at: now), making: writes) else { return }
         say("\(node.name): \(sql)")
-        if record.kind == .record { noteUntraced(row.key) }
+        if record.kind == .record { traces.noteSeen(row) }
         for write in writes { ledger.allow(write, by: node.nodeID) }
     }
 
@@ -76,6 +76,7 @@ extension World {
             violate(.store, "\(node.name) has read all rows for a write of another program")
         }
         for write in writes {
+            if node.declaration == .none, let row = database.rows[write.key] { traces.noteUnmarked(row, .noHistory) }
             // A merge or a client may have written in the same transaction, and a guest may have given the row up.
             guard let row = database.rows[write.key]?.todo, row != write.before else {
                 // The rest of the transaction is noted first.
@@ -93,6 +94,7 @@ extension World {
             ledger.committed(
                 row, span, isAcknowledged: true, record: database.rows[write.key]?.record, over: write.before)
             noteStored(row, on: node)
+            if let stored = database.rows[write.key] { noteTrace(of: stored, over: write.before, isAcknowledged: true) }
         }
     }
 }

@@ -1,0 +1,59 @@
+internal import ACSReplication
+internal import Transport
+
+/// What clients have written to counters and sets.
+struct TallyLedger {
+    /// A write that a node has taken, and has not refused since.
+    struct Entry {
+        let tally: Tally
+        /// The record after the write; `nil`: the outcome is unknown.
+        fileprivate(set) var record: UserRecord?
+        /// The registers that were acknowledged, and have not gone with a disk.
+        fileprivate(set) var promised: [UserRecord.Field] = []
+
+        /// The share, or the value of an assignment.
+        var count: UserRecord.Field? { record?.written.first { $0.name.starts(with: Things.count) } }
+        var element: UserRecord.Field? { record?.written.first { $0.name.starts(with: Things.tags) } }
+    }
+
+    /// By key and amount.
+    private(set) var entries: [ByteString: [Int64: Entry]] = [:]
+    /// A generator of its own leaves the other choices of a seed as they are.
+    private var generator: SeededGenerator
+    private var lastAmount: Int64 = 0
+
+    init(generator: SeededGenerator) { self.generator = generator }
+
+    /// The tally for a write of these keys. `share`: see `Faults.sets`.
+    mutating func send(to keys: [String], varying share: Double) -> Tally {
+        lastAmount += 1
+        var tally: Tally = Tally(amount: lastAmount)
+        if Double.random(in: 0..<1, using: &generator) < share { tally.vary(using: &generator) }
+        for key in keys { entries[ByteString(key), default: [:]][tally.amount] = Entry(tally: tally) }
+        return tally
+    }
+
+    mutating func note(_ write: ClientWrite, _ result: DatabaseResult, isAcknowledged: Bool) {
+        guard let tally = write.tally else { return }
+        if case .refused = result.outcome, result.attempts.isEmpty {
+            for key in write.batch + [write.key] { entries[key]?[tally.amount] = nil }
+        }
+        guard case .written(let row, _) = result.outcome, let record = row.record, !record.isDeleted else { return }
+        var entry: Entry = Entry(tally: tally, record: record)
+        if isAcknowledged { entry.promised = [entry.count, entry.element].compactMap { $0 } }
+        entries[row.key.text]?[tally.amount] = entry
+    }
+
+    /// A database with this record is thrown away. Returns the stamps of the writes that go with it.
+    mutating func noteLoss(of record: UserRecord, survivors: [UserRecord]) -> [Stamp] {
+        var stamps: [Stamp] = []
+        for (amount, entry) in entries[record.key.text] ?? [:] {
+            for write in entry.promised where record.settles(write) && !survivors.contains(where: { $0.settles(write) })
+            {
+                entries[record.key.text]?[amount]?.promised.removeAll { $0 == write }
+                stamps.append(write.stamp)
+            }
+        }
+        return stamps
+    }
+}

@@ -1,0 +1,123 @@
+internal import ACSReplication
+internal import Transport
+
+/// The promises of counters and sets.
+extension World {
+    private typealias Entry = TallyLedger.Entry
+
+    /// After the healing.
+    func checkTallies() {
+        for record in present[0].replica.sortedRows.compactMap(\.record) where !record.isDeleted {
+            let all: [Entry] = (tallies.entries[record.key.text] ?? [:]).values.sorted {
+                $0.tally.amount < $1.tally.amount
+            }
+            guard !all.isEmpty else { continue }
+            let base: UserRecord.Field? = record.fields.shown(Things.count)
+            let assignments: [Entry] = all.filter(\.tally.isAssignment)
+            checkLatest(of: assignments, \.count, in: record, isUnwritten: base == nil) {
+                $0.amount == base?.value.count
+            }
+            checkSum(
+                of: all.filter { !$0.tally.isAssignment }, in: record,
+                after: assignments.first { $0.tally.amount == base?.value.count })
+            for element in Tally.elements {
+                let isShown: Bool = StringSet(record[Things.tags])?[ArraySlice(element.utf8)] == true
+                checkLatest(
+                    of: all.filter { $0.tally.tag?.element == element }, \.element, in: record, isUnwritten: !isShown
+                ) {
+                    $0.tag?.isAdded == isShown
+                }
+            }
+        }
+    }
+
+    /// Of the writes to one register, the record shows the latest acknowledged one, or a later one.
+    private func checkLatest(
+        of entries: [Entry], _ register: (Entry) -> UserRecord.Field?, in record: UserRecord, isUnwritten: Bool,
+        isShown: (Tally) -> Bool
+    ) {
+        let key: ByteString = record.key.text
+        let ends: (certain: Stamp, possible: Stamp) = ledger.todos[key]?.ends ?? (.least, .least)
+        let shown: [UserRecord.Field?] = entries.filter { isShown($0.tally) }.map(register).filter { write in
+            write.map { $0.life >= ends.certain || graveyard.isContested(key, $0.life) } ?? true
+        }
+        if shown.isEmpty, !isUnwritten, !record.isDamaged {
+            violate(.counter, "\(key) shows a count or an element that no client has written to it")
+        }
+        for entry in entries {
+            guard let write = register(entry), entry.promised.contains(write), write.life >= ends.possible,
+                !shown.contains(where: { $0.map { $0.stamp >= write.stamp } ?? true })
+            else { continue }
+            if let excuse = graveyard.excuse(for: key, life: write.life) {
+                excuses.exempt(.init(key: key, stamp: write.stamp), excuse)
+            } else {
+                violate(.counter, "\(key) lacks the count or the element of \(write.stamp)")
+            }
+        }
+    }
+
+    /// An increment counts once, unless the assignment has seen it. It may be lost if a delete has ended its life.
+    private func checkSum(of increments: [Entry], in record: UserRecord, after assignment: Entry?) {
+        let (key, sum): (ByteString, Int64) = (record.key.text, record[Things.count].count)
+        let ends: (certain: Stamp, possible: Stamp) = ledger.todos[key]?.ends ?? (.least, .least)
+        let (counted, seen): (Set<Int64>, Set<Int64>) = (
+            amounts(of: increments, in: record), amounts(of: increments, in: assignment?.record)
+        )
+        var (least, most): (Int64, Int64) = (assignment?.tally.amount ?? 0, assignment?.tally.amount ?? 0)
+        // By how much the sum may differ, and why.
+        var excusable: [(stamp: Stamp, excuse: Excuse, change: Int64)] = []
+        for entry in increments {
+            let amount: Int64 = entry.tally.amount
+            guard let share = entry.count else {
+                most += amount
+                continue
+            }
+            let contest: Excuse? = graveyard.excuse(for: key, life: share.life)
+            if share.life >= ends.certain, !seen.contains(amount) {
+                most += amount
+            } else if let contest, !seen.contains(amount), record.holds(share) {
+                excusable.append((share.stamp, contest, amount))
+            }
+            let mayBeSeen: Bool = assignment.map { $0.record?.holds(share) ?? true } ?? false
+            let isDue: Bool = entry.promised.contains(share) && share.life >= ends.possible && !mayBeSeen
+            if isDue { least += amount }
+            // An assignment subtracts what it has seen, even if the share has lost that since.
+            if isDue || mayBeSeen, !counted.contains(amount), share.life >= min(record.since, ends.possible),
+                let excuse = contest ?? excuses.unreliable[share.stamp.origin].map({ _ in Excuse.oldShare })
+            {
+                excusable.append((share.stamp, excuse, -amount))
+            }
+        }
+        guard sum < least || sum > most else { return }
+        excusable.removeAll { ($0.change < 0) != (sum < least) }
+        let room: Int64 = excusable.reduce(0) { $0 + $1.change }
+        guard sum < least ? sum >= least + room : sum <= most + room else {
+            return violate(
+                .counter, "\(key) counts \(sum), and clients have added \(least) to \(most)", of: EncodedRow(record),
+                unless: record.isDamaged ? .lostDisk : nil)
+        }
+        for (stamp, excuse, _) in excusable { excuses.exempt(.init(key: key, stamp: stamp), excuse) }
+    }
+
+    /// The increments that the shares of a record certainly contain: each total, less its amount, is the total before.
+    private func amounts(of increments: [Entry], in record: UserRecord?) -> Set<Int64> {
+        var found: Set<Int64> = []
+        let writes: [(share: UserRecord.Field, amount: Int64)] = increments.compactMap { entry in
+            entry.count.map { ($0, entry.tally.amount) }
+        }
+        for share in record?.entries.shown ?? [] {
+            var total: Int64 = share.value.count
+            for (write, amount) in writes.reversed()
+            where write.name == share.name && write.life == share.life && write.value.count == total {
+                found.insert(amount)
+                total -= amount
+            }
+        }
+        return found
+    }
+}
+
+extension UserRecord {
+    /// Whether the record has values from a damaged copy, which has lost its stamps.
+    fileprivate var isDamaged: Bool { (fields + entries).contains { $0.life == .least } }
+}
