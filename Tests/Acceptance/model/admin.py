@@ -94,7 +94,7 @@ def require_named(turn: Turn, output: str) -> None:
 @step("compact", "POST /admin/collections/{collection}/compact")
 def compact(turn: Turn) -> None:
     turn.aim_at(turn.ideal.record)
-    output = turn.command("compact", "--collection", turn.collection, "--id", turn.id, "--json", refusal="synced")
+    output = turn.command("compact", "--collection", turn.collection, "--id", turn.id, "--json")
     turn.wrote(Change(by="compact"))
     require_named(turn, output)
 
@@ -105,7 +105,7 @@ def drop(turn: Turn) -> None:
     if any(write.change.by == "drop" for key in KEYS for write in turn.ideal.log(key)[-4:]):
         raise Skipped
     turn.aim_at_collection()
-    output = turn.command("drop", "--collection", turn.collection, "--yes", "--json", refusal="synced")
+    output = turn.command("drop", "--collection", turn.collection, "--yes", "--json")
     for key in turn.reach:
         turn.wrote(Change(deletes=True, by="drop"), key)
     require_named(turn, output)
@@ -129,10 +129,11 @@ def reload(turn: Turn) -> None:
     "GET /admin/rescued", "POST /admin/rescued/restore", "POST /admin/rescued/drop", weight=2,
 )
 def decide_on_rescued(turn: Turn) -> None:
+    turn.host = turn.pick([host for host in turn.world.side(turn.host) if rescued(host)])
     lines = rescued(turn.host)
     turn.aim_at(lambda key: key in lines)
     require(turn.id in turn.command("rescued", "list"), f"the command does not list {turn.key}")
-    verb = turn.pick(["restore", "restore", "drop"])
+    verb = turn.pick(["restore", "drop", "drop" if turn.record else "restore"])
     is_blocked = verb == "restore" and turn.record
     turn.command("rescued", verb, turn.id, "--collection", turn.collection, refusal="" if is_blocked else None)
     same(turn.key in rescued(turn.host), bool(is_blocked), f"whether {turn.key} is still rescued")

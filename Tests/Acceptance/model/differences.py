@@ -14,9 +14,11 @@ class Row(enum.Enum):
     EQUAL_VALUE = "equal-value"
     WRITTEN_ANEW = "written-anew"
     RENEWAL = "renewal"
+    LATE_EXPIRY = "late-expiry"
     RESCUED = "rescued"
     FORGOTTEN_DELETE = "forgotten-delete"
     OWN_HISTORY = "own-history"
+    DISMISSED_WRITE = "dismissed-write"
     NO_ANSWER = "no-answer"
 
 

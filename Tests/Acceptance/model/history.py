@@ -3,13 +3,13 @@
 import itertools
 
 from harness.clients import Record, same
-from harness.nodes import await_equal, require
+from harness.nodes import Failure, await_equal, require
 
 from .differences import Row
 from .hosts import Host
-from .ideal import KEYS, TEXTS, Change, Key, fields, keys_of, texts, unexpired
-from .merging import undone
-from .steps import Refused, Turn, step
+from .ideal import KEYS, TEXTS, Change, Key, Write, fields, keys_of, texts, unexpired
+from .merging import outcomes, undone
+from .steps import Skipped, Turn, step
 from .world import World, read, shown
 
 
@@ -57,7 +57,7 @@ def history_pages(turn: Turn) -> None:
     turn.caller = "office"
     first = turn.send(f"GET {turn.path}/history?limit=2")
     if not first.next:
-        raise Refused
+        raise Skipped
     whole = [entry["record"] for entry in turn.send(f"GET {turn.path}/history").json]
     source, turn.host = turn.host, turn.pick(turn.world.running)
     statuses = [200] if turn.host is source else [200, 410] if turn.host.ideal.record(turn.key) else [200, 404, 410]
@@ -74,8 +74,36 @@ def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
     """The record must be that of the time `to`, by all writes that this side has."""
     log, present = [write for write in turn.ideal.log(key) if write.at <= to], turn.ideal.record(key)
     require(texts(found) <= turn.ideal.kept_texts(key), f"{key} is back from a drop: {found}")
-    if found or not any(write.change.by == "drop" and write.at > to for write in turn.ideal.writes[key]):
-        turn.world.explain(key, log, found, lambda then: undone(unexpired(then, to), present))
+    if not found and any(write.change.by == "drop" and write.at > to for write in turn.ideal.writes[key]):
+        return
+
+    def result(then: Record | None) -> Record | None:
+        return undone(unexpired(then, to), present)
+
+    def results(writes: list[Write]) -> list[Record | None]:
+        return [result(outcome.stored) for outcome in outcomes(writes, turn.world.rescued_until[key])]
+
+    try:
+        turn.world.explain(key, log, found, result)
+    except Failure:
+        # Each field is as with the dismissed writes, or as without them.
+        allowed = results(log)
+        for lost in dismissed_writes(turn, key, to):
+            allowed += results([write for write in log if write is not lost and lost not in write.seen])
+            fits = found and all(any(one and one[name] == found[name] for one in allowed) for name in found)
+            if fits or found in allowed:
+                return turn.world.excuse(Row.DISMISSED_WRITE, lost)
+        raise
+
+
+def dismissed_writes(turn: Turn, key: Key, to: str) -> list[Write]:
+    """The losers of dismissed conflicts, and the writes that led to them on their side."""
+    log, found = turn.ideal.log(key), set()
+    for at in {name[2] for name in turn.ideal.dismissed if name[0] == key}:
+        for lost in [write for write in log if write.at <= at][-1:]:
+            for rival in [write for write in log if write not in {lost, *lost.seen} and lost not in write.seen]:
+                found |= {lost, *lost.seen} - rival.seen
+    return [write for write in log if write in found and write.at <= to]
 
 
 def undo_record(turn: Turn, body: Record, refusals: list[int]) -> Record | None:

@@ -106,7 +106,9 @@ class Ideal:
 
     def take(self, key: Key, write: Write) -> None:
         self.writes[key] |= {write}
-        self.stored[key] = write.after
+        # The delete of an expired record may have left its row.
+        if write.before or write.after:
+            self.stored[key] = write.after
 
     def record(self, key: Key) -> Record | None:
         return unexpired(self.stored[key])

@@ -26,13 +26,9 @@ STEPS_IN_A_PHASE = 30
 # A run goes on until each step has succeeded, but for no more than so many further clusters.
 FURTHER_CLUSTERS = 12
 SETTINGS = hypothesis.settings(
-    max_examples=10**9, stateful_step_count=50, deadline=None, database=None, derandomize=False,
+    max_examples=20, stateful_step_count=50, deadline=None, database=None, derandomize=False,
     phases=[hypothesis.Phase.generate], suppress_health_check=list(hypothesis.HealthCheck),
 )
-
-
-class End(BaseException):
-    """Passes through Hypothesis, which would replay an `Exception` on nodes that have moved on."""
 
 
 class Machine(stateful.RuleBasedStateMachine):
@@ -42,11 +38,15 @@ class Machine(stateful.RuleBasedStateMachine):
 
     @stateful.rule(card=strategies.integers(0, 255))
     def step(self, card: int) -> None:
+        """Raises nothing, since Hypothesis would replay a failure on nodes that have moved on."""
+        run = self.run
         try:
-            self.run.take(self.run.draw(card), next(self.run.hosts))
+            if not run.has_ended and (host := next(run.hosts, None)):
+                run.take(run.draw(card), host)
+                return
         except Exception:
-            self.run.failure = traceback.format_exc(-4)
-            raise End from None
+            run.failure = traceback.format_exc(-4)
+        run.has_ended = True
 
 
 class Run:
@@ -55,16 +55,18 @@ class Run:
         self.results: collections.Counter[tuple[str, str]] = collections.Counter()
         self.excused: collections.Counter[Row] = collections.Counter()
         self.chance = random.Random(seed)
+        self.further = itertools.count()
         self.deck: list[str] = []
         self.hosts = self.schedule()
         self.world: World | None = None
+        self.has_ended = False
         self.failure: str | None = None
 
     def finish(self) -> None:
         set_hypothesis_home_dir(WORK / "hypothesis")
-        machine = hypothesis.seed(self.seed)(lambda: Machine(self))
         try:
-            with pytest.raises(End):
+            while not self.has_ended:
+                machine = hypothesis.seed(self.chance.getrandbits(64))(lambda: Machine(self))
                 stateful.run_state_machine_as_test(machine, settings=SETTINGS)
         finally:
             self.hosts.close()
@@ -94,7 +96,8 @@ class Run:
             self.world.excuse(Row.NO_ANSWER)
             for collection in COLLECTIONS:
                 self.world.compare(host, collection, unknown=tuple(turn.reach))
-            self.hosts.throw(Unknown())
+            self.hosts.close()
+            self.hosts = self.schedule()
         elif result != "skipped":
             turn.conclude()
 
@@ -103,8 +106,7 @@ class Run:
 
     def schedule(self) -> Iterator[Host]:
         """The node of each step."""
-        further = itertools.count()
-        while time.monotonic() < self.deadline or next(further) <= FURTHER_CLUSTERS:
+        while time.monotonic() < self.deadline or next(self.further) <= FURTHER_CLUSTERS:
             self.world = World(self.transport, self.excused)
             try:
                 self.world.open()
@@ -112,12 +114,9 @@ class Run:
                 for name in sorted(PASTS, key=lambda name: (self.results[name, "done"] > 0, self.chance.random())):
                     yield from self.live_through(name)
                     if time.monotonic() >= self.deadline and not self.unproved():
-                        raise End
-            except Unknown:
-                pass
+                        return
             finally:
                 self.world.close()
-        raise End
 
     def live_through(self, name: str) -> Iterator[Host]:
         host = self.chance.choice(self.world.hosts)

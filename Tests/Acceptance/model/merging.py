@@ -19,7 +19,7 @@ Choice = tuple[str, Write]
 ROWS = {
     "begins anew": Row.WRITTEN_ANEW, "displaces": Row.RESCUED, "is set aside": Row.RESCUED,
     "ends only what it saw": Row.FORGOTTEN_DELETE, "finds no row": Row.RENEWAL,
-    "meets an unexpired create": Row.TWO_CREATES,
+    "meets an unexpired create": Row.TWO_CREATES, "misses the expiry": Row.LATE_EXPIRY,
 }
 MOST_CHOICES = 4
 
@@ -68,6 +68,8 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
             yield "displaces", write
         if is_rescued and write.is_outside and write.after:
             yield "is set aside", write
+        if begins(write) and any(old.before and old.after and not unexpired(old.after, write.at) for old in unseen):
+            yield "misses the expiry", write
         if write.creates and write.stored and any(map(begins, unseen)):
             yield "meets an unexpired create", write
         if meets_outsider and write.change.deletes:
@@ -92,7 +94,7 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
     for write in log:
         end = next(candidates(list(life), "expires_at", chosen))[0]
         has_expired = bool(end) and end <= write.at
-        is_alone = has_expired or ("displaces", write) in chosen
+        is_alone = (has_expired and ("misses the expiry", write) not in chosen) or ("displaces", write) in chosen
         if ("is set aside", write) in chosen:
             life = {old: create for old, create in life.items() if old not in write.seen}
         elif ("ends only what it saw", write) in chosen:

@@ -139,10 +139,14 @@ def restored(world: World, host: Host, chance: random.Random) -> Iterator[None]:
 
 @past("evict", "POST /admin/evict")
 def evicted(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    """The cluster gets time to collect its deletes. If it is slower, the node has only less to rescue."""
     cut(world, host)
-    operate(world, other_than(world, host, chance), "evict", "--force", host.name)
+    operate(world, member := other_than(world, host, chance), "evict", "--force", host.name)
     host.is_outside = True
     yield
+    end = time.monotonic() + 5
+    while member.total("acs_store_tombstones") and time.monotonic() < end:
+        time.sleep(0.2)
     rejoin(world, host)
 
 

@@ -186,6 +186,11 @@ def run_sql(host: Host, statements: str) -> None:
         connection.executescript(f"PRAGMA wal_autocheckpoint = 0; BEGIN IMMEDIATE; {statements}; COMMIT")
 
 
+def has_row(turn: Turn) -> bool:
+    with contextlib.closing(sqlite3.connect(turn.host.database, timeout=PATIENCE_SECONDS)) as connection:
+        return bool(connection.execute(f"SELECT 1 FROM {turn.collection} WHERE id = ?", [turn.id]).fetchall())
+
+
 def await_sql(turn: Turn) -> None:
     """Waits until the node has taken the edit over. A list reads the table, and shows it earlier."""
     def check(host: Host) -> None:
@@ -196,9 +201,9 @@ def await_sql(turn: Turn) -> None:
         patiently(check, host)
 
 
-@step(weight=3)
+@step(weight=2)
 def sql(turn: Turn) -> None:
-    if turn.ideal.stored[turn.key] and not turn.record:
+    if not turn.record and has_row(turn):
         # The row of an expired record goes at a time that the test cannot know.
         raise Skipped
     table, row, text, author = turn.collection, f"WHERE id = '{turn.id}'", turn.text(), turn.pick(OWNERS)
@@ -210,8 +215,8 @@ def sql(turn: Turn) -> None:
         (f"UPDATE {table} SET text = '{text}', tags = '[\"a\"]' {row}", Change({"text": text, "tags": ["a"]})),
         (f"DELETE FROM {table} {row}", Change(deletes=True)),
     ] if turn.record else [
-        (insert % ("", ""), Change({"author": author}, add)),
-        (insert % (", hits", ", 0"), Change({"author": author, "hits": 0}, add)),
+        (insert % ("", ""), Change({"author": author, "expires_at": None}, add)),
+        (insert % (", hits", ", 0"), Change({"author": author, "expires_at": None, "hits": 0}, add)),
     ])
     turn.world.tell(f"{turn.host.name} {statements}")
     run_sql(turn.host, statements)
