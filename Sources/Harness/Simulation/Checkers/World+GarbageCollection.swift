@@ -48,6 +48,13 @@ extension World {
         stats.rounds += 1
         checkVersions(inRoundOf: leader)
         say("\(leader.name) collects \(proposal.tombstones.map(\.key))")
+        // This round of an old file may pass for one that it has forgotten, whose deleted rows it still has.
+        if excuses.isRewound(leader.nodeID) {
+            for row in leader.replica.sortedRows.map(\.header)
+            where !row.isDeleted && graveyard.hasEnded(row.key.text, row.presenceStamp) {
+                graveyard.contest(row.key.text, upTo: row.latestStamp, .snapshot)
+            }
+        }
         let roster = Set(leader.replica.gc.state.roster.replicas.map(\.nodeID))
         // Version 1 has no roster, so an upgraded cluster does not know of a node that had left.
         if nodes.contains(where: \.hadNoRoster), nodes.contains(where: { !roster.contains($0.nodeID) }) {
