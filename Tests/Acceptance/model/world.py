@@ -103,6 +103,13 @@ class World:
         if record:
             self.owned[record["author"]] |= texts(record)
 
+    def note_handovers(self, log: list[Write], known: frozenset[Write]) -> None:
+        """Missed writes may arrive one by one. So a new owner gets texts that a later one of them replaces."""
+        for write in set(log) - known:
+            arrived = known | write.seen | {write}
+            if record := next(outcomes([one for one in log if one in arrived], 0)).stored:
+                self.owned[record["author"]] |= texts(record)
+
     def compare(self, host: Host, collection: str, unknown: tuple[Key, ...] = ()) -> None:
         found, expected = shown(host, collection), host.ideal.records(collection)
         for key in sorted({*found, *expected} - {*unknown}):
@@ -139,6 +146,8 @@ class World:
             if any(host.ideal.writes[key] != merged.writes[key] for host in hosts):
                 merged.stored[key] = self.explain(key, merged.log(key), found.get(key), unexpired).stored
                 self.note(key, merged.stored[key])
+                for host in hosts:
+                    self.note_handovers(merged.log(key), host.ideal.writes[key])
         for host in hosts:
             host.ideal, host.is_outside = merged, False
             for name in COLLECTIONS:
