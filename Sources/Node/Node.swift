@@ -192,6 +192,7 @@ public final class Node: Sendable {
         if !standsAlone {
             configuration.commonVersion = { [commonVersion] in commonVersion.value }
             configuration.isProved = { [weak self] in self?.parts.load()?.member?.gate.isProved.isSet == true }
+            configuration.caughtUpTo = { [weak self] in self?.parts.load()?.member?.gate.caughtUpTo.value ?? 0 }
         }
         configuration.onCommit = hooks.onCommit
         configuration.onChanges = hooks.onChanges

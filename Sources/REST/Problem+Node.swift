@@ -47,7 +47,7 @@ extension Problem {
                 case .alreadyExists, .refused, .full: Problem(status: .conflict, detail: detail)
                 case .versionMismatch: Problem(status: .preconditionFailed, detail: detail)
                 case .tooLarge: Problem(status: .contentTooLarge, detail: detail)
-                case .unusableToken: Problem(status: .gone, detail: detail)
+                case .unusableToken, .beyondHistory: Problem(status: .gone, detail: detail)
                 case .slowQuery, .tooFewReplicas: Problem(status: .serviceUnavailable, detail: detail)
                 case .behindToken, .unavailable:
                     Problem(status: .serviceUnavailable, detail: detail, headers: [.retryAfter: "1"])

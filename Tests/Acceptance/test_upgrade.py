@@ -50,6 +50,7 @@ class Upgrade:
             if self.has_records:
                 page = {"views": 40, "tags": ["old"]}
                 eventually("a page is taken", lambda: self.nodes[0].request("PUT", "/api/pages/home", page)[0] == 201)
+            past = self.write_history() if self.has_counters else []
             self.prove("three old nodes")
             self.visit("new", self.new)
             for count, node in enumerate(self.nodes, 1):
@@ -62,6 +63,7 @@ class Upgrade:
                 self.visit("old", self.old)
             if self.has_records:
                 self.count_visits()
+                self.undo_into(past)
             else:
                 self.write_first_record()
             for node in self.nodes:
@@ -117,6 +119,22 @@ class Upgrade:
             eventually(f"{node.name} takes $add", lambda: node.request("PATCH", "/api/pages/home", VISIT)[0] == 200)
         self.await_page({"views": page["views"] + 3, "tags": [*page["tags"], "seen"]})
         print(f"{self.transport}: a counter and a set go on from their earlier values", flush=True)
+
+    def write_history(self) -> list[dict]:
+        """The versions of a page that an old node has written and deleted, as that node lists them."""
+        for method, body in [("PUT", {"views": 1}), ("PATCH", VISIT), ("DELETE", None)]:
+            time.sleep(0.01)
+            self.nodes[0].ask(method, "/api/pages/past?w=all", body)
+        return self.nodes[0].ask("GET", "/api/pages/past/history")
+
+    def undo_into(self, past: list[dict]) -> None:
+        """The old release's times hold on its node, and the names of its versions on another one."""
+        versions = self.nodes[0].ask("GET", "/api/pages/past/history") if past else []
+        for old, new in zip(past, versions, strict=True):
+            for node, body in [(self.nodes[0], {"to": old["at"]}), (self.nodes[1], {"version": new["version"]})]:
+                record = node.ask("POST", "/api/pages/past/undo?w=all", body)
+                require(record == old["record"], f"{node.name} has undone {body} to {record}, not to {old}")
+                print(f"{self.transport}: an undo with {body} reaches into the old history", flush=True)
 
     def await_page(self, fields: dict[str, object]) -> None:
         for node in self.nodes:

@@ -67,6 +67,10 @@ struct MergingTests {
                 #expect(try await products.get("tea") == version.record)
             }
             #expect(try await failure { try await products.undo("tea", to: .distantPast) }.code == .beyondHistory)
+            #expect(try await failure { try await products.undo("tea", toVersion: "0") }.code == .beyondHistory)
+            for version in try await products.history(of: "tea").reversed() {
+                #expect(try await products.undo("tea", toVersion: version.version) == version.record)
+            }
             #expect(try await failure { _ = try await products.history(of: "none") }.code == .notFound)
             let items = try node.collection("items", of: Item.self)
             #expect(try await failure { _ = try await items.history(of: "a") }.code == .invalid)

@@ -33,7 +33,7 @@ final class HistoryTests: SingleNode {
         let versions = try await client.get("/api/products/tea/history").json?.elements ?? []
         try #require(versions.map { $0["record"]?["stock"]?.integer } == [0, nil, 7, 5])
         for (index, version) in versions.reversed().enumerated() {
-            #expect(version.kinds.keys.sorted() == ["at", "origin", "record"])
+            #expect(version.kinds.keys.sorted() == ["at", "origin", "record", "version"])
             #expect((times[index]...times[index + 1]).contains(version["at"]?.text ?? ""))
         }
         #expect(try await client.pages("/api/products/tea/history?limit=1") == versions.map { [$0] })

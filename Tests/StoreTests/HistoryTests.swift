@@ -193,6 +193,24 @@ struct StoreHistoryTests {
         }
     }
 
+    @Test("the values of one finder of a conflict never meet the owner of another", arguments: [false, true])
+    func finders(isOwnedFirst: Bool) async throws {
+        func conflict(kept: FieldValue) -> Conflict {
+            Conflict(key: productKey("tea"), field: ArraySlice("name".utf8), lost: .null, kept: kept, stamp: .least)
+        }
+        var found = [conflict(kept: .null), conflict(kept: FieldValue(.string("of another owner")))]
+        found[0].owner = FieldValue(.string("ann"))
+        var records: [UserRecord] = []
+        for each in isOwnedFirst ? found : found.reversed() {
+            clock.milliseconds += 1
+            let finder = try shop()
+            _ = try await finder.store.write([each.create(forMilliseconds: 60_000)], mode: .atomic)
+            records += try await conflicts(in: finder)
+        }
+        try #require(records.count == 2)
+        #expect(Conflict(records[0].merged(with: records[1])) == found[isOwnedFirst ? 1 : 0])
+    }
+
     @Test("a node lists conflicts unless it declares the collection without history", arguments: [false, true])
     func bystander(declares: Bool) async throws {
         let (winner, loser) = try await race()

@@ -311,6 +311,10 @@ package actor NodeDriver {
         let deadline = Self.nextDeadline(of: &core)
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
         let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
+        if mayBeAck, let age = Self.ageOfCompleteData(of: &core, at: moment) {
+            // Whole seconds, so that the history notes it once a second at most.
+            gate.caughtUpTo.value = (store.wallMilliseconds - Int64(age / .milliseconds(1))) / 1_000 * 1_000
+        }
         if deadline < armedDeadline || (mayBeAck && deadline > armedDeadline) {
             armedDeadline = deadline
             alarm.move(to: deadline)
@@ -327,6 +331,11 @@ package actor NodeDriver {
 
     @inline(never)
     private static func closure(of core: inout NodeCore, at moment: Moment) -> Closure? { core.closure(at: moment) }
+
+    @inline(never)
+    private static func ageOfCompleteData(of core: inout NodeCore, at moment: Moment) -> Duration? {
+        core.replication.ageOfCompleteData(at: moment.time)
+    }
 
     private func runJobs() async {
         await withDiscardingTaskGroup { group in

@@ -9,7 +9,9 @@ internal import NIOCore
 extension RecordCollection {
     /// A record as this node has shown it from some moment on.
     public struct Version: Sendable {
-        /// When the version appeared on this node.
+        /// Names this state of the record on every node.
+        public let version: String
+        /// When it was written.
         public let at: Date
         /// The name of the node that has written it.
         public let origin: String
@@ -49,7 +51,8 @@ extension RecordCollection {
             for version in page.versions {
                 all.append(
                     Version(
-                        at: Date(milliseconds: version.milliseconds), origin: node.name(of: version.origin),
+                        version: version.name, at: Date(milliseconds: version.milliseconds),
+                        origin: node.name(of: version.origin),
                         record: try version.record.map(decode)))
             }
             guard let next = page.next else { break }
@@ -58,22 +61,40 @@ extension RecordCollection {
         return all
     }
 
-    /// Makes the record what this node showed at that time, by an ordinary write. Returns `nil` if there was none then.
+    /// Makes the record what it was at that time, by an ordinary write. Returns `nil` if there was none then.
     ///
-    /// Throws ``NodeError/Code/beyondHistory`` if the history does not reach so far.
+    /// Throws ``NodeError/Code/beyondHistory`` if the history of this node cannot tell.
     @discardableResult
     public func undo(_ id: String, to time: Date, concern: Node.WriteConcern? = nil) async throws(NodeError) -> Record?
     {
         let milliseconds: Double = (time.timeIntervalSince1970 * 1_000 + 0.001).rounded(.down)
-        let past: PastRecord = try await node.past(
-            of: shape.rules.key(id), in: shape.rules.declaration,
-            at: Int64(exactly: milliseconds) ?? (milliseconds > 0 ? .max : 0))
-        guard past.then != nil else {
+        return try await undo(id, .time(Int64(exactly: milliseconds) ?? (milliseconds > 0 ? .max : 0)), concern)
+    }
+
+    /// Restores a version that any node has listed, by an ordinary write. Returns `nil` if that is a delete.
+    ///
+    /// Throws ``NodeError/Code/beyondHistory`` if this node lacks the version, or if the record has expired with it.
+    @discardableResult
+    public func undo(_ id: String, toVersion version: String, concern: Node.WriteConcern? = nil) async throws(NodeError)
+        -> Record?
+    {
+        try await undo(id, .version(version), concern)
+    }
+
+    private func undo(_ id: String, _ target: Node.UndoTarget, _ concern: Node.WriteConcern?) async throws(NodeError)
+        -> Record?
+    {
+        _ = try await node.catchUp()
+        guard let undo = try await node.planUndo(of: shape.rules.key(id), to: target, by: shape.rules).write else {
+            return nil
+        }
+        guard undo.action != .delete else {
             try await delete(id, concern: concern)
             return nil
         }
-        let undo: RecordWrite = shape.rules.undoing(past, at: try node.servingStore.wallMilliseconds)
-        return try await write(PlannedWrite(write: undo, broken: nil, rules: shape.rules), concern)
+        do { return try await write(PlannedWrite(write: undo, broken: nil, rules: shape.rules), concern) } catch {
+            throw error.code == .versionMismatch ? .undoOvertaken : error
+        }
     }
 
     /// The latest conflicts of the collection, or of one record. They are the same on every node.

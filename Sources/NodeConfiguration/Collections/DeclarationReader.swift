@@ -93,7 +93,7 @@ struct DeclarationReader {
         }
         guard faults.count == faultCount, var layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
         else { return nil }
-        layout.history = history
+        (layout.history, layout.owner) = (history, owner?.column.storedName)
         layout.automatic = Set(fields.filter(\.isAutomatic).map(\.column.storedName))
         var declaration = CollectionDeclaration(
             layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern, owner: owner?.column)

@@ -24,7 +24,10 @@ struct Owner: Sendable {
         (self.column, self.subject) = (column, subject)
     }
 
-    func owns(_ record: UserRecord) -> Bool { record[column.storedName] == FieldValue(.string(subject)) }
+    /// What the owner's field holds in its records.
+    var value: FieldValue { FieldValue(.string(subject)) }
+
+    func owns(_ record: UserRecord) -> Bool { record[column.storedName] == value }
 
     /// An id names its creator before its last colon. So two owners never create the same one, also on two nodes at once.
     func mayCreate(_ id: String) -> Bool {
@@ -57,23 +60,23 @@ struct Owner: Sendable {
         write.valuesForRecord = { [all = write.valuesForRecord, given = write.changes.values] record in
             (all?(record) ?? given).filter { $0.name != column.storedName }
         }
+        // So would a repeated create on a node that lacks the record. A default loses to each written value.
+        write.changes.values.removeAll { $0.name == column.storedName }
+        write.defaults = write.defaults.filter { $0.name != column.storedName } + [(column.storedName, value)]
         return miss
     }
 
-    /// The time since which a record has been the owner's; `nil`: it is not, or was not before its delete. The collection keeps
-    /// history.
-    func ownedSince(_ key: RowKey, _ declaration: CollectionDeclaration, on node: Node) async throws(NodeError)
-        -> Int64?
+    /// Whether a record is the owner's, or is known to have been so at its end. The collection keeps history.
+    func ownsLastVersion(of key: RowKey, _ declaration: CollectionDeclaration, on node: Node) async throws(NodeError)
+        -> Bool
     {
-        guard try await node.row(key)?.record.map(owns) != false else { return nil }
-        let page: (versions: [RecordVersion], next: Int64?)
-        do { page = try await node.versions(of: key, in: declaration, before: nil, limit: 1_000) } catch {
+        if let record = try await node.row(key)?.record { return owns(record) }
+        let last: [RecordVersion]
+        do { last = try await node.versions(of: key, in: declaration, before: nil, limit: 2).versions } catch {
             guard error.code == .notFound else { throw error }
-            return nil
+            return false
         }
-        let own: [RecordVersion] = page.versions.prefix { $0.record.map(owns) != false }
-        guard let first = own.last(where: { $0.record != nil }) else { return nil }
-        return own.count == page.versions.count && page.next == nil ? .min : first.milliseconds
+        return last.first?.mayFollowUnseenWrites == false && last.compactMap(\.record).first.map(owns) == true
     }
 
     fileprivate static let idRule: String = "SUB:NAME, with the sub of the token and no colon in NAME"

@@ -10,7 +10,7 @@ package struct Conflict: Hashable, Sendable {
     package static let defaultLifeMilliseconds: Int64 = 7 * 86_400_000
 
     private static let prefix: [UInt8] = Array("\(collection)/".utf8)
-    private static let names: [ArraySlice<UInt8>] = ["record", "field", "lost", "kept", "time", "origin"].map {
+    private static let names: [ArraySlice<UInt8>] = ["record", "field", "lost", "kept", "time", "origin", "owner"].map {
         ArraySlice($0.utf8)
     }
 
@@ -24,6 +24,8 @@ package struct Conflict: Hashable, Sendable {
     package let kept: FieldValue
     /// That of the lost write.
     package let stamp: Stamp
+    /// The owner that the record had on both sides; null if they differed, or if the finder knew of none.
+    package var owner: FieldValue = .null
 
     /// See the properties.
     package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp) {
@@ -45,37 +47,53 @@ package struct Conflict: Hashable, Sendable {
         return RowKey(.record, ByteString("\(Self.collection)/\(id)"))
     }
 
-    /// The create of the conflict's own record. A set that has outgrown a value is left out.
+    /// The create of the conflict's own record. A set that has outgrown a value is left out. The values are
+    /// defaults, so that a node which finds the conflict late does not undo its dismissal.
     package func create(forMilliseconds life: Int64) -> RecordWrite {
         let values: [FieldValue] = [
             FieldValue(.string(key.text.string)), FieldValue(tag: FieldType.string.rawValue, bytes: field), lost, kept,
             FieldValue(.integer(Int64(bitPattern: stamp.time.rawValue))),
-            FieldValue(.integer(Int64(bitPattern: stamp.origin.rawValue))),
+            FieldValue(.integer(Int64(bitPattern: stamp.origin.rawValue))), owner,
         ]
-        var write: RecordWrite = RecordWrite(
-            .create, ownKey, zip(Self.names, values).filter { $1.bytes.count <= FieldValue.maxBytes }.map { ($0, $1) })
+        var write: RecordWrite = RecordWrite(.create, ownKey)
+        // Finders may have met different versions. Each writes all fields, so that one finder's values win together.
+        write.defaults = zip(Self.names, values).map { ($0, $1.bytes.count <= FieldValue.maxBytes ? $1 : .null) }
         write.timeToLive = .milliseconds(life)
         return write
+    }
+
+    /// Blanks the conflict's own record, which stays until it expires. After a delete, a late finder would create it again.
+    package var dismissal: RecordWrite { RecordWrite(.patch, ownKey, [0, 2, 3, 6].map { (Self.names[$0], .null) }) }
+
+    /// The `stamp` in a conflict's own record, dismissed or not.
+    package static func lostStamp(in record: UserRecord) -> Stamp {
+        Stamp(
+            time: HybridTime(rawValue: UInt64(bitPattern: record[names[4]].count)),
+            origin: NodeID(UInt64(bitPattern: record[names[5]].count)))
     }
 }
 
 extension Conflict {
-    /// Reads a conflict's own record; `nil` for any other.
+    /// Reads a conflict's own record; `nil` for a dismissed one, and for any other.
     package init?(_ record: UserRecord) {
         let values: [FieldValue] = Self.names.map { record[$0] }
         guard Self.isKey(record.key), case .string(let text)? = values[0].content else { return nil }
-        let time: HybridTime = HybridTime(rawValue: UInt64(bitPattern: values[4].count))
         self.init(
             key: RowKey(.record, ByteString(text)), field: values[1].bytes, lost: values[2], kept: values[3],
-            stamp: Stamp(time: time, origin: NodeID(UInt64(bitPattern: values[5].count))))
+            stamp: Self.lostStamp(in: record))
+        // A finder of 0.4.0 writes no owner, and its values beat the defaults.
+        if record.fields.shown(Self.names[0])?.stamp == .least { owner = values[6] }
     }
 }
 
 extension UserRecord {
     /// The values of both versions that are lost in their merge. This version is the stored one, and `floor` is
     /// that of its node. The node has applied all deletes under its floor, so none of those ends the stored version.
-    package func conflicts(with other: UserRecord, in merged: UserRecord, _ floor: Floor) -> [Conflict] {
-        losses(to: other, in: merged, Floor()) + other.losses(to: self, in: merged, floor)
+    /// Those under `missed` may: see `Fence.missedFloor`.
+    package func conflicts(with other: UserRecord, in merged: UserRecord, _ floor: Floor, missed: Floor = Floor())
+        -> [Conflict]
+    {
+        losses(to: other, in: merged, missed) + other.losses(to: self, in: merged, floor)
     }
 
     /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.

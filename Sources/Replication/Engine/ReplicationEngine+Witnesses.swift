@@ -1,4 +1,4 @@
-internal import Transport
+package import Transport
 
 /// What is known of peers that this node does not hear, by way of peers that hear them.
 ///
@@ -40,6 +40,16 @@ extension ReplicationEngine {
                 && state.standing.coveredUntil != nil
                 && (state.report.differsSince.map { now - $0 <= usualDifference } ?? true)
         }
+    }
+
+    /// This node has all writes of all replicas that are at least this old; `nil`: that is not known.
+    package func ageOfCompleteData(at now: EngineInstant) -> Duration? {
+        guard isSynced, missingReplicas.isEmpty else { return nil }
+        let compared: [EngineInstant] = peers.compactMap { table.state($0.nodeID).standing.coveredUntil }
+        guard compared.count == peers.count else { return nil }
+        // A heartbeat tells the data that its sender had a moment before.
+        let age: Duration = now - (compared.min() ?? now) + .seconds(1)
+        return age > delay && hearsAll(at: now) ? delay : age
     }
 
     /// Everything that this witness had at some time is here. If it was a witness by then, this node also has what the

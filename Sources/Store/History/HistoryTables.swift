@@ -24,13 +24,19 @@ final class HistoryTables {
     private final class Table {
         let limits: HistoryLimits
         let append: Statement
+        let annotate: Statement
         let ends: Statement
+        /// The latest `caught_up` among the notes.
+        var caughtUp: Int64 = 0
 
         init(_ collection: String, _ limits: HistoryLimits, on connection: borrowing Connection) throws(StoreError) {
             let table: String = HistoryTables.table(of: collection)
             self.limits = limits
             append = try Statement(
                 "INSERT INTO \(table) VALUES (?1 + coalesce((SELECT max(place) FROM \(table)), 0), ?2, ?3, ?4, ?5, ?6)",
+                on: connection)
+            annotate = try Statement(
+                "REPLACE INTO \(HistoryTables.notes(of: collection)) VALUES (last_insert_rowid(), ?1, ?2, ?3, ?4)",
                 on: connection)
             ends = try Statement(
                 "SELECT place, at, (SELECT max(place) FROM \(table)) FROM \(table) ORDER BY place LIMIT 1",
@@ -56,6 +62,10 @@ final class HistoryTables {
     /// The quoted name of the table. `collection` is a valid name.
     static func table(of collection: String) -> String { "\"acs_history:\(collection)\"" }
 
+    /// The same for the notes, which only some changes have. Release 0.4.0 leaves this table alone, so a note counts only
+    /// if it has the time of its change.
+    static func notes(of collection: String) -> String { "\"acs_history:\(collection):notes\"" }
+
     /// `nil`: the record's collection keeps no history.
     func limits(of key: RowKey) -> HistoryLimits? { tables.isEmpty ? nil : tables[key.collection]?.limits }
 
@@ -68,7 +78,10 @@ final class HistoryTables {
         for name in found where RowKey.isCollectionName(name.utf8) {
             guard !declared.contains(where: { $0.name == name && $0.history != nil }) else { continue }
             try connection.execute(
-                "DROP TABLE \(Self.table(of: name)); DELETE FROM acs_histories WHERE name = '\(name)'")
+                """
+                DROP TABLE \(Self.table(of: name)); DROP TABLE IF EXISTS \(Self.notes(of: name));
+                DELETE FROM acs_histories WHERE name = '\(name)'
+                """)
         }
         var kept: [String: Table] = [:]
         for layout in declared {
@@ -79,6 +92,8 @@ final class HistoryTables {
                 CREATE TABLE IF NOT EXISTS \(table) (place INTEGER PRIMARY KEY, id TEXT NOT NULL, at INTEGER NOT NULL,
                   origin INTEGER NOT NULL, replaced BLOB, checksum INTEGER);
                 CREATE INDEX IF NOT EXISTS "acs_history:\(name):id" ON \(table) (id);
+                CREATE TABLE IF NOT EXISTS \(Self.notes(of: name)) (place INTEGER PRIMARY KEY, at INTEGER NOT NULL,
+                  is_own INTEGER NOT NULL, caught_up INTEGER NOT NULL, tombstone BLOB);
                 INSERT OR \(found.contains(name) ? "IGNORE" : "REPLACE") INTO acs_histories VALUES ('\(name)', \(now))
                 """)
             kept[name] = try Table(name, limits, on: connection)
@@ -92,25 +107,64 @@ final class HistoryTables {
         guard tables[collection] != nil else { return }
         try connection.execute(
             """
-            DELETE FROM \(Self.table(of: collection));
+            DELETE FROM \(Self.table(of: collection)); DELETE FROM \(Self.notes(of: collection));
             UPDATE acs_histories SET complete_since = max(complete_since, \(now)) WHERE name = '\(collection)'
             """)
+    }
+
+    /// The node has missed deletes up to `time`, whose tombstones are gone. So it cannot tell any earlier state. One of them
+    /// may have been a drop, which leaves no older record. So the versions go that are older than all living records.
+    func noteCollectedDeletes(upTo time: HybridTime, at now: Int64, _ connection: borrowing Connection)
+        throws(StoreError)
+    {
+        try connection.execute(
+            "UPDATE acs_histories SET complete_since = max(complete_since, \(min(time.milliseconds, now)))")
+        for name in tables.keys.sorted() {
+            let table: String = Self.table(of: name)
+            let start: Int64 = try connection.integer("SELECT coalesce((SELECT at FROM \(table) ORDER BY place), 0)")
+            guard start > 0, let drop = try connection.latestPossibleDrop(of: name, from: start, upTo: time) else {
+                continue
+            }
+            try trim([name: try connection.lastPlace(in: name, upTo: drop.milliseconds - 1)], connection)
+            let rows: Statement = try Statement(
+                "SELECT replaced, place FROM \(table) WHERE checksum NOTNULL", on: connection)
+            let blank: Statement = try Statement(
+                "UPDATE \(table) SET replaced = NULL, checksum = NULL WHERE place = ?1", on: connection)
+            while try rows.step() {
+                if rows.decodedRecord(0)?.header.presenceStamp.time ?? .zero < drop { try blank.run(rows.integer(1)) }
+            }
+        }
     }
 
     /// Records have changed without a trace here.
     func noteGap() throws(StoreError) { try gap.run() }
 
-    /// A write of `origin` has replaced a living record; `nil`: it has created one.
-    func note(replaced: EncodedRow?, of key: RowKey, by origin: NodeID, at now: Int64) throws(StoreError) {
+    /// What `RecordChange` needs to know of a change, besides the versions.
+    struct Note {
+        let isOwn: Bool
+        /// See `StoreConfiguration.caughtUpTo`.
+        let caughtUp: Int64
+        let tombstone: EncodedRow?
+        /// Otherwise the note is kept only for its `caughtUp`, about once a second.
+        let isNeeded: Bool
+    }
+
+    /// A write of `origin` has replaced a living record; `nil`: there was none.
+    func note(replaced: EncodedRow?, of key: RowKey, by origin: NodeID, at now: Int64, _ note: Note) throws(StoreError)
+    {
         guard let table = tables[key.collection] else { return }
         let id: String = key.id
-        try table.append.bind(Int64(Self.rowOverheadBytes + 2 * id.utf8.count + (replaced?.bytes.count ?? 0)), at: 1)
+        let bytes: Int = (replaced?.bytes.count ?? 0) + (note.tombstone?.bytes.count ?? 0)
+        try table.append.bind(Int64(Self.rowOverheadBytes + 2 * id.utf8.count + bytes), at: 1)
         try table.append.bind(id, at: 2)
         try table.append.bind(now, at: 3)
         try table.append.bind(origin.rawValue, at: 4)
         try table.append.bind(replaced.map { Blob(bytes: $0.bytes) }, at: 5)
         try table.append.bind(replaced.map(RowChecksum.of), at: 6)
         try table.append.run()
+        guard note.isNeeded || note.caughtUp != table.caughtUp else { return }
+        try table.annotate.run(now, note.isOwn, note.caughtUp, note.tombstone.map { Blob(bytes: $0.bytes) })
+        table.caughtUp = note.caughtUp
     }
 
     /// For each collection with versions beyond its limits, the last place to remove. `isHeld`: an undo is under way,
@@ -138,13 +192,27 @@ final class HistoryTables {
                 """
                 UPDATE acs_histories SET complete_since = max(complete_since, coalesce((SELECT max(at) \(rows)), 0))
                   WHERE name = '\(name)';
-                DELETE \(rows)
+                DELETE \(rows); DELETE FROM \(Self.notes(of: name)) WHERE place <= \(last)
                 """)
         }
     }
 }
 
 extension Connection {
+    /// The create of the oldest living record, at most `limit`; `nil`: that is not after the time `start`.
+    fileprivate func latestPossibleDrop(of collection: String, from start: Int64, upTo limit: HybridTime)
+        throws(StoreError) -> HybridTime?
+    {
+        var (oldest, last): (HybridTime, RowKey?) = (limit, nil)
+        repeat {
+            let page: [Item] = try items(of: .collection(collection), after: last, maxBytes: 256 << 10)
+            oldest = page.compactMap(\.record).reduce(oldest) { min($0, $1.presence.stamp.time) }
+            guard oldest.milliseconds > start else { return nil }
+            last = page.last?.key
+        } while last != nil
+        return oldest
+    }
+
     /// A place that divides the changes up to this time from the later ones, found by bisection.
     func lastPlace(in collection: String, upTo time: Int64) throws(StoreError) -> Int64 {
         let table: String = HistoryTables.table(of: collection)

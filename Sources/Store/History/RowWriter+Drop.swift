@@ -9,6 +9,8 @@ struct Drops {
     fileprivate var arrived: Set<String> = []
     /// The answers of `lastDrop` so far.
     fileprivate var times: [String: HybridTime?] = [:]
+    /// The time of a watermark that the transaction has adopted, without ever having had its tombstones.
+    var missedUpTo: HybridTime?
 
     /// The key of the tombstone that marks a collection's drop.
     fileprivate static func marker(of collection: String) -> RowKey { RowKey(.record, ByteString(prefix + collection)) }
@@ -55,21 +57,15 @@ extension RowWriter {
     /// Empties the history of each collection whose marker has arrived, and deletes its conflicts from before the drop.
     /// Call this after all writes of a transaction.
     func finishDrops(_ connection: borrowing Connection) throws(StoreError) {
+        if let time = changes.drops.missedUpTo {
+            try table.records.history.noteCollectedDeletes(upTo: time, at: wallReading.milliseconds, connection)
+        }
         for name in changes.drops.arrived.sorted() {
             guard let drop = try lastDrop(of: name) else { continue }
             try table.records.history.clear(name, at: wallReading.milliseconds, connection)
-            let prefix: String = Conflict.idPrefix(of: name)
-            var last: RowKey? = RowKey(.record, ByteString("\(Conflict.collection)/\(prefix)"))
             arrival = nil
-            while last != nil {
-                let page: [Item] =
-                    try connection
-                    .items(of: .collection(Conflict.collection), after: last, maxBytes: Self.dropPageBytes)
-                    .filter { $0.key.id.hasPrefix(prefix) }
-                for item in page where item.record.flatMap(Conflict.init).map({ $0.stamp.time <= drop }) == true {
-                    try delete(item.key)
-                }
-                last = page.last?.key
+            try connection.conflictRecords(of: name) { (record) throws(StoreError) in
+                if Conflict.lostStamp(in: record).time <= drop { try delete(record.key) }
             }
         }
     }

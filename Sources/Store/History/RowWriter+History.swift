@@ -6,27 +6,32 @@ extension RowWriter {
     /// The most conflicts of one collection that a node lists. Beyond that it only counts them.
     static let maxConflictCount: Int = 100_000
 
-    /// Notes a change of a record, unless readers see none. `origin`: `nil` for this node.
+    /// Notes a change of a record. `origin`: `nil` for this node. Without `new`, the cluster has collected its delete.
     func keepHistory(from old: EncodedRow?, to new: EncodedRow?, origin: NodeID?) throws(StoreError) {
         let history: HistoryTables = table.records.history
         guard let key = (new ?? old)?.key, key.kind == .record, history.limits(of: key) != nil else { return }
         var (before, after): (EncodedRow?, UserRecord?) = (
             old?.record?.isDeleted == false ? old : nil, new?.record?.isDeleted == false ? new?.record : nil
         )
+        var tombstone: EncodedRow? = new?.header.isDeleted == true ? new : nil
         if let drop = try lastDrop(of: key.collection) {
-            if before?.record?.isDropped(at: drop, by: new?.record) == true { before = nil }
+            if before == nil, tombstone?.record?.isDropped(at: drop) == true { tombstone = nil }
+            if before?.record?.isDropped(at: drop, by: new?.record) == true { (before, tombstone) = (nil, nil) }
             if after?.isDropped(at: drop) == true { after = nil }
         }
-        guard before != nil || after != nil else { return }
-        if origin != nil, let after, before?.record?.showsSame(as: after) == true { return }
-        try history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds)
+        guard before != nil || after != nil || tombstone != nil else { return }
+        let note: HistoryTables.Note = HistoryTables.Note(
+            isOwn: origin == nil && new != nil, caughtUp: caughtUpTo(), tombstone: tombstone,
+            isNeeded: after == nil || origin == nodeID)
+        try history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds, note)
     }
 
     /// Writes the conflicts of a merge that have no record yet.
     func keepConflicts(of stored: EncodedRow, with theirs: EncodedRow, in merged: EncodedRow) throws(StoreError) {
         guard let ours = stored.record, let theirs = theirs.record, let merged = merged.record, !merged.marks.isEmpty
         else { return }
-        let conflicts: [Conflict] = ours.conflicts(with: theirs, in: merged, fence.state.floor)
+        let conflicts: [Conflict] = ours.conflicts(
+            with: theirs, in: merged, fence.state.floor, missed: fence.missedFloor)
         guard !conflicts.isEmpty, case let name = ours.key.collection else { return }
         // A node that does not declare the collection may be the only one that meets the conflict.
         let layout: CollectionLayout? = collections.first { $0.name == name }
@@ -34,13 +39,16 @@ extension RowWriter {
             return
         }
         let drop: HybridTime? = try lastDrop(of: name)
-        for conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
+        let owners: Set<FieldValue> = Set(
+            [ours, theirs].filter { !$0.isDeleted }.map { side in layout?.owner.map { side[$0] } ?? .null })
+        for var conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
             guard drop.map({ conflict.stamp.time > $0 }) != false, try row(conflict.ownKey) == nil else { continue }
             guard try table.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
                 changes.conflictCount += 1
                 continue
             }
             arrival = nil
+            conflict.owner = owners.count == 1 ? owners.first ?? .null : .null
             if let row = try create(conflict.create(forMilliseconds: life), over: nil).1 {
                 try writeLocal(row, over: nil)
             }

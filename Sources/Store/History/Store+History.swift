@@ -4,12 +4,27 @@ package import Transport
 
 /// A record as this node has shown it from some moment on.
 package struct RecordVersion: Sendable {
-    /// Since 1970, by this node's clock. For a version that is older than the history, the time of its last write.
+    /// The same on every node that has this version.
+    package let id: UInt64
+    /// The time of its last write, since 1970. Never later than its arrival on this node.
     package let milliseconds: Int64
     /// The node that has written it.
     package let origin: NodeID
     /// `nil` for a delete.
     package let record: UserRecord?
+    /// For a delete: the record may have changed between the version before and the delete.
+    package let mayFollowUnseenWrites: Bool
+
+    /// The id as clients get it.
+    package var name: String { String(String(UInt128(id) | 1 << 64, radix: 16).dropFirst()) }
+}
+
+/// A version that the history has.
+package struct FoundVersion: Sendable {
+    /// `nil` for a delete.
+    package let record: UserRecord?
+    /// That of the page which begins with it.
+    package let cursor: Int64?
 }
 
 /// A record at an earlier moment and now; `nil`: there was none, or is none.
@@ -20,6 +35,18 @@ package struct PastRecord: Sendable {
     package let then: UserRecord?
     /// At the present one.
     package let now: UserRecord?
+    /// `then` may lack a write of this node, and must not be used.
+    package let hiddenWriter: NodeID?
+
+    /// See the properties.
+    package init(key: RowKey, then: UserRecord?, now: UserRecord?, hiddenWriter: NodeID? = nil) {
+        (self.key, self.then, self.now, self.hiddenWriter) = (key, then, now, hiddenWriter)
+    }
+
+    /// Whether a newer version has writes up to that time, which arrived after this was read.
+    package func lacksWrites(of newer: UserRecord, upTo time: Int64) -> Bool {
+        SeenWrites(now).unseen(SeenWrites(then).unseen(newer.stamps)).contains { $0.isUpTo(time) }
+    }
 }
 
 /// Reads of the history. Each takes a collection that keeps one.
@@ -42,105 +69,40 @@ extension Store {
         async throws(StoreError) -> (versions: [RecordVersion], next: Int64?)
     {
         let oldest: Int64 = wallMilliseconds - limits.milliseconds
-        return try await readers.read(.list) { (reader) throws(StoreError) in
+        return try await readers.read(.list) { [nodeID] (reader) throws(StoreError) in
             try reader.snapshot { () throws(StoreError) in
-                try reader.versions(of: key, from: oldest, before: cursor, limit: limit, maxBytes: maxBytes)
+                try HistoryReader(key.collection, on: reader, of: nodeID)
+                    .versions(of: key, from: oldest, before: cursor, limit: limit, maxBytes: maxBytes)
             }
         }
     }
 
-    /// Throws `beyondHistory` unless the node knows what it has shown at that time.
+    /// `nil`: the history does not list that version.
+    package func find(_ version: UInt64, of key: RowKey, _ limits: HistoryLimits) async throws(StoreError)
+        -> FoundVersion?
+    {
+        let oldest: Int64 = wallMilliseconds - limits.milliseconds
+        return try await readers.read(.list) { [nodeID] (reader) throws(StoreError) in
+            try reader.snapshot { () throws(StoreError) in
+                try HistoryReader(key.collection, on: reader, of: nodeID).find(version, of: key, from: oldest)
+            }
+        }
+    }
+
+    /// Records with all writes up to that time, whenever these arrived. Throws `beyondHistory` for a time before the history.
     package func past(_ selection: PastSelection, of collection: String, _ limits: HistoryLimits, at time: Int64)
         async throws(StoreError) -> [PastRecord]
     {
         let now: Int64 = wallMilliseconds
         if case .changed = selection { rows.shared.historyHeldUntil.value = now + Self.holdMilliseconds }
         let oldest: Int64 = if case .changed(after: _?) = selection { .min } else { now - limits.milliseconds }
-        return try await readers.read(.list) { (reader) throws(StoreError) in
+        return try await readers.read(.list) { [nodeID] (reader) throws(StoreError) in
             try reader.snapshot { () throws(StoreError) in
                 let reach: Int64 = try reader.connection.integer(
                     "SELECT coalesce(max(complete_since), \(now)) FROM acs_histories WHERE name = '\(collection)'")
                 guard time >= max(reach, oldest) else { throw .beyondHistory(reachesTo: max(reach, oldest)) }
-                return try reader.past(selection, of: collection, at: time, now: now)
+                return try HistoryReader(collection, on: reader, of: nodeID).past(selection, at: time, now: now)
             }
         }
-    }
-}
-
-extension Reader {
-    private static let pastPage: (count: Int, bytes: Int) = (1_000, 4 << 20)
-
-    /// A row of the history has the time of one version, and the record of the version before.
-    fileprivate func versions(of key: RowKey, from oldest: Int64, before cursor: Int64?, limit: Int, maxBytes: Int)
-        throws(StoreError) -> (versions: [RecordVersion], next: Int64?)
-    {
-        let rows: Statement = try Statement(
-            """
-            SELECT replaced, checksum, place, at, origin FROM \(HistoryTables.table(of: key.collection))
-              WHERE id = ?1 AND place <= ?2 ORDER BY place DESC
-            """, on: connection)
-        try rows.bind([key.id, cursor ?? .max])
-        var (versions, bytes): ([RecordVersion], Int) = ([], 0)
-        var (shown, place, end): (EncodedRow?, Int64?, Int64) = (cursor == nil ? try record(key) : nil, nil, .max)
-        while try rows.step(), rows.integer(3) >= oldest {
-            if rows.integer(2) != cursor {
-                guard versions.count < limit, bytes < maxBytes else { return (versions, place) }
-                versions.append(
-                    RecordVersion(
-                        milliseconds: rows.integer(3), origin: NodeID(rows.unsigned(4)), record: shown?.record))
-                bytes += shown?.bytes.count ?? 0
-            }
-            (shown, place, end) = (try rows.replaced(), rows.integer(2), rows.integer(3))
-        }
-        guard let first = shown?.record else { return (versions, nil) }
-        guard versions.count < limit else { return (versions, place) }
-        let stamp: Stamp = first.latestStamp
-        let version: RecordVersion = RecordVersion(
-            milliseconds: min(stamp.time.milliseconds, end), origin: stamp.origin, record: first)
-        return (versions + [version], nil)
-    }
-
-    fileprivate func past(_ selection: Store.PastSelection, of collection: String, at time: Int64, now: Int64)
-        throws(StoreError) -> [PastRecord]
-    {
-        let table: String = HistoryTables.table(of: collection)
-        let place: Int64 = try connection.lastPlace(in: collection, upTo: time)
-        let firstChange: Statement = try Statement(
-            "SELECT replaced, checksum FROM \(table) WHERE id = ?1 AND place > ?2 ORDER BY place LIMIT 1",
-            on: connection)
-        var (all, bytes): ([PastRecord], Int) = ([], 0)
-        func add(_ key: RowKey) throws(StoreError) {
-            defer { firstChange.reset() }
-            try firstChange.bind([key.id, place])
-            let present: EncodedRow? = try record(key)
-            let earlier: EncodedRow? = try firstChange.step() ? firstChange.replaced() : present
-            bytes += (present?.bytes.count ?? 0) + (earlier?.bytes.count ?? 0)
-            all.append(
-                PastRecord(
-                    key: key, then: earlier?.record.flatMap { $0.isAlive(at: time) ? $0 : nil },
-                    now: present?.record.flatMap { $0.isAlive(at: now) ? $0 : nil }))
-        }
-        switch selection {
-        case .one(let key): try add(key)
-        case .changed(let last):
-            let ids: Statement = try Statement(
-                "SELECT DISTINCT id FROM \(table) WHERE id > ?1 AND +place > ?2 ORDER BY id", on: connection)
-            try ids.bind([last ?? "", place])
-            while all.count < Self.pastPage.count, bytes < Self.pastPage.bytes, try ids.step() {
-                if let key = ids.validText(0).flatMap({ RowKey(collection: collection, id: $0) }) { try add(key) }
-            }
-        }
-        return all
-    }
-}
-
-extension Statement {
-    /// For the columns replaced and checksum; `nil`: the change was a create.
-    fileprivate borrowing func replaced() throws(StoreError) -> EncodedRow? {
-        guard !isNull(1) else { return nil }
-        guard let row = decodedRecord(0), RowChecksum.of(row) == integer(1) else {
-            throw .corrupt(path: databasePath, reason: "a version in the history of a collection has changed")
-        }
-        return row
     }
 }

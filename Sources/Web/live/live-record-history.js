@@ -5,19 +5,6 @@ import { statedValue } from "./live-record-fields.js";
 import { durationText, onSubmit, patch, speak, timeElement } from "./live-view.js";
 
 const versionsPerPage = 20;
-const undoMarginMilliseconds = 5000;
-
-/**
- * A time at which the node showed `version`; `undefined` if `later` replaced it within the same millisecond.
- *
- * The time is near the version's end, since the history may not reach to its beginning. It keeps a margin, since
- * behind a balancer another node may get the undo, and that node has its own times.
- */
-function undoTime(version, later) {
-    const begin = Date.parse(version.at);
-    const end = Math.min(Date.parse(later.at), Date.parse(version.expiresAt) || Infinity);
-    return end > begin ? Math.max(Math.floor((begin + end) / 2), end - undoMarginMilliseconds) : undefined;
-}
 
 export class RecordHistory {
     #requests;
@@ -69,12 +56,12 @@ export class RecordHistory {
         }
     }
 
-    async #undo(to) {
+    async #undo(version) {
         if (this.#isUndoing) return;
         this.#isUndoing = true;
         const { id } = this.#shown;
         try {
-            this.onWritten(await this.#requests.undo(id, to));
+            this.onWritten(await this.#requests.undo(id, version));
             if (id !== this.#shown.id) return;
             byID("history-id").focus();
             await this.#show(id);
@@ -94,16 +81,14 @@ export class RecordHistory {
 
     #draw() {
         const { versions, next } = this.#shown;
-        const { ttl } = this.#requests.collection;
-        patch(byID("history-versions"), versions.map(({ at, origin, record }, index) => {
-            const [later, earlier] = [versions[index - 1], versions[index + 1]];
-            const to = later && undoTime({ at, expiresAt: ttl && record?.expires_at }, later);
+        patch(byID("history-versions"), versions.map(({ at, origin, record, version }, index) => {
+            const earlier = versions[index + 1];
             const deed = !record ? "Deleted" : earlier?.record ? "Changed" : earlier ? "Created" : "Written";
-            return make("li", { "data-key": `${at} ${to}` },
+            return make("li", { "data-key": `${version} ${index === 0}` },
                 make("header", {},
                     make("span", {}, make("b", {}, deed), ` on ${origin} `, timeElement(at)),
                     index === 0 ? make("span", { class: "note" }, "latest")
-                        : to !== undefined && button("Undo to here", () => this.#undo(to))),
+                        : button("Undo to here", () => this.#undo(version))),
                 record ? this.#changes(record, earlier?.record) : undefined);
         }));
         byID("history-older").hidden = !next;

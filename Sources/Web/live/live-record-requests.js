@@ -45,9 +45,8 @@ export class RecordRequests {
         return { versions: value, next: nextCursor(headers) };
     }
 
-    /** `to` is in milliseconds. */
-    undo(id, to) {
-        return this.#send("POST", `${this.#path(id)}/undo`, { to: new Date(to).toISOString() });
+    undo(id, version) {
+        return this.#send("POST", `${this.#path(id)}/undo`, { version });
     }
 
     /** The latest `conflicts`, and whether the node `hasMore`. */

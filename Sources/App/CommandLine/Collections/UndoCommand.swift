@@ -5,15 +5,15 @@ internal import ACSOperations
 internal import ACSREST
 internal import ArgumentParser
 
-/// Makes a whole collection what one node showed at an earlier time.
+/// Makes a whole collection what it was at an earlier time.
 struct UndoCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = .ofOperator(
         "undo", "Takes a collection back to an earlier time.",
         """
-        The collection must declare 'history'. Each record that has changed since becomes what this node showed then, by \
+        The collection must declare 'history'. Each record that has changed since becomes what it was then, by \
         ordinary writes and deletes. Without --yes the command only prints what it would change. Another undo takes an undo \
         back.
-        """, failure: "the undo is incomplete, or the history does not reach so far")
+        """, failure: "the undo is incomplete, or the node's history cannot tell that state")
 
     /// The ids that the text names for each kind of change.
     private static let shownCount: Int = 10
@@ -33,29 +33,14 @@ struct UndoCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var (time, after): (String, String?) = (time, nil)
-        var changes: [String: (count: Int, ids: [String])] = [:]
+        var outcome: Outcome = .init(time: self.time)
         try await NodeClient.with(node) { client in
             _ = try await client.declaration(of: collection)
-            repeat {
-                let body: JSONValue = .object(ifAny: [
-                    "to": .string(time), "dry_run": .boolean(!isConfirmed), "after": after.map(JSONValue.string),
-                ])
-                let answer: JSONObject
-                do { answer = try await client.call(.undo(of: collection), body) } catch
-                    where isConfirmed && after != nil
-                {
-                    throw CommandFailure(
-                        "\(error)\nSome records are undone. To go on, repeat the command with --to \(time)")
-                }
-                (time, after) = (answer.string("to") ?? time, answer.string("after"))
-                for record in answer.objects("records") {
-                    let kind: String = record.string("change") ?? ""
-                    let (count, ids): (Int, [String]) = changes[kind] ?? (0, [])
-                    changes[kind] = (count + 1, count < Self.shownCount ? ids + [record.string("id") ?? ""] : ids)
-                }
-            } while after != nil
+            // The node may refuse any page, so all are read before the first write.
+            outcome = try await pass(to: outcome.time, isDryRun: true, client)
+            if isConfirmed { outcome = try await pass(to: outcome.time, isDryRun: false, client) }
         }
+        let (time, changes): (String, [String: (count: Int, ids: [String])]) = (outcome.time, outcome.changes)
         let kinds: [(name: String, verb: String)] = [
             ("created", "bring back"), ("updated", "change"), ("deleted", "delete"),
         ]
@@ -67,7 +52,38 @@ struct UndoCommand: AsyncParsableCommand {
         }
         if !isConfirmed, !changes.isEmpty { lines.append("Nothing is changed yet. To do it, add: --to \(time) --yes") }
         let counts: [(String, JSONValue)] = kinds.map { ($0.name, .integer(changes[$0.name]?.count ?? 0)) }
-        try result.show(
-            lines: lines, .object(JSONObject([("to", .string(time)), ("dry_run", .boolean(!isConfirmed))] + counts)))
+        outcome.notAsked.warn("The undo knows nothing of writes that only they have.")
+        var json: JSONObject = JSONObject([("to", .string(time)), ("dry_run", .boolean(!isConfirmed))] + counts)
+        if let names = outcome.notAsked.json { json.append("not_asked", names) }
+        try result.show(lines: lines, .object(json))
+    }
+
+    private struct Outcome {
+        var time: String
+        var changes: [String: (count: Int, ids: [String])] = [:]
+        var notAsked: NotAsked = .init()
+    }
+
+    /// Goes through all pages.
+    private func pass(to time: String, isDryRun: Bool, _ client: NodeClient) async throws -> Outcome {
+        var (outcome, after): (Outcome, String?) = (Outcome(time: time), nil)
+        repeat {
+            let body: JSONValue = .object(ifAny: [
+                "to": .string(outcome.time), "dry_run": .boolean(isDryRun), "after": after.map(JSONValue.string),
+            ])
+            let answer: JSONObject
+            do { answer = try await client.call(.undo(of: collection), body) } catch  where !isDryRun {
+                throw CommandFailure(
+                    "\(error)\nSome records may be undone. To go on, repeat the command with --to \(outcome.time)")
+            }
+            (outcome.time, after) = (answer.string("to") ?? outcome.time, answer.string("after"))
+            outcome.notAsked.note(answer)
+            for record in answer.objects("records") {
+                let kind: String = record.string("change") ?? ""
+                let (count, ids): (Int, [String]) = outcome.changes[kind] ?? (0, [])
+                outcome.changes[kind] = (count + 1, count < Self.shownCount ? ids + [record.string("id") ?? ""] : ids)
+            }
+        } while after != nil
+        return outcome
     }
 }

@@ -1,0 +1,124 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+package import ACSReplication
+package import ACSStore
+internal import Transport
+
+/// Undo. The REST API and the library both use these calls, after `catchUp`.
+extension Node {
+    /// What an undo does to one record.
+    package enum UndoChange: String, CaseIterable, Sendable { case created, updated, deleted }
+
+    /// Where an undo takes a record.
+    package enum UndoTarget: Sendable {
+        case time(Int64)
+        case version(String)
+    }
+
+    /// The record at the target and now, and the write that takes it back; `nil`: it is gone, and stays so. Throws
+    /// `beyondHistory` if the node cannot tell.
+    package func planUndo(of key: RowKey, to target: UndoTarget, by rules: RecordRules) async throws(NodeError)
+        -> (past: PastRecord, write: RecordWrite?)
+    {
+        let now: Int64 = try servingStore.wallMilliseconds
+        switch target {
+        case .time(let time):
+            guard let past = try await past(.one(key), rules.declaration, time).first else { throw .noSuchRecord }
+            return (past, rules.undoing(past, to: time, at: now))
+        case .version(let name):
+            _ = try rules.declaration.historyLimits
+            guard let id = UInt64(name, radix: 16), let found = try await find(id, of: key, in: rules.declaration)
+            else { throw NodeError(.beyondHistory, "this node lacks that version; try the node that has listed it") }
+            let past: PastRecord = PastRecord(key: key, then: found.record, now: try await row(key)?.record)
+            let write: RecordWrite? = rules.undoing(past, to: nil, at: now)
+            guard write != nil || past.then == nil else { throw NodeError(.beyondHistory, "that version has expired") }
+            return (past, write)
+        }
+    }
+
+    /// Undoes the changes since that time for some records after `last`. `next` is `nil` at the end.
+    package func undo(_ rules: RecordRules, to time: Int64, after last: String?, isDryRun: Bool) async throws(NodeError)
+        -> (changes: [(id: String, change: UndoChange)], next: String?)
+    {
+        let page: [PastRecord] = try await past(.changed(after: last), rules.declaration, time)
+        let now: Int64 = try servingStore.wallMilliseconds
+        let due: [(write: RecordWrite, change: UndoChange)] = page.compactMap { past in
+            guard let write = rules.undoing(past, to: time, at: now) else { return nil }
+            guard let then = past.then else { return (write, .deleted) }
+            guard let present = past.now else { return (write, .created) }
+            return rules.showsSame(then, present) ? nil : (write, .updated)
+        }
+        if !isDryRun, try await write(each: due.map(\.write), by: rules).contains(.refused) { throw .undoOvertaken }
+        return (due.map { ($0.write.key.id, $0.change) }, page.last?.key.id)
+    }
+
+    private func past(_ selection: Store.PastSelection, _ declaration: CollectionDeclaration, _ time: Int64)
+        async throws(NodeError) -> [PastRecord]
+    {
+        let (store, limits): (Store, HistoryLimits) = (try servingStore, try declaration.historyLimits)
+        // A wrong time zone must not look like an undo that had nothing to do.
+        guard time <= store.wallMilliseconds + 60_000 else {
+            let now: String = Timestamp.format(store.wallMilliseconds)
+            throw NodeError(faults: [RequestFault(message: "expected a time before \(now)", location: "body.to")])
+        }
+        let page: [PastRecord]
+        do { page = try await store.past(selection, of: declaration.name, limits, at: time) } catch {
+            guard case .beyondHistory = error, time >= store.wallMilliseconds - limits.milliseconds else {
+                throw NodeError(error)
+            }
+            throw NodeError(.beyondHistory, "\(error)\(advice(preferring: nil))")
+        }
+        guard let unknown = page.first(where: { $0.hiddenWriter != nil }) else { return page }
+        throw NodeError(
+            .beyondHistory,
+            "the history of this node lacks writes to \(unknown.key.id.debugDescription), so it cannot tell the state at "
+                + Timestamp.format(time) + advice(preferring: unknown.hiddenWriter))
+    }
+
+    /// Names the replicas that may know more.
+    private func advice(preferring writer: NodeID?) -> String {
+        let others: [Roster.Replica] = store?.gc.state.roster.replicas.filter { $0.nodeID != store?.nodeID } ?? []
+        let names: [String] = others.first { $0.nodeID == writer }.map { [$0.name] } ?? others.map(\.name).sorted()
+        return names.isEmpty ? "" : "; try \(names.prefix(10).joined(separator: " or "))"
+    }
+}
+
+extension NodeError {
+    /// An undo has left a record as it is, since that has changed under it.
+    package static var undoOvertaken: NodeError {
+        NodeError(.unavailable, "a write of another node has arrived during the undo; repeat it")
+    }
+}
+
+extension RecordRules {
+    /// A counter without a value shows 0, and such a set is empty.
+    fileprivate func showsSame(_ left: UserRecord, _ right: UserRecord) -> Bool {
+        func values(_ record: UserRecord) -> [RecordWrite.Value] {
+            record.values.filter { name, value in
+                !declaration.layout.fields.contains {
+                    $0.storedName == name && FieldValue($0.content(of: .null)) == value
+                }
+            }
+        }
+        return left.createdAtMilliseconds == right.createdAtMilliseconds
+            && values(left).elementsEqual(values(right), by: ==)
+    }
+
+    /// Makes the record what it was. No rule applies. A record that would have expired by `now` does not come back. If it
+    /// was renewed since, it gets the declared time to live, or else keeps its present end.
+    fileprivate func undoing(_ past: PastRecord, to time: Int64?, at now: Int64) -> RecordWrite? {
+        guard past.now != nil || past.then?.isAlive(at: now) == true else { return nil }
+        var write: RecordWrite = RecordWrite(past.then == nil ? .delete : .restore, past.key, past.then?.values ?? [])
+        if let time { write.condition = { $0?.record.map { past.lacksWrites(of: $0, upTo: time) } != true } }
+        guard let then = past.then else { return write }
+        (write.createdAtMilliseconds, write.changes.sets) = (then.createdAtMilliseconds, sets)
+        guard !then.isAlive(at: now) else { return write }
+        if case .milliseconds? = declaration.timeToLive {
+            write.timeToLive = declaration.timeToLive
+        } else {
+            let name: ArraySlice<UInt8> = UserRecord.expiryName
+            write.changes.values = then.values.filter { $0.name != name } + [(name, past.now?[name] ?? .null)]
+        }
+        return write
+    }
+}

@@ -1,0 +1,179 @@
+internal import ACSReplication
+internal import Transport
+
+/// Reads the history of one collection, within one snapshot.
+final class HistoryReader {
+    private let reader: Reader
+    private let collection: String
+    private let node: NodeID
+    private let rows: Statement
+
+    private static let pastPage: (count: Int, bytes: Int) = (1_000, 4 << 20)
+
+    init(_ collection: String, on reader: Reader, of node: NodeID) throws(StoreError) {
+        (self.reader, self.collection, self.node) = (reader, collection, node)
+        rows = try Statement(
+            """
+            SELECT replaced, checksum, place, at, origin, is_own, tombstone FROM \(HistoryTables.table(of: collection))
+              LEFT JOIN \(HistoryTables.notes(of: collection)) USING (place, at)
+              WHERE id = ?1 AND place <= ?2 ORDER BY place DESC
+            """, on: reader.connection)
+    }
+
+    /// Hands over the changes before `cursor`, the latest first, while `take` returns `true`. Returns the record before the
+    /// last change that was taken.
+    @discardableResult
+    private func changes(of key: RowKey, before cursor: Int64? = nil, _ take: (RecordChange) -> Bool)
+        throws(StoreError) -> EncodedRow?
+    {
+        defer { rows.reset() }
+        try rows.bind([key.id, cursor ?? .max])
+        var shown: EncodedRow? = cursor == nil ? try reader.record(key) : nil
+        var later: RecordChange?
+        while try rows.step() {
+            let change: RecordChange = RecordChange(
+                place: rows.integer(2), arrival: rows.integer(3), origin: NodeID(rows.unsigned(4)),
+                isOwn: rows.isNull(5) ? nil : rows.integer(5) != 0, before: try rows.replaced(), after: shown,
+                tombstone: rows.isNull(6) ? nil : rows.decodedRecord(6)?.record)
+            later?.earlierTombstone = change.tombstone
+            if let later, !take(later) { return later.after }
+            (shown, later) = (change.before, change.place == cursor ? nil : change)
+        }
+        if let later, !take(later) { return later.after }
+        return shown
+    }
+
+    func versions(of key: RowKey, from oldest: Int64, before cursor: Int64?, limit: Int, maxBytes: Int)
+        throws(StoreError) -> (versions: [RecordVersion], next: Int64?)
+    {
+        var (versions, bytes, isFull): ([RecordVersion], Int, Bool) = ([], 0, false)
+        var (place, end): (Int64?, Int64) = (cursor, .max)
+        // States that no reader tells apart are one version, with the name of the last.
+        var (name, isSure): (UInt64?, Bool) = (nil, true)
+        let first: EncodedRow? = try changes(of: key, before: cursor) { change in
+            guard change.arrival >= oldest else { return false }
+            name = name ?? change.version
+            isSure = isSure && (change.after != nil || change.endsKnownVersion(on: node))
+            guard change.isVisible || change.after != nil && change.isOwn ?? (change.origin == node) else {
+                return true
+            }
+            isFull = versions.count >= limit || bytes >= maxBytes
+            guard !isFull else { return false }
+            versions.append(
+                RecordVersion(
+                    id: name ?? 0, milliseconds: change.time, origin: change.origin, record: change.after?.record,
+                    mayFollowUnseenWrites: !isSure))
+            bytes += change.after?.bytes.count ?? 0
+            (place, end, name, isSure) = (change.place, change.time, nil, true)
+            return true
+        }
+        guard !isFull else { return (versions, place) }
+        guard let first else { return (versions, nil) }
+        guard versions.count < limit else { return (versions, place) }
+        let stamp: Stamp = first.header.latestStamp
+        let version: RecordVersion = RecordVersion(
+            id: name ?? first.version, milliseconds: min(stamp.time.milliseconds, end), origin: stamp.origin,
+            record: first.record, mayFollowUnseenWrites: false)
+        return (versions + [version], nil)
+    }
+
+    func find(_ version: UInt64, of key: RowKey, from oldest: Int64) throws(StoreError) -> FoundVersion? {
+        var (cursor, isFound): (Int64?, Bool) = (nil, false)
+        let row: EncodedRow? = try changes(of: key) { change in
+            guard change.arrival >= oldest else { return false }
+            isFound = change.version == version
+            if !isFound { cursor = change.place }
+            return !isFound
+        }
+        return isFound || row?.version == version ? FoundVersion(record: row?.record, cursor: cursor) : nil
+    }
+
+    func past(_ selection: Store.PastSelection, at time: Int64, now: Int64) throws(StoreError) -> [PastRecord] {
+        let place: Int64 = try reader.connection.lastPlace(in: collection, upTo: time)
+        let table: String = HistoryTables.table(of: collection)
+        let caughtUp: Int64 = try reader.connection.integer(
+            """
+            SELECT coalesce((SELECT place FROM \(HistoryTables.notes(of: collection)) JOIN \(table) USING (place, at)
+              WHERE place > \(place) AND caught_up >= \(time) ORDER BY place LIMIT 1), \(Int64.max))
+            """)
+        let conflicts: [RowKey: [Conflict]] = try lateConflicts(at: time)
+        var (all, bytes): ([PastRecord], Int) = ([], 0)
+        func add(_ key: RowKey) throws(StoreError) {
+            var (then, writer): (UserRecord?, NodeID?) = (nil, nil)
+            func include(_ part: UserRecord?) { then = part.map { then?.merged(with: $0) ?? $0 } ?? then }
+            let shown: EncodedRow? = try changes(of: key) { change in
+                guard change.place > place else { return false }
+                include(change.part(upTo: time))
+                writer = change.hiddenWriter(upTo: time, isCaughtUp: change.place >= caughtUp, on: node) ?? writer
+                return true
+            }
+            include(shown?.record)
+            let present: EncodedRow? = try reader.record(key)
+            bytes += (present?.bytes.count ?? 0) + (then.map { Item.record($0).byteCount } ?? 0)
+            all.append(
+                PastRecord(
+                    key: key, then: then.flatMap { $0.isAlive(at: time) ? $0 : nil },
+                    now: present?.record.flatMap { $0.isAlive(at: now) ? $0 : nil },
+                    hiddenWriter: writer ?? conflicts[key]?.first { $0.isMissing(from: then) }?.stamp.origin))
+        }
+        switch selection {
+        case .one(let key): try add(key)
+        case .changed(let last):
+            let ids: Statement = try Statement(
+                "SELECT DISTINCT id FROM \(table) WHERE id > ?1 AND +place > ?2 ORDER BY id", on: reader.connection)
+            try ids.bind([last ?? "", place])
+            while all.count < Self.pastPage.count, bytes < Self.pastPage.bytes, try ids.step() {
+                if let key = ids.validText(0).flatMap({ RowKey(collection: collection, id: $0) }) { try add(key) }
+            }
+        }
+        return all
+    }
+
+    /// The writes up to `time` that were found to be lost after it. Such a write may have left no other trace here.
+    private func lateConflicts(at time: Int64) throws(StoreError) -> [RowKey: [Conflict]] {
+        var found: [RowKey: [Conflict]] = [:]
+        try reader.connection.conflictRecords(of: collection) { (record) throws(StoreError) in
+            guard !record.presence.stamp.isUpTo(time), let conflict = Conflict(record), conflict.stamp.isUpTo(time)
+            else { return }
+            // The values may be large, and only their presence counts.
+            let kept: FieldValue = conflict.kept == .null ? .null : FieldValue(.boolean(true))
+            found[conflict.key, default: []].append(
+                Conflict(key: conflict.key, field: conflict.field, lost: .null, kept: kept, stamp: conflict.stamp))
+        }
+        return found
+    }
+}
+
+extension Conflict {
+    /// Whether the lost write may belong into this earlier state, which has neither seen nor beaten it.
+    fileprivate func isMissing(from state: UserRecord?) -> Bool {
+        guard let state else { return kept != .null }
+        return !state.isDeleted && !SeenWrites(state).unseen([stamp]).isEmpty
+            && max(state.since, state.fields.shown(field)?.stamp ?? .least) < stamp
+    }
+}
+
+extension Connection {
+    /// Hands over the own record of each conflict of a collection, also of a dismissed one. `take` may delete it.
+    func conflictRecords(of collection: String, _ take: (UserRecord) throws(StoreError) -> Void) throws(StoreError) {
+        let prefix: String = Conflict.idPrefix(of: collection)
+        var last: RowKey? = RowKey(.record, ByteString("\(Conflict.collection)/\(prefix)"))
+        while last != nil {
+            let page: [Item] = try items(of: .collection(Conflict.collection), after: last, maxBytes: 256 << 10)
+                .filter { $0.key.id.hasPrefix(prefix) }
+            for record in page.compactMap(\.record) { try take(record) }
+            last = page.last?.key
+        }
+    }
+}
+
+extension Statement {
+    /// For the columns replaced and checksum; `nil`: the change was a create.
+    fileprivate borrowing func replaced() throws(StoreError) -> EncodedRow? {
+        guard !isNull(1) else { return nil }
+        guard let row = decodedRecord(0), RowChecksum.of(row) == integer(1) else {
+            throw .corrupt(path: databasePath, reason: "a version in the history of a collection has changed")
+        }
+        return row
+    }
+}

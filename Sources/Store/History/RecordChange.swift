@@ -1,0 +1,110 @@
+internal import ACSReplication
+internal import Transport
+
+/// One step of a record on this node. A merge may bring many writes in one step, long after they were made. So their
+/// timestamps and marks say what happened, and the step's own time does not. See DESIGN.md, "History".
+struct RecordChange {
+    /// The id of its row in the history.
+    let place: Int64
+    /// When it happened on this node.
+    let arrival: Int64
+    let origin: NodeID
+    /// Whether this node has written it; `nil`: the history has no note on that.
+    let isOwn: Bool?
+    /// The living record before it.
+    let before: EncodedRow?
+    /// The living record after it.
+    let after: EncodedRow?
+    /// For a delete. Release 0.4.0 kept none, and a delete that the cluster has garbage-collected leaves none.
+    let tombstone: UserRecord?
+    /// That of the step before.
+    var earlierTombstone: UserRecord?
+
+    /// Whether the history lists it.
+    var isVisible: Bool {
+        guard let old = before?.record, let new = after?.record else { return before != nil || after != nil }
+        return !old.showsSame(as: new)
+    }
+
+    /// When its last write was made. A sweep dates its tombstone back, so the expiry counts there.
+    var time: Int64 {
+        guard let stamp = (after?.record ?? tombstone)?.latestStamp else { return arrival }
+        let isSweep: Bool = after == nil && stamp.time == before?.record?.timeBeforeCreate
+        let expiry: Int64? = isSweep ? before?.record?.expiresAtMilliseconds : nil
+        return min(arrival, max(stamp.time.milliseconds, expiry ?? 0))
+    }
+
+    /// The name of the state after it, which is the same on every node.
+    var version: UInt64 {
+        after?.version ?? tombstone.map { EncodedRow(UserRecord(key: $0.key, presence: $0.presence)).version }
+            ?? ~(before?.version ?? 0)
+    }
+
+    /// What remains of the state after it without the writes that were made after `time`.
+    func part(upTo time: Int64) -> UserRecord? {
+        if let record = after?.record { return record.part(upTo: time) }
+        if let tombstone { return self.time <= time ? tombstone : nil }
+        // The history reaches to no time before a collected delete that this node has missed.
+        return isOwn == false ? before?.record?.swept(by: origin) : nil
+    }
+
+    /// A node that may have made a write up to `time`, which a later write replaced before this node saw it. `isCaughtUp`:
+    /// before this step the node had all that its replicas wrote up to `time`.
+    func hiddenWriter(upTo time: Int64, isCaughtUp: Bool, on node: NodeID) -> NodeID? {
+        guard isOwn != true else { return nil }
+        guard let new = after?.record ?? tombstone else { return isOwn == nil && origin != node ? origin : nil }
+        guard self.time > time else { return nil }
+        let old: UserRecord? = before?.record ?? earlierTombstone
+        let seen: SeenWrites = SeenWrites(old)
+        // Writes to a life that had ended by then do not matter.
+        let ended: HybridTime = !new.isDeleted && new.since.isUpTo(time) ? new.since.time : .zero
+        let news: [Stamp] = seen.unseen(new.stamps).filter { $0.time > ended }
+        if isOwn == nil, origin == node, news.allSatisfy({ $0.origin == node }) { return nil }
+        // A node that was no replica then may still bring older writes.
+        if isCaughtUp, !news.contains(where: { $0.isUpTo(time) }) { return nil }
+        let hasMissedDelete: Bool =
+            before?.record.map { $0.life.time < ended && !new.presence.stamp.isUpTo(time) } == true
+        let skipped: Stamp? = seen.unseen(new.marks).first { $0.time > ended && !seen.reaches(beyond: time, $0.origin) }
+        return skipped?.origin ?? (new.marks.isEmpty || hasMissedDelete || old == nil && new.isDeleted ? origin : nil)
+    }
+
+    /// For a delete: whether `before` is known to be the last version that the record had.
+    func endsKnownVersion(on node: NodeID) -> Bool {
+        guard let tombstone else { return isOwn == nil && origin == node }
+        return isOwn == true
+            || !tombstone.marks.isEmpty
+                && SeenWrites(before?.record ?? earlierTombstone).unseen(tombstone.marks).isEmpty
+    }
+}
+
+/// The writes that a version includes. Records travel whole, so with one write of a node it has all earlier ones.
+struct SeenWrites {
+    private var latest: VersionVector = .init()
+
+    init(_ record: UserRecord?) { for stamp in record?.stamps ?? [] { latest.raise(to: stamp) } }
+
+    func unseen(_ stamps: [Stamp]) -> [Stamp] { stamps.filter { $0.time > latest[$0.origin] ?? .zero } }
+
+    func reaches(beyond time: Int64, _ node: NodeID) -> Bool { latest[node]?.milliseconds ?? 0 > time }
+}
+
+extension Stamp {
+    func isUpTo(_ milliseconds: Int64) -> Bool { time.milliseconds <= milliseconds }
+}
+
+extension UserRecord {
+    /// Of all writes that have left a trace in the record.
+    var stamps: [Stamp] { [presence.stamp] + marks + (fields + entries).flatMap { [$0.stamp, $0.life] } }
+
+    /// A living record without the writes after `time`; `nil`: nothing shows that it was created by then.
+    fileprivate func part(upTo time: Int64) -> UserRecord? {
+        func isEarly(_ field: Field) -> Bool { field.stamp.isUpTo(time) && field.life.isUpTo(time) }
+        let lives: [Stamp] = [presence.stamp] + (fields + entries).map(\.life)
+        guard let create = lives.filter({ $0.isUpTo(time) }).max() else { return nil }
+        // The time of a later create must not replace that of an earlier version.
+        let earliest: Register<Presence> = Register(presence.value, min(since, create))
+        return UserRecord(
+            key: key, presence: presence.stamp.isUpTo(time) ? presence : earliest, since: since,
+            fields: fields.filter(isEarly), entries: entries.filter(isEarly))
+    }
+}
