@@ -133,6 +133,6 @@ def test_the_notices_of_the_real_build_have_versions_and_texts():
     }.items():
         text = "".join(text for title, text in parts.items() if re.match(pattern, title))
         assert [phrase for phrase in phrases if phrase not in text] == [], pattern
-    assert "docc" not in head
+    assert "swift-algorithms" not in head
     for library in ["libc", "libsodium", "libsqlite3", "libz", "libzmq"]:
         assert re.search(rf"  {library}\.so\.\d+: \S+ \d", head)

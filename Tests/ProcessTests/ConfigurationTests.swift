@@ -23,7 +23,7 @@ final class ConfigurationTests: SingleNode {
     func knownTransports() throws {
         let file = directory.appendingPathComponent("other.yaml")
         try "node: {transport: {kind: other}}".write(to: file, atomically: true, encoding: .utf8)
-        let refusal = try directory.command("check-config other.yaml", status: 1)
+        let refusal = try directory.command("check-config other.yaml", status: 2)
         let kinds = refusal.firstMatch(of: /one of (\w+(?:, \w+)*)/)?.1.split(separator: ", ").map(String.init)
         #expect(kinds == Transports.all, "\(refusal)")
     }

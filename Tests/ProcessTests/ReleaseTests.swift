@@ -107,11 +107,13 @@ final class ReleaseTests: SingleNode {
         #expect(chai.json?["tags"]?.elements == tags, "\(chai.text)")
         let counted = try await client.send("PATCH", "/api/products/counted", #"{"stock": {"$add": 5}}"#)
         #expect(counted.json?["stock"]?.integer == 508, "\(counted.text)")
-        for path in ["/api/products/chai", "/api/products/withdrawn"] {
+        // Another node has deleted the second record, and 0.4.0 has not noted when: see docs/upgrading.md.
+        for (id, name, member) in [("chai", "to", "at"), ("withdrawn", "version", "version")] {
+            let path = "/api/products/\(id)"
             let history = try await client.get("\(path)/history")
             let oldest: AnyJSON = try #require(history.json?.elements.last, "\(history.text)")
-            let time: String = try #require(oldest["at"]?.text)
-            let undone = try await client.send("POST", "\(path)/undo", #"{"to": "\#(time)"}"#)
+            let target: String = try #require(oldest[member]?.text)
+            let undone = try await client.send("POST", "\(path)/undo", #"{"\#(name)": "\#(target)"}"#)
             #expect(undone.status == 200, "\(undone.text)")
             let shown = try await client.get(path)
             let firstTags: [AnyJSON] = [.text("new")]

@@ -120,6 +120,20 @@ struct StoreHistoryTests {
         }
     }
 
+    @Test(
+        "a peer's delete that 0.4.0 has noted is undone only after a minute of contact", arguments: [Int64(1), 60_000])
+    func undatedDelete(pause: Int64) async throws {
+        let (shop, peer) = (try shop(), try shop())
+        for (id, name) in [("tea", "old"), ("water", "later"), ("tea", nil)] {
+            if name == nil { clock.milliseconds += pause }
+            try await put([name], id: id, in: peer)
+            try await peer.send(id, to: shop)
+        }
+        try await shop.edit("DELETE FROM \"acs_history:products:notes\"")
+        let record = try #require(try await past(at: start + 1, in: shop).first)
+        #expect(name(record.then) == "old" && record.hiddenWriter == (pause == 1 ? peer.store.nodeID : nil))
+    }
+
     @Test("versions go at their age, and the one that was shown then stays")
     func age() async throws {
         let shop = try shop(HistoryLimits(milliseconds: 1_000))

@@ -88,11 +88,13 @@ extension RecordCollection {
         guard let undo = try await node.planUndo(of: shape.rules.key(id), to: target, by: shape.rules).write else {
             return nil
         }
-        guard undo.action != .delete else {
-            try await delete(id, concern: concern)
+        let planned: PlannedWrite = PlannedWrite(write: undo, broken: nil, rules: shape.rules)
+        do throws(NodeError) {
+            guard undo.action == .delete else { return try await write(planned, concern) }
+            _ = try await node.commit([planned], concerns(concern), isBatch: false)
             return nil
-        }
-        do { return try await write(PlannedWrite(write: undo, broken: nil, rules: shape.rules), concern) } catch {
+        } catch {
+            if error.code == .notFound, error.tooFewReplicaCount == nil { return nil }
             throw error.code == .versionMismatch ? .undoOvertaken : error
         }
     }

@@ -7,7 +7,10 @@ final class HistoryReader {
     private let collection: String
     private let node: NodeID
     private let rows: Statement
+    private var firstArrivals: [NodeID: Int64] = [:]
 
+    /// A delete without a timestamp counts as later than a write of its node that arrived so long before it.
+    private static let catchUpMilliseconds: Int64 = 60_000
     private static let pastPage: (count: Int, bytes: Int) = (1_000, 4 << 20)
 
     init(_ collection: String, on reader: Reader, of node: NodeID) throws(StoreError) {
@@ -48,6 +51,9 @@ final class HistoryReader {
     {
         var (versions, bytes, isFull): ([RecordVersion], Int, Bool) = ([], 0, false)
         var (place, end): (Int64?, Int64) = (cursor, .max)
+        // The entries of release 0.4.0 keep the times that it has shown.
+        let notedSince: Int64 = try reader.connection.integer(
+            "SELECT at FROM \(HistoryTables.notes(of: collection)) WHERE place = 0")
         // States that no reader tells apart are one version, with the name of the last.
         var (name, isSure): (UInt64?, Bool) = (nil, true)
         let first: EncodedRow? = try changes(of: key, before: cursor) { change in
@@ -59,12 +65,13 @@ final class HistoryReader {
             }
             isFull = versions.count >= limit || bytes >= maxBytes
             guard !isFull else { return false }
+            let time: Int64 = change.arrival < notedSince ? change.arrival : change.time
             versions.append(
                 RecordVersion(
-                    id: name ?? 0, milliseconds: change.time, origin: change.origin, record: change.after?.record,
+                    id: name ?? 0, milliseconds: time, origin: change.origin, record: change.after?.record,
                     mayFollowUnseenWrites: !isSure))
             bytes += change.after?.bytes.count ?? 0
-            (place, end, name, isSure) = (change.place, change.time, nil, true)
+            (place, end, name, isSure) = (change.place, time, nil, true)
             return true
         }
         guard !isFull else { return (versions, place) }
@@ -101,13 +108,18 @@ final class HistoryReader {
         func add(_ key: RowKey) throws(StoreError) {
             var (then, writer): (UserRecord?, NodeID?) = (nil, nil)
             func include(_ part: UserRecord?) { then = part.map { then?.merged(with: $0) ?? $0 } ?? then }
+            var undated: [NodeID: Int64] = [:]
             let shown: EncodedRow? = try changes(of: key) { change in
                 guard change.place > place else { return false }
                 include(change.part(upTo: time))
+                if change.isUndatedDelete, change.origin != node { undated[change.origin] = change.arrival }
                 writer = change.hiddenWriter(upTo: time, isCaughtUp: change.place >= caughtUp, on: node) ?? writer
                 return true
             }
             include(shown?.record)
+            for (origin, arrival) in undated {
+                if try arrival - firstArrival(from: origin, after: place) < Self.catchUpMilliseconds { writer = origin }
+            }
             let present: EncodedRow? = try reader.record(key)
             bytes += (present?.bytes.count ?? 0) + (then.map { Item.record($0).byteCount } ?? 0)
             all.append(
@@ -127,6 +139,17 @@ final class HistoryReader {
             }
         }
         return all
+    }
+
+    private func firstArrival(from origin: NodeID, after place: Int64) throws(StoreError) -> Int64 {
+        if let known = firstArrivals[origin] { return known }
+        let time: Int64 = try reader.connection.integer(
+            """
+            SELECT at FROM \(HistoryTables.table(of: collection))
+              WHERE place > \(place) AND origin = \(Int64(bitPattern: origin.rawValue)) ORDER BY place LIMIT 1
+            """)
+        firstArrivals[origin] = time
+        return time
     }
 
     /// The writes up to `time` that were found to be lost after it. Such a write may have left no other trace here.

@@ -63,7 +63,7 @@ final class HistoryTables {
     static func table(of collection: String) -> String { "\"acs_history:\(collection)\"" }
 
     /// The same for the notes, which only some changes have. Release 0.4.0 leaves this table alone, so a note counts only
-    /// if it has the time of its change.
+    /// if it has the time of its change. The note at place 0 tells since when there are notes.
     static func notes(of collection: String) -> String { "\"acs_history:\(collection):notes\"" }
 
     /// `nil`: the record's collection keeps no history.
@@ -94,6 +94,7 @@ final class HistoryTables {
                 CREATE INDEX IF NOT EXISTS "acs_history:\(name):id" ON \(table) (id);
                 CREATE TABLE IF NOT EXISTS \(Self.notes(of: name)) (place INTEGER PRIMARY KEY, at INTEGER NOT NULL,
                   is_own INTEGER NOT NULL, caught_up INTEGER NOT NULL, tombstone BLOB);
+                INSERT OR IGNORE INTO \(Self.notes(of: name)) VALUES (0, \(now), 0, 0, NULL);
                 INSERT OR \(found.contains(name) ? "IGNORE" : "REPLACE") INTO acs_histories VALUES ('\(name)', \(now))
                 """)
             kept[name] = try Table(name, limits, on: connection)
@@ -107,7 +108,7 @@ final class HistoryTables {
         guard tables[collection] != nil else { return }
         try connection.execute(
             """
-            DELETE FROM \(Self.table(of: collection)); DELETE FROM \(Self.notes(of: collection));
+            DELETE FROM \(Self.table(of: collection)); DELETE FROM \(Self.notes(of: collection)) WHERE place > 0;
             UPDATE acs_histories SET complete_since = max(complete_since, \(now)) WHERE name = '\(collection)'
             """)
     }
@@ -192,7 +193,7 @@ final class HistoryTables {
                 """
                 UPDATE acs_histories SET complete_since = max(complete_since, coalesce((SELECT max(at) \(rows)), 0))
                   WHERE name = '\(name)';
-                DELETE \(rows); DELETE FROM \(Self.notes(of: name)) WHERE place <= \(last)
+                DELETE \(rows); DELETE FROM \(Self.notes(of: name)) WHERE place BETWEEN 1 AND \(last)
                 """)
         }
     }

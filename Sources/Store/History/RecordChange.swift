@@ -20,6 +20,9 @@ struct RecordChange {
     /// That of the step before.
     var earlierTombstone: UserRecord?
 
+    /// A delete that release 0.4.0 has noted, with its arrival alone.
+    var isUndatedDelete: Bool { after == nil && isOwn == nil }
+
     /// Whether the history lists it.
     var isVisible: Bool {
         guard let old = before?.record, let new = after?.record else { return before != nil || after != nil }
@@ -51,9 +54,7 @@ struct RecordChange {
     /// A node that may have made a write up to `time`, which a later write replaced before this node saw it. `isCaughtUp`:
     /// before this step the node had all that its replicas wrote up to `time`.
     func hiddenWriter(upTo time: Int64, isCaughtUp: Bool, on node: NodeID) -> NodeID? {
-        guard isOwn != true else { return nil }
-        guard let new = after?.record ?? tombstone else { return isOwn == nil && origin != node ? origin : nil }
-        guard self.time > time else { return nil }
+        guard isOwn != true, let new = after?.record ?? tombstone, self.time > time else { return nil }
         let old: UserRecord? = before?.record ?? earlierTombstone
         let seen: SeenWrites = SeenWrites(old)
         // Writes to a life that had ended by then do not matter.
