@@ -107,7 +107,8 @@ struct AddressTests {
             return info.unreachable == place && !info.ready
         }
         #expect(try await cluster[0].info().status(of: "node-3") == nil)
-        for index in [0, 2] { try await cluster.write("of \(index)", on: index) }
+        // A new cluster takes no record before it has met the nodes behind its seeds.
+        for index in [0, 2] { try await cluster[index].create("of \(index)", "x") }
         try await cluster.converged(count: 2, within: .seconds(15))
     }
 

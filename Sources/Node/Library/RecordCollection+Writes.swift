@@ -126,7 +126,7 @@ extension RecordCollection {
         }
     }
 
-    private func concerns(_ given: Node.WriteConcern?) -> [WriteConcern] {
+    func concerns(_ given: Node.WriteConcern?) -> [WriteConcern] {
         (given?.rule ?? shape.rules.declaration.writeConcern).map { [$0] } ?? []
     }
 
