@@ -18,7 +18,8 @@ struct ManualCommand: ParsableCommand {
 
     func run() throws {
         guard access(directory + "/.", W_OK) == 0 else { throw SystemFailure(cannot: "write into \(directory)") }
-        guard case .object(let tool) = try JSONValue(parsing: RootCommand._dumpHelp().utf8) else {
+        guard case .object(let tool) = try JSONValue(parsing: RootCommand._dumpHelp().utf8, maximumValueCount: .max)
+        else {
             preconditionFailure("the description of the commands is no object")
         }
         for page in ManualPage(command: tool.object("command")).withDescendants {
