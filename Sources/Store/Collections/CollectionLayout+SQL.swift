@@ -92,12 +92,22 @@ extension CollectionLayout {
     private func notingCounters(around body: String, after write: String) -> String {
         let names: [String] = counters.map(\.quoted)
         guard !names.isEmpty, write != "delete" else { return body }
-        let hasNull: String = names.map { "NEW.\($0) ISNULL" }.joined(separator: " OR ")
-        let zeros: String = names.map { "\($0) = ifnull(\($0), 0)" }.joined(separator: ", ")
-        let values: String = fields.indices.filter { fields[$0].kind == .counter }
-            .map { " || ' \($0)=' || quote(NEW.\(fields[$0].quoted))" }.joined()
-        let condition: String = write == "insert" ? "" : " WHERE OLD.id IS NOT NEW.id OR \(hasNull)"
-        return "UPDATE \(quoted) SET \(zeros) WHERE id = NEW.id AND (\(hasNull));\n" + body
+        // Each connection keeps the parsed triggers, so they use few expressions. A sum is NULL if any part is, and an
+        // insert leaves the zeros to the trigger of the update.
+        func hasNull(_ row: String) -> String { "(\(names.map { row + $0 }.joined(separator: " + "))) ISNULL" }
+        let zeros: String =
+            write == "insert"
+            ? "\(names[0]) = \(names[0])" : names.map { "\($0) = ifnull(\($0), 0)" }.joined(separator: ", ")
+        let places: [Int] = fields.indices.filter { fields[$0].kind == .counter }
+        // A function takes up to 127 arguments.
+        let values: String = [places.prefix(100), places.dropFirst(100)].filter { !$0.isEmpty }
+            .map { (part: ArraySlice<Int>) -> String in
+                let format: String = part.map { " \($0)=%s" }.joined()
+                return " || printf('\(format)'\(part.map { ", NEW.\(fields[$0].quoted)" }.joined()))"
+            }
+            .joined()
+        let condition: String = write == "insert" ? "" : " WHERE OLD.id IS NOT NEW.id OR \(hasNull("NEW."))"
+        return "UPDATE \(quoted) SET \(zeros) WHERE id = NEW.id AND \(hasNull(""));\n" + body
             + EditTimes.note(in: name, key: "NEW.id", what: "'counters'" + values, condition)
     }
 }

@@ -27,7 +27,7 @@ final class EditTimes {
     }
 
     /// `what` is `insert`, `delete`, or a digit for each column: 1 if an update has changed it. A write that sets counters
-    /// adds a row such as `counters 0=5 3=NULL`, with the place and value of each counter. The table has no key, since the
+    /// adds a row such as `counters 0=5 3=`, with the place and value of each counter. The table has no key, since the
     /// conflict clause of a write overrides those in its triggers.
     static let install: String = """
         CREATE TABLE IF NOT EXISTS acs_times (collection, record_id, at, what);
@@ -54,8 +54,10 @@ final class EditTimes {
             case "delete": times.deleted = time
             case "insert": (times.inserted, times.updated, times.starts) = (time, [:], [:])
             case _ where what.hasPrefix("counters "):
-                for pair in what.split(separator: " ").map({ $0.split(separator: "=") }) where pair.count == 2 {
-                    guard let place = Int(pair[0]), followsInsert || pair[1] == "NULL" else { continue }
+                for pair in what.split(separator: " ").map({
+                    $0.split(separator: "=", omittingEmptySubsequences: false)
+                }) where pair.count == 2 {
+                    guard let place = Int(pair[0]), followsInsert || pair[1].isEmpty else { continue }
                     times.starts[place] = Start(count: Int64(pair[1]) ?? 0, at: time, isInsert: followsInsert)
                 }
             default:
