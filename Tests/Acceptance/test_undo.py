@@ -100,6 +100,22 @@ def test_an_earlier_write_that_lost_on_its_way_is_not_forgotten():
         assert a.ask("POST", f"{TEA}/undo", {"to": then})["price"] == 5
 
 
+def test_an_undo_between_two_creates_keeps_the_owner():
+    with shop(2) as ([a, b], login, ann, _, office):
+        await_equal([a, b])
+        b.stop()
+        ann.expect(201, "PUT /api/notes/ann:1", {"size": 1})
+        then = moment()
+        a.stop()
+        b.start_ready()
+        other = Client(b, login.token("eve", "office"))
+        other.expect(201, "PATCH /api/notes/ann:1?create=true", {"author": "ann", "text": "later"})
+        bring_back([a, b], a)
+        assert a.name in other.expect(410, "POST /api/notes/ann:1/undo", {"to": then}).text
+        record = office.expect(200, "POST /api/notes/ann:1/undo", {"to": then}).json
+        assert (record["author"], record["text"], record["size"]) == ("ann", None, 1)
+
+
 def test_the_versions_and_times_of_one_node_hold_on_another():
     with products(2) as [a, b]:
         for method, body in [("PATCH", {"price": 2, "stock": {"$add": 1}}), ("DELETE", None), ("PUT", {"price": 3})]:

@@ -63,6 +63,12 @@ struct RecordChange {
         if isOwn == nil, origin == node, news.allSatisfy({ $0.origin == node }) { return nil }
         // A node that was no replica then may still bring older writes.
         if isCaughtUp, !news.contains(where: { $0.isUpTo(time) }) { return nil }
+        // A merge with a later create replaces the defaults and equal values of an earlier one, and leaves no mark.
+        if !new.presence.stamp.isUpTo(time),
+            let create = seen.unseen((new.fields + new.entries).map(\.life)).first(where: { $0.isUpTo(time) })
+        {
+            return create.origin
+        }
         let hasMissedDelete: Bool =
             before?.record.map { $0.life.time < ended && !new.presence.stamp.isUpTo(time) } == true
         let skipped: Stamp? = seen.unseen(new.marks).first { $0.time > ended && !seen.reaches(beyond: time, $0.origin) }
