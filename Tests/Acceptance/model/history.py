@@ -166,13 +166,22 @@ def conflicts_on(host: Host, caller: str = "office") -> dict[tuple[str, ...], Re
     return {(f"{one['collection']}/{one['id']}", one["field"], one["at"], str(one["lost"])): one for one in listed}
 
 
+def is_of_old_copy(world: World, host: Host, key: Key, at: str) -> bool:
+    """Whether a restored or evicted node had the write of that time, and the id was created again after it."""
+    log = host.ideal.log(key)
+    lost = next((write for write in reversed(log) if write.at <= at), None)
+    return lost in world.old_copies.writes[key] and any(write.creates and lost in write.seen for write in log)
+
+
 def judge_conflicts(world: World, host: Host, caller: str) -> None:
     for name, conflict in conflicts_on(host, caller).items():
         key, complaint = name[0], f"{host.name} shows {caller} a conflict of {name[0]} that %s: {conflict}"
         require(name not in host.ideal.dismissed, complaint % "was dismissed")
-        require(host.ideal.concurrent(key), complaint % "has no concurrent writes")
+        is_dropped = conflict["field"] in TEXTS and conflict["lost"] not in {None, *host.ideal.kept_texts(key)}
+        if is_dropped or not host.ideal.concurrent(key):
+            require(is_of_old_copy(world, host, key, conflict["at"]), complaint % "was dropped, or has no rival")
+            world.excuse(Row.OLD_CONFLICT, name)
         if conflict["field"] in TEXTS:
-            require(conflict["lost"] in {None, *host.ideal.kept_texts(key)}, complaint % "was dropped")
             values = {conflict["lost"], conflict["kept"]} - {None}
             require(caller == "office" or values <= world.owned[caller], complaint % "has the text of another owner")
 

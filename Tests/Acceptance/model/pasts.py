@@ -134,6 +134,7 @@ def restored(world: World, host: Host, chance: random.Random) -> Iterator[None]:
     world.tell(f"-- {host.name} is restored from {backup.path.name}")
     run(executable(), "restore", backup.path, host.database)
     host.ideal = Ideal(backup.ideal)
+    world.old_copies = Ideal(world.old_copies, host.ideal)
     yield from come_back(world, host, bool(chance.randrange(2)))
 
 
@@ -143,6 +144,7 @@ def evicted(world: World, host: Host, chance: random.Random) -> Iterator[None]:
     cut(world, host)
     operate(world, member := other_than(world, host, chance), "evict", "--force", host.name)
     host.is_outside = True
+    world.old_copies = Ideal(world.old_copies, host.ideal)
     yield
     end = time.monotonic() + 5
     while member.total("acs_store_tombstones") and time.monotonic() < end:

@@ -58,6 +58,8 @@ class World:
         self.numbers = itertools.count(1)
         self.outputs: dict[object, list[Any]] = collections.defaultdict(list)
         self.rescued_until: dict[Key, int] = collections.defaultdict(int)
+        # The writes that nodes had when they were restored or evicted.
+        self.old_copies = Ideal()
         # The texts that each owner's records have had.
         self.owned: dict[str, set[str]] = collections.defaultdict(set)
 
