@@ -24,7 +24,7 @@ final class ConfigurationTests: SingleNode {
         let file = directory.appendingPathComponent("other.yaml")
         try "node: {transport: {kind: other}}".write(to: file, atomically: true, encoding: .utf8)
         let refusal = try directory.command("check-config other.yaml", status: 2)
-        let kinds = refusal.firstMatch(of: /one of (\w+(?:, \w+)*)/)?.1.split(separator: ", ").map(String.init)
+        let kinds = refusal.firstMatch(of: /one of (.*), found/)?.1.split(separator: ", ").map(String.init)
         #expect(kinds == Transports.all, "\(refusal)")
     }
 
