@@ -271,3 +271,19 @@ let package = Package(
         tests("TransportZMQTests", ["ACSTestSupport", "TransportZMQ"]),
     ]
 )
+
+// SwiftPM compiles a module again only if a direct dependency has changed. A test with the old layout of a type would
+// crash, so each test depends directly on all modules below it.
+for test in package.targets where test.isTest {
+    func names(_ target: Target) -> [String] {
+        target.dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } }
+    }
+    var open: [String] = names(test)
+    while let name = open.popLast() {
+        let new: [String] = package.targets.filter { $0.name == name }.flatMap(names).filter {
+            !names(test).contains($0)
+        }
+        test.dependencies += new.map { .byName(name: $0) }
+        open += new
+    }
+}
