@@ -84,8 +84,9 @@ def simulations(build: Path, file: str) -> Iterator[Job]:
 
 def extended(build: Path) -> Iterator[Job]:
     yield Job("scripts/make-test-root", Kind.PREPARATION, ["scripts/make-test-root"])
+    yield Job("scripts/check-traces", Kind.BACKGROUND, ["scripts/check-traces"])
     # These share SwiftPM's directory, so they run in turn.
-    steps = [f"scripts/{name}" for name in ["check-documentation", "check-symbols", "check-traces", "build-examples"]]
+    steps = [f"scripts/{name}" for name in ["check-documentation", "check-symbols", "build-examples"]]
     yield Job(", ".join(steps), Kind.PREPARATION, ["sh", "-exc", "\n".join(steps)])
     yield Job("Examples/tcp-transport", Kind.SUITE, [*swift_testing(build, "tcp-transport"), "--xunit-output"])
     yield from pytest_files("extended")
