@@ -54,8 +54,9 @@ final class TestDisk {
         try mounts.run((["chattr", change] + names.map { "\(directory.path)/\($0)" }).joined(separator: " "))
     }
 
-    /// Makes the disk read-only. Fails while a process has a file open for writing.
-    func makeReadOnly() throws { try mounts.run("mount -o remount,ro \(directory.path)") }
+    /// Makes the disk read-only. Fails while a process has a file open for writing. The mount's own options may name a user
+    /// that a user namespace lacks.
+    func makeReadOnly() throws { try mounts.run("mount --options-mode ignore -o remount,ro \(directory.path)") }
 
     /// Puts the file system in the state after a failure of its disk: it takes no more writes, not even to open files,
     /// until it is mounted again.

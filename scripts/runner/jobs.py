@@ -35,7 +35,7 @@ def lines_of(*command: str) -> list[str]:
     try:
         result = subprocess.run(command, capture_output=True, text=True, check=False)
     except FileNotFoundError:
-        sys.exit(f"{command[0]} is missing: `make test` builds and installs it")
+        sys.exit(f"{command[0]} is missing: run `make build-tests`, or `make quick` for --debug")
     if result.returncode != 0 or not result.stdout.strip():
         sys.exit(f"{result.stdout}{result.stderr}{' '.join(command)} has listed nothing")
     return result.stdout.splitlines()

@@ -63,4 +63,6 @@ class Results:
             f"{self.ended_count} of {self.job_count} jobs ran in {self.elapsed()}, and {len(self.failures)} failed. "
             f"Tests: {self.passed_count} passed, {len(self.skips)} skipped."
         )
+        if self.ended_count < self.job_count:
+            total += " The run has ended early, and counts as failed."
         return "\n".join([*self.skips, *self.failures, total])

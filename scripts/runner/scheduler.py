@@ -30,6 +30,17 @@ def namespace_launcher() -> tuple[list[str], str]:
     return (launcher, "") if trial.returncode == 0 else ([], trial.stderr.strip())
 
 
+def kill_tree(pid: int) -> None:
+    """Nodes have process groups of their own. A stopped process starts no further child."""
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, signal.SIGSTOP)
+        with contextlib.suppress(FileNotFoundError):
+            for file in Path(f"/proc/{pid}/task").glob("*/children"):
+                for child in file.read_text().split():
+                    kill_tree(int(child))
+        os.kill(pid, signal.SIGKILL)
+
+
 class Run:
     """The process of a job, and its files."""
 
@@ -60,6 +71,8 @@ class Run:
         return True
 
     def kill(self) -> None:
+        if self.process.poll() is None:
+            kill_tree(self.process.pid)
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
@@ -112,6 +125,8 @@ def run_all(jobs: list[Job], folder: Path, launcher: list[str], width: int) -> G
             for run in [run for run in running if run.has_ended()]:
                 running.remove(run)
                 yield run
+                if run.job.kind == Kind.PREPARATION and run.process.returncode != 0:
+                    return
     finally:
         for run in running:
             run.kill()
