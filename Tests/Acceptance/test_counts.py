@@ -87,7 +87,7 @@ def test_the_triggers_of_0_4_0_are_replaced_and_their_edits_count(pair: list[Nod
     with contextlib.closing(sqlite3.connect(node.database)) as database:
         triggers = database.execute("SELECT name, sql FROM sqlite_master WHERE name GLOB 'acs:hits:time *'").fetchall()
     for name, text in triggers:
-        former = "\n".join(line for line in text.split("\n") if "ifnull" not in line and "'counters'" not in line)
+        former = "\n".join(line for line in text.split("\n") if "ISNULL" not in line and "'counters'" not in line)
         sql(node.database, f'DROP TRIGGER "{name}"; {former}')
     sql(node.database, "UPDATE hits SET n = n + 1, name = 'earlier'; INSERT INTO hits (id, n) VALUES ('old', 7)")
     add(pair[1], "home", 10)

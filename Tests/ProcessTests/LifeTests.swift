@@ -31,8 +31,8 @@ final class LifeTests: SingleNode {
         try database.fill(count)
         for delay in [0, 100, 400] {
             // `unshare` stays as the parent: it shows the node's process id outside the new namespace, and passes on
-            // its status.
-            let launcher = ["/usr/bin/env", "unshare", "--pid", "--fork", "--kill-child"]
+            // its status. libdispatch traps unless /proc shows the node's own threads, as it does in a container.
+            let launcher = ["/usr/bin/env", "unshare", "--pid", "--mount-proc", "--kill-child"]
             let node = try start(http(), launcher: launcher)
             try await node.eventually("it has begun") { !Self.children(of: node.pid).isEmpty }
             let inner = try #require(Self.children(of: node.pid).first)

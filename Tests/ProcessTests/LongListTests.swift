@@ -58,7 +58,12 @@ struct LongListTests {
             try cluster.stop(0)
             try await cluster.startAll()
             let before = try peak()
-            #expect(try await cluster[0].client.get("/api/items?\(query)").status == 200)
+            // On a busy machine a sort may exceed the node's time limit. The peak counts each attempt.
+            try await cluster.eventually("the sort ends in time") {
+                let answer = try await cluster[0].client.get("/api/items?\(query)")
+                #expect(answer.status == 200 || answer.text.contains("took too long"), "\(answer.status)")
+                return answer.status == 200
+            }
             let growth = try peak() - before
             // The rows have 66 MB, and a page of 8 MiB is held twice.
             #expect(growth < 48 << 20, "\(query)")

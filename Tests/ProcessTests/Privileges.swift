@@ -3,7 +3,7 @@ import Testing
 
 /// What the system allows these tests. Only a refusal skips a test. A fixture that breaks for any other reason fails it.
 enum Privileges {
-    static let mayMakeNamespaces: Bool = isAllowed(["unshare", "--net", "--mount", "--pid", "--fork", "true"])
+    static let mayMakeNamespaces: Bool = isAllowed(["unshare", "--net", "--mount-proc", "--pid", "--fork", "true"])
 
     /// The root of an ordinary user's namespace has one id, and cannot act as another user.
     static let mayChangeUser: Bool = {
