@@ -89,11 +89,12 @@ extension Conflict {
 extension UserRecord {
     /// The values of both versions that are lost in their merge. This version is the stored one, and `floor` is
     /// that of its node. The node has applied all deletes under its floor, so none of those ends the stored version.
-    /// Those under `missed` may: see `Fence.missedFloor`.
+    /// Those under `missed` may, if the end is presumed; the version is rescued then. See `Fence.missedFloor`.
     package func conflicts(with other: UserRecord, in merged: UserRecord, _ floor: Floor, missed: Floor = Floor())
         -> [Conflict]
     {
-        losses(to: other, in: merged, missed) + other.losses(to: self, in: merged, floor)
+        losses(to: other, in: merged, merged.isEndPresumed ? missed : Floor())
+            + other.losses(to: self, in: merged, floor)
     }
 
     /// Records travel whole. So a side that has replaced a write of some node has seen all its earlier writes too.
