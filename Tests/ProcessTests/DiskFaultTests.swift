@@ -4,11 +4,14 @@ import Testing
 /// One node of a cluster has a bad disk. It must not acknowledge writes that it cannot keep, and otherwise goes on.
 @Suite("Bad disk", .serialized, .needsNamespaces)
 struct DiskFaultTests {
+    /// Room for the node's log up to its checkpoint, so that the load alone never fills the disk.
+    private static let megabytes = 96
+
     @Test(
         "a node whose disk is full refuses writes, still answers reads, and recovers by itself when there is room",
         arguments: Transports.all)
     func full(transport: String) async throws {
-        let disk = try TestDisk(.tmpfs)
+        let disk = try TestDisk(.tmpfs, megabytes: Self.megabytes)
         let scene = try await FaultScene(3, transport: transport, disks: [0: disk])
         let pid = try scene.cluster.process(0).pid
         try await scene.underLoad {
@@ -28,7 +31,7 @@ struct DiskFaultTests {
         "a node that cannot write refuses writes, still answers reads, and recovers: by itself, or by a restart after its disk failed",
         .needsRoot, .needsDevice("/dev/loop-control"), arguments: Transports.all)
     func readOnly(transport: String) async throws {
-        let disk = try TestDisk(.ext4)
+        let disk = try TestDisk(.ext4, megabytes: Self.megabytes)
         let scene = try await FaultScene(3, transport: transport, disks: [0: disk])
         let cluster = scene.cluster
         let pid = try cluster.process(0).pid

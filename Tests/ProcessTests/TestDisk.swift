@@ -15,15 +15,16 @@ final class TestDisk {
     private let kind: Kind
     private let mounts: KernelNamespace
     private var image: String { directory.path + ".image" }
-    private static let megabytes = 12
+    private let megabytes: Int
 
-    init(_ kind: Kind) throws {
+    init(_ kind: Kind, megabytes: Int = 12) throws {
         self.kind = kind
+        self.megabytes = megabytes
         directory = FileManager.default.temporaryDirectory.appendingPathComponent("acs-disk-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
         mounts = try KernelNamespace(.mounts)
         if kind == .ext4 {
-            try mounts.run("truncate --size \(Self.megabytes)M \(image)")
+            try mounts.run("truncate --size \(megabytes)M \(image)")
             try mounts.run("mkfs.ext4 -q \(image)")
         }
         try mount()
@@ -70,7 +71,7 @@ final class TestDisk {
 
     private func mount() throws {
         switch kind {
-        case .tmpfs: try mounts.run("mount -t tmpfs -o size=\(Self.megabytes)m tmpfs \(directory.path)")
+        case .tmpfs: try mounts.run("mount -t tmpfs -o size=\(megabytes)m tmpfs \(directory.path)")
         case .ext4: try mounts.run("mount -o loop \(image) \(directory.path)")
         }
     }
