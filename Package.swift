@@ -33,6 +33,9 @@ let strict: [SwiftSetting] = [
     .enableUpcomingFeature("InternalImportsByDefault"), .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
     .treatAllWarnings(as: .error, .when(configuration: .debug)),
+    // Swift 6.3 keeps complete and incomplete metadata of a type in one cache if it looks the type up by name. A thread may
+    // then use a generic type while another one still computes its size, and overwrite its own stack.
+    .unsafeFlags(["-Xfrontend", "-disable-concrete-type-metadata-mangled-name-accessors"]),
 ]
 
 /// The compiler inlines and specialises code of a module in the modules above it.
