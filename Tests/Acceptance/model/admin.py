@@ -6,10 +6,10 @@ import json
 import pathlib
 import signal
 
-from harness.clients import same
+from harness.clients import Record, same
 from harness.nodes import eventually, executable, require, run
 
-from .ideal import KEYS, Change, Ideal, by_key, fields, keys_of
+from .ideal import KEYS, Change, Ideal, Key, by_key, fields, keys_of
 from .steps import Refused, Skipped, Turn, step
 from .world import rescued
 from .writes import await_sql, run_sql
@@ -23,8 +23,12 @@ class Backup:
     ideal: Ideal
 
 
+def exported(collection: str, text: str) -> dict[Key, Record]:
+    return by_key(collection, list(map(json.loads, text.splitlines())))
+
+
 def keep_export(turn: Turn, text: str, ideal: Ideal) -> None:
-    found = by_key(turn.collection, list(map(json.loads, text.splitlines())))
+    found = exported(turn.collection, text)
     same(found, ideal.records(turn.collection), "the export")
     if found:
         turn.world.outputs["exports"].append((turn.collection, text, Ideal(ideal), turn.start))
@@ -71,7 +75,7 @@ def backup(turn: Turn) -> None:
     command.result()
     run(executable(), "verify", path)
     text = run(executable(), "export", "--from", path, "--collection", turn.collection, statuses=(0, 3))
-    saved = by_key(turn.collection, list(map(json.loads, text.splitlines()))).get(turn.key)
+    saved = exported(turn.collection, text).get(turn.key)
     states, told = [Ideal(turn.ideal)], len(turn.world.story)
     for _ in range(count):
         turn.wrote(Change(add=1, by="sql"))

@@ -5,8 +5,10 @@ import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from harness.nodes import await_equal, executable, require, run
+from harness.clients import same
+from harness.nodes import await_equal, eventually, executable, require, run
 
+from .admin import Backup, exported
 from .history import judge_conflicts, require_conflicts
 from .hosts import OWNERS, Host
 from .ideal import Ideal
@@ -108,6 +110,24 @@ def returned(world: World, host: Host, chance: random.Random) -> Iterator[None]:
     yield
     run(executable(), "check", host.database)
     yield from come_back(world, host, chance.randrange(3) == 0)
+
+
+@past()
+def backed_up_by_schedule(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+    """A backup is due when the node returns. It must have the writes that the node has missed."""
+    stop(world, host, kills=bool(chance.randrange(2)))
+    yield
+    directory = world.folder / f"backups-{next(world.numbers)}"
+    host.settings["node"]["backup"] = {"directory": str(directory)}
+    rejoin(world, host)
+    del host.settings["node"]["backup"]
+    eventually(f"{host.name} has made a good backup", lambda: host.info()["backup"].get("file"))
+    [path] = directory.glob("*.db")
+    world.tell(f"-- {host.name} has made {path.name}")
+    for collection in COLLECTIONS:
+        text = run(executable(), "export", "--from", path, "--collection", collection)
+        same(exported(collection, text), host.ideal.records(collection), f"{collection} in the scheduled backup")
+    world.outputs["backups"].append(Backup(path, Ideal(host.ideal)))
 
 
 @past("adopt")
