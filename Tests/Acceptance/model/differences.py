@@ -19,6 +19,7 @@ class Row(enum.Enum):
     FORGOTTEN_DELETE = "forgotten-delete"
     OWN_HISTORY = "own-history"
     DISMISSED_WRITE = "dismissed-write"
+    SILENT_LOSS = "silent-loss"
     OLD_CONFLICT = "old-conflict"
     NO_ANSWER = "no-answer"
 

@@ -1,0 +1,55 @@
+"""The row `silent-loss`: parts of writes that lose without a conflict, so that an undo may not know of them."""
+
+import dataclasses
+import itertools
+from collections.abc import Iterator
+
+from .ideal import EMPTY, Change, Write
+from .merging import MOST_CHOICES
+
+# A part of a write is this, or the name of a field, or an element of the set.
+DELETE = "delete"
+
+
+def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write]]:
+    """The writes up to that time, without some parts that have lost to writes after it."""
+    early, late = [write for write in log if write.at <= to], [write for write in log if write.at > to]
+    pairs = [(write, rival) for write in early for rival in late if write not in rival.seen]
+    losses = dict.fromkeys((write, part) for write, rival in pairs for part in silent_parts(write, rival))
+    for count in range(1, MOST_CHOICES + 1):
+        for chosen in itertools.combinations(losses, count):
+            copies: dict[Write, Write] = {}
+            for write in early:
+                parts = {part for loser, part in chosen if loser is write}
+                if DELETE not in parts:
+                    seen = frozenset(copies[old] for old in write.seen if old in copies)
+                    includes = frozenset(copies[old] for old in write.change.includes if old in copies)
+                    change = dataclasses.replace(without(write, parts), includes=includes)
+                    copies[write] = dataclasses.replace(write, change=change, seen=seen)
+            yield list(copies.values())
+
+
+def changed_elements(write: Write) -> dict[str, bool]:
+    old, new = set((write.before or EMPTY)["tags"]), set(write.after["tags"])
+    return {tag: tag in new for tag in sorted(old ^ new)} | write.change.elements
+
+
+def silent_parts(write: Write, rival: Write) -> list[str]:
+    if write.change.deletes:
+        return [DELETE] if rival.change.deletes else []
+    kept = rival.after or dict.fromkeys(EMPTY)
+    replaced = EMPTY if rival.change.deletes or rival.change.by == "compact" else rival.change.values
+    names = [name for name in write.change.values if name in replaced and name != "tags"]
+    tags = changed_elements(rival).items() if rival.after else []
+    return [
+        *(name for name in names if name == "expires_at" or write.after[name] == kept[name]),
+        *(tag for tag, is_in in changed_elements(write).items() if (tag, is_in) in tags),
+    ]
+
+
+def without(write: Write, parts: set[str]) -> Change:
+    if not parts:
+        return write.change
+    values = {name: value for name, value in write.change.values.items() if name not in {*parts, "tags"}}
+    elements = {tag: is_in for tag, is_in in changed_elements(write).items() if tag not in parts}
+    return dataclasses.replace(write.change, values=values, elements=elements)
