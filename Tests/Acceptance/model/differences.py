@@ -21,6 +21,7 @@ class Row(enum.Enum):
     DISMISSED_WRITE = "dismissed-write"
     SILENT_LOSS = "silent-loss"
     OLD_CONFLICT = "old-conflict"
+    OLD_VALUES = "old-values"
     NO_ANSWER = "no-answer"
 
 

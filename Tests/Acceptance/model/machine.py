@@ -20,7 +20,7 @@ from .differences import Row, rows_of_manual
 from .hosts import WORK, Host
 from .pasts import PASTS
 from .steps import STEPS, Refused, Skipped, Turn, Unknown
-from .world import COLLECTIONS, World
+from .world import COLLECTIONS, Spent, World
 
 STEPS_IN_A_PHASE = 30
 # A run goes on until each step has succeeded, but for no more than so many further clusters.
@@ -115,6 +115,8 @@ class Run:
                     yield from self.live_through(name)
                     if time.monotonic() >= self.deadline and not self.unproved():
                         return
+            except Spent:
+                continue
             finally:
                 self.world.close()
 

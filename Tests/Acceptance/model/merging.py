@@ -11,7 +11,7 @@ from typing import Any
 from harness.clients import Record
 
 from .differences import Row
-from .ideal import EMPTY, Write, unexpired
+from .ideal import EMPTY, Ideal, Key, Write, unexpired
 
 Excuse = tuple[Row, Write]
 # Where the manual says "may": what happens to which write.
@@ -175,6 +175,21 @@ def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[
                 excuses.add((Row.EQUAL_VALUE, write))
         present |= write.change.elements
     return sorted(filter(present.get, present)), excuses
+
+
+def has_old_values(key: Key, found: Record | None, cluster: Ideal, old: Ideal) -> bool:
+    """Whether a deleted record has merged with the create of an outsider that had not seen the delete."""
+    sides = [cluster.record(key), old.record(key)]
+    if not found or not all(sides):
+        return False
+    create, old_create = (next(filter(begins, reversed(side.log(key)))) for side in [cluster, old])
+    deletes = {write for write in cluster.writes[key] if write.change.deletes and old_create in write.seen}
+    if not create.is_outside or not deletes or deletes & create.seen or create in old.writes[key]:
+        return False
+    # The counter may have increments of both records.
+    plain = [name for name in EMPTY if name not in ["hits", "tags"]]
+    tags = {tag for side in sides for tag in side["tags"]}
+    return all(found[name] in [side[name] for side in sides] for name in plain) and tags.issuperset(found["tags"])
 
 
 def undone(then: Record | None, present: Record | None) -> Record | None:

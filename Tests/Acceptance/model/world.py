@@ -16,9 +16,13 @@ from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_whole
 from .differences import Row
 from .hosts import DECLARATIONS, NUMBERS, WORK, Host
 from .ideal import KEYS, Change, Ideal, Key, Write, by_key, now, texts, unexpired
-from .merging import Outcome, outcomes
+from .merging import Outcome, has_old_values, outcomes
 
 COLLECTIONS = list(DECLARATIONS["collections"])
+
+
+class Spent(Exception):
+    """An excused record no longer follows from its writes, so a new cluster has to take over."""
 
 
 def patiently(check: Callable[..., Any], *arguments: object) -> Any:
@@ -144,9 +148,17 @@ class World:
                     self.rescued_until[key] = next(self.numbers)
         merged = Ideal(*(host.ideal for host in hosts))
         found = {key: record for name in COLLECTIONS for key, record in shown(hosts[0], name).items()}
+        is_spent = False
         for key in KEYS:
             if any(host.ideal.writes[key] != merged.writes[key] for host in hosts):
-                merged.stored[key] = self.explain(key, merged.log(key), found.get(key), unexpired).stored
+                try:
+                    merged.stored[key] = self.explain(key, merged.log(key), found.get(key), unexpired).stored
+                except Failure:
+                    pairs = [(one.ideal, old.ideal) for one, old in itertools.permutations(hosts, 2) if old.is_outside]
+                    if not any(has_old_values(key, found.get(key), *pair) for pair in pairs):
+                        raise
+                    self.excuse(Row.OLD_VALUES)
+                    merged.stored[key], is_spent = found[key], True
                 self.note(key, merged.stored[key])
                 for host in hosts:
                     self.note_handovers(merged.log(key), host.ideal.writes[key])
@@ -154,3 +166,5 @@ class World:
             host.ideal, host.is_outside = merged, False
             for name in COLLECTIONS:
                 self.compare(host, name)
+        if is_spent:
+            raise Spent
