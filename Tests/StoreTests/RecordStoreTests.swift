@@ -39,6 +39,17 @@ struct RecordStoreTests {
         #expect(try await shop.values("a") == ["name": .string("A"), "order": .integer(1)])
     }
 
+    @Test("an insert that has waited for the cluster merges with the first record of a peer")
+    func waitingInsert() async throws {
+        let (shop, peer) = (try Shop(Shop.mergingLayout()), try Shop(Shop.mergingLayout()))
+        shop.commonVersion.value = 0
+        try await peer.write(.create, "a", ["name": .string("kept")])
+        try await peer.add(3, to: "a")
+        try await shop.edit("INSERT INTO products (id) VALUES ('a'); UPDATE products SET stock = stock + 4")
+        try await peer.send("a", to: shop)
+        #expect(try shop.rows("SELECT name, stock FROM products") == ["kept|7"])
+    }
+
     @Test(
         "the first record waits for the cluster, and only then the file gets a later version",
         arguments: [3, 4] as [UInt8])

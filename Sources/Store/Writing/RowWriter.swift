@@ -163,8 +163,11 @@ final class RowWriter {
     func merge(_ encoded: EncodedRow, _ trust: Fence.Trust, isNew: Bool = false, at wall: WallReading)
         throws(StoreError) -> Merged
     {
-        // Another node has written a record, so the cluster admits them.
-        if hasWaitingEdits, encoded.record != nil { try takeEdits() }
+        // Another node has written a record, so the cluster admits those of its form.
+        if hasWaitingEdits, let record = encoded.record {
+            changes.recordVersion = max(changes.recordVersion, record.wireVersion)
+            try takeEdits()
+        }
         let (header, storage): (RowHeader, any RowStorage) = (encoded.header, table.storage(of: encoded.key.kind))
         guard storage.canHold(encoded),
             let old = try ignoringInvalidRow({ () throws(StoreError) in isNew ? nil : try storage.load(header.key) })
