@@ -99,7 +99,10 @@ def test_the_triggers_of_0_4_0_are_replaced_and_their_edits_count(pair: list[Nod
     same(node.ask("GET", "/api/hits/home")["name"], "later", "the name")
 
 
-def test_a_backup_beside_a_busy_program_has_no_pending_increments(pair: list[Node], tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize("writes_todos", [False, True], ids=["records", "todos too"])
+def test_a_backup_beside_a_busy_program_has_no_pending_increments(
+    pair: list[Node], tmp_path: pathlib.Path, writes_todos: bool
+) -> None:
     node, is_over = pair[0], threading.Event()
 
     def count() -> None:
@@ -108,6 +111,8 @@ def test_a_backup_beside_a_busy_program_has_no_pending_increments(pair: list[Nod
                 with contextlib.suppress(sqlite3.OperationalError):
                     database.executescript("PRAGMA wal_autocheckpoint = 0; PRAGMA synchronous = OFF")
                     database.execute("UPDATE hits SET n = n + 1")
+                    if writes_todos:
+                        database.execute("REPLACE INTO todos (id, extern_id, todo) VALUES (1, 'a', random())")
 
     writer = threading.Thread(target=count)
     writer.start()

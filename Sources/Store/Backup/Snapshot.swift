@@ -15,10 +15,8 @@ package struct Snapshot: Sendable {
     /// The node may not write records yet, so the edits of other programs are all that it has of them.
     private let keepsEdits: Bool
 
-    /// For the writer's thread, between two transactions.
-    init(of files: WatchedFiles, label: BackupLabel, keepsEdits: Bool) throws(StoreError) {
-        let reader = try Reader(files)
-        try reader.connection.beginSnapshot()
+    /// `reader` comes from `WriterCore.settledReader`.
+    init(of files: WatchedFiles, in reader: Reader, label: BackupLabel, keepsEdits: Bool) {
         self.reader = Handover(reader)
         self.files = files
         self.label = label
