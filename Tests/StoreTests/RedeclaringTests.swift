@@ -56,6 +56,25 @@ struct RedeclaringTests {
         await #expect(throws: StoreError.tableChanges(name: "products")) { try await count(old) }
     }
 
+    @Test("another program cannot replace a record that the fill has not reached")
+    func insertsMeanwhile() async throws {
+        let (shop, new) = try await partlyFilled()
+        let insert = "INSERT OR IGNORE INTO products (id) VALUES ('399')"
+        for sql in [insert, "UPDATE products SET id = '399' WHERE id = '100'"] {
+            let refusal = try OtherProgram(shop.directory.file()).refusal(of: sql)
+            #expect(refusal?.contains("is filling products") == true)
+        }
+        try await shop.edit(
+            """
+            DELETE FROM products WHERE id = '101';
+            INSERT OR IGNORE INTO products (id) VALUES ('100'), ('101'), ('new')
+            """)
+        try await shop.store.declare([new])
+        try await shop.edit(insert)
+        #expect(try shop.rows("SELECT id FROM products WHERE name ISNULL") == ["101", "new"])
+        #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'acs:*:before *'") == [])
+    }
+
     @Test("a name that another table has changes nothing")
     func takenName() async throws {
         let shop: Shop = try Shop()

@@ -45,6 +45,24 @@ extension CollectionLayout {
         return all
     }
 
+    /// The same for the triggers that a table has while it is filled in parts. A record whose row is still missing looks
+    /// absent to other programs, so their `INSERT OR IGNORE` would replace it.
+    var createFillTriggers: [String: String] {
+        let rest: String = """
+             ON \(quoted) BEGIN
+              SELECT RAISE(ABORT, 'the node is filling \(name) and has yet to add this row; try again later')
+                FROM acs_records WHERE extern_id = '\(name)/' || NEW.id
+                AND NOT EXISTS (SELECT 1 FROM \(quoted) AS _shown WHERE _shown.id = NEW.id)
+                AND NOT EXISTS (SELECT 1 FROM acs_times WHERE collection = '\(name)' AND record_id = +NEW.id);
+            END
+            """
+        return Dictionary(
+            uniqueKeysWithValues: ["insert", "update of id"].map { write in
+                let trigger: String = "\(ownPrefix)before \(write)"
+                return (trigger, "CREATE TRIGGER \"\(trigger)\" BEFORE \(write)" + rest)
+            })
+    }
+
     private func refusal(of column: Column) -> String {
         "RAISE(ABORT, '\(name).\(column.name) must be \(column.check("").expected)')"
     }

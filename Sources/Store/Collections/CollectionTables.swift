@@ -137,6 +137,9 @@ final class CollectionTables {
         guard let table = tables[name], table.fillPlace != nil else { return }
         try countMistyped(try table.fill(upTo: 1 << 20, connection), in: table)
         guard table.fillPlace == nil else { return }
+        for trigger in table.layout.createFillTriggers.keys.sorted() {
+            try connection.execute("DROP TRIGGER IF EXISTS \"\(trigger)\"")
+        }
         try Statement("UPDATE acs_tables SET is_stale = 0 WHERE name = ?1 AND is_stale = ?2", on: connection)
             .run(name, Self.partial)
     }
@@ -259,6 +262,8 @@ final class CollectionTables {
         try Statement("INSERT INTO acs_tables VALUES (?1, ?2, ?3, ?4)", on: connection)
             .run(layout.name, layout.text, fills ? 0 : Self.partial, mistypedCount)
         tables[layout.name] = table
+        guard !fills, try Statement(RecordTable.anyOfCollection, on: connection).run(layout.name) else { return }
+        try connection.create(layout.createFillTriggers.values.sorted())
     }
 
     /// Drops the node's indexes that these layouts lack, and returns the statements that make the missing ones.

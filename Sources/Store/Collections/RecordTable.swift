@@ -185,8 +185,9 @@ extension RecordTable {
     }
 
     /// The records of the collection with this name. The digit follows the slash.
-    static let countOfCollection: String =
-        "SELECT count(*) FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'"
+    private static let ofCollection: String = "FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'"
+    static let countOfCollection: String = "SELECT count(*) " + ofCollection
+    static let anyOfCollection: String = "SELECT 1 " + ofCollection
 
     /// The first 1,000 collections that have records. Reads one key of each.
     static var collectionNames: String {

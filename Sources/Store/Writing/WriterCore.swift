@@ -451,7 +451,11 @@ final class WriterCore {
             isUnreadable = false
             for piece in work { try piece.run(self) }
             try rows.finishDrops(database.connection)
-            if case .fill(let name) = upkeep { try rows.table.collections.fillPart(of: name, database.connection) }
+            if case .fill(let name) = upkeep {
+                try rows.table.collections.fillPart(of: name, database.connection)
+                // The last part drops triggers.
+                if !readsAll { try keeper.renewHeader(cluster, database.connection) }
+            }
             rows.changes.outside.dropped +=
                 foreign.dropped + (try ForeignSchema.restore(foreign.indexes, database.connection))
             if suspects != nil { try keeper.renewHeader(cluster, database.connection) }
