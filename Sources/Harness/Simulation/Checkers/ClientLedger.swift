@@ -185,8 +185,10 @@ extension ClientLedger {
                 continue
             }
             if let fault = Self.loss(todo.living, rows[key]?.todo) { report(fault, "\(key)") }
-            if let record = rows[key]?.record, !record.isDeleted, graveyard.contested[key] == nil,
-                record.fields.contains(where: { $0.life < todo.ends.certain && $0.life != .least })
+            if let record = rows[key]?.record, !record.isDeleted,
+                record.fields.contains(where: {
+                    $0.life < todo.ends.certain && $0.life != .least && !graveyard.isContested(key, $0.life)
+                })
             {
                 report(.resurrection, "\(key) has a field of a deleted life")
             }
@@ -197,18 +199,25 @@ extension ClientLedger {
         return faults
     }
 
-    /// The last acknowledged write of each contested todo that the replica lacks.
+    /// The last acknowledged write to each register of a contested todo that the replica lacks.
     func contestedLosses(in replica: any Replica, _ graveyard: Graveyard) -> [(ExcuseLedger.Write, Excuse)] {
         let rows: [ByteString: EncodedRow] = replica.rows
-        return graveyard.contested.compactMap { key, contest in
+        return graveyard.contested.flatMap { key, contest -> [(ExcuseLedger.Write, Excuse)] in
             guard let todo = todos[key], case let presence = Self.latest(todo.presence)?.stamp ?? .least,
                 graveyard.isContested(key, presence),
                 rows[key]?.todo.isDeleted == false || !graveyard.hasEnded(key, presence),
                 Self.loss(todo.living, rows[key]?.todo) != nil
-            else { return nil }
-            let last: Stamp = max(
-                presence, Self.latest(todo.text)?.stamp ?? .least, Self.latest(todo.completed)?.stamp ?? .least)
-            return (.init(key: key, stamp: last), contest.excuse)
+            else { return [] }
+            let row: Row? = rows[key]?.todo
+            let registers: [(written: Stamp?, found: Stamp?)] = [
+                (Self.latest(todo.presence)?.stamp, row?.presence.stamp),
+                (Self.latest(todo.living.text)?.stamp, row?.text?.stamp),
+                (Self.latest(todo.living.completed)?.stamp, row?.completed?.stamp),
+            ]
+            return registers.compactMap { written, found in
+                guard let written, written != found else { return nil }
+                return (.init(key: key, stamp: written), contest.excuse)
+            }
         }
     }
 

@@ -86,8 +86,9 @@ extension EncodedRow {
 
     /// Whether this row has all that `other` has, or later writes, or was created after its expiry.
     func includes(_ other: EncodedRow) -> Bool {
-        bytes == other.bytes || merged(with: other).body == body
-            || other.record.flatMap { record?.succeeds($0, at: .max) } == true
+        if bytes == other.bytes || merged(with: other).body == body { return true }
+        guard let record, !record.isDeleted, let expiry = other.record?.expiresAtMilliseconds else { return false }
+        return record.presence.stamp > other.header.presenceStamp && expiry <= record.presence.stamp.time.milliseconds
     }
 }
 

@@ -32,6 +32,18 @@ struct LifeLedger {
             .compactMap(\.expiresAtMilliseconds).min()
     }
 
+    /// Whether the last write to this life was acknowledged, had this write, and has left it alive beyond that time.
+    func isRenewed(_ write: UserRecord.Field, of key: ByteString, beyond milliseconds: Int64) -> Bool {
+        let all: [(record: UserRecord, isAcknowledged: Bool)] = (versions[key] ?? []).filter {
+            $0.record.life == write.life
+        }
+        guard let (last, isAcknowledged) = all.max(by: { $0.record.latestStamp < $1.record.latestStamp }) else {
+            return false
+        }
+        return isAcknowledged && last.holds(write) && last.isAlive(at: milliseconds)
+            && last.written.contains { $0.name == UserRecord.expiryName }
+    }
+
     /// Whether a version with this write had expired before a create on a node that knew nothing of it.
     func hasExpired(_ write: UserRecord.Field, of key: ByteString) -> Bool {
         (versions[key] ?? []).contains { record, _ in
@@ -64,7 +76,8 @@ extension World {
             let key: ByteString = record.key.text
             guard let end = ledger.todos[key]?.ends.possible, end < record.since else { continue }
             for write in lives.writes(to: key) where (end..<record.since).contains(write.life) {
-                guard lives.expiry(of: write, key, before: record.since) ?? .max > latest else { continue }
+                let hasEnded: Bool = lives.expiry(of: write, key, before: record.since) ?? .max <= latest
+                guard !hasEnded || lives.isRenewed(write, of: key, beyond: latest) else { continue }
                 if let excuse = lives.excuse(for: write, of: key) ?? graveyard.excuse(for: key, life: write.life) {
                     excuses.exempt(.init(key: key, stamp: write.stamp), excuse)
                 } else {

@@ -7,10 +7,12 @@ struct TraceLedger {
     var texts: [ByteString: [UserRecord.Field]] = [:]
     /// The texts that a later write or delete has replaced on a node that showed them.
     var seen: Set<ExcuseLedger.Write> = []
+    /// The writes whose node had given the same record a later stamp before, under a clock that was ahead.
+    var backdated: Set<ExcuseLedger.Write> = []
     /// The texts, and the records of conflicts, that went with a database.
     var lostTexts: Set<ExcuseLedger.Write> = []
     var lostConflicts: Set<ByteString> = []
-    /// The latest write to each key that kept no marks. It raises no conflict in the lives up to its stamp.
+    /// The latest write to each key that kept no marks. It raises no conflict for what it replaces.
     private(set) var unmarked: [ByteString: (upTo: Stamp, excuse: Excuse)] = [:]
     /// For each database and key, the latest version that the database, or a copy of it, may not know of.
     private(set) var forgotten: [NodeID: [ByteString: Stamp]] = [:]
@@ -36,6 +38,10 @@ extension World {
     func noteTrace(of row: EncodedRow, over before: Row?, isAcknowledged: Bool) {
         guard let record = row.record else { return }
         let (stamp, text): (Stamp, UserRecord.Field?) = (record.latestStamp, record.fields.shown(Things.text))
+        let earlier: [Stamp] = lives.versions[row.key.text]?.map(\.record.latestStamp) ?? []
+        if earlier.contains(where: { $0.origin == stamp.origin && $0 > stamp }) {
+            traces.backdated.insert(row.latestWrite)
+        }
         lives.note(record, isAcknowledged: isAcknowledged)
         if record.marks.isEmpty { traces.noteUnmarked(row, .oldForm) }
         if nodes.contains(where: { $0.nodeID == stamp.origin && ($0.isCopy || $0.disk.isDamaged) }) {
@@ -95,9 +101,12 @@ extension World {
         if traces.lostTexts.contains(.init(key: key, stamp: text.stamp)) || traces.lostConflicts.contains(conflict) {
             return .lostDisk
         }
-        if let unmarked = traces.unmarked[key], text.life <= unmarked.upTo { return unmarked.excuse }
+        if !astray.isEmpty, traces.backdated.contains(.init(key: key, stamp: text.stamp)) { return .wrongClock }
+        // A delete ends later writes too. Any other write replaces only earlier ones.
+        let reach: Stamp = text.life < ledger.todos[key]?.ends.possible ?? .least ? text.life : text.stamp
+        if let unmarked = traces.unmarked[key], reach <= unmarked.upTo { return unmarked.excuse }
         let origin: NodeID = text.stamp.origin
-        if excuses.unreliable[origin] != nil, text.life <= traces.forgotten[origin]?[key] ?? .least {
+        if excuses.unreliable[origin] != nil, reach <= traces.forgotten[origin]?[key] ?? .least {
             return .forgottenWrite
         }
         if let excuse = graveyard.excuse(for: key, life: text.life) { return excuse }

@@ -14,6 +14,8 @@ struct SessionLedger {
     var renewals: [Stamp: Int64] = [:]
     /// The tombstones that sweeps have made.
     var sweeps: Set<Graveyard.Create> = []
+    /// The nodes that were evicted when a record was swept.
+    var evictedAtSweep: [ByteString: Set<NodeID>] = [:]
     private var requestCount: UInt64 = 0
 
     init(generator: SeededGenerator) { self.generator = generator }
@@ -47,10 +49,19 @@ extension World {
         func holds(_ other: SimulatedNode) -> Bool {
             other.discardedAt ?? .zero >= began || has(row, other.replica.rows[row.key.text])
         }
-        let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds), members)
-        let excuse: Excuse? = excuses.unreliable[node.nodeID] != nil ? .replicaCount : graveyard.excuse(for: row.todo)
+        // A machine that has got a copy meanwhile has confirmed with two databases.
+        let copies: Int = nodes.count {
+            $0.isCopy && $0.discardedAt ?? .zero >= began && has(row, $0.replica.rows[row.key.text])
+        }
+        let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds) + copies, members)
+        let isHit: Bool = excuses.forgottenKeys[row.key.text] != nil
+        // Peers may take the write for another one of the same database.
+        let isAmbiguous: Bool =
+            (excuses.unreliable[node.nodeID] != nil && isHit)
+            || nodes.contains { $0.isCopy && $0.nodeID == node.nodeID }
+        let excuse: Excuse? = isAmbiguous ? .replicaCount : graveyard.excuse(for: row.todo)
         if holders < end.replicaCount {
-            let isDamaged: Bool = nodes.count { holds($0) || $0.disk.isDamaged } >= end.replicaCount
+            let isDamaged: Bool = isHit && nodes.count { holds($0) || $0.disk.isDamaged } >= end.replicaCount
             let detail: String = "\(node.name) says that \(end.replicaCount) have \(row.key), and \(holders) have it"
             violate(.concern, detail, of: row, unless: isDamaged ? .replicaCount : excuse)
         }
@@ -90,6 +101,7 @@ extension World {
     func checkSweep(of record: UserRecord, on node: SimulatedNode) {
         say("\(node.name) sweeps \(record.key)")
         guard let expiry = record.expiresAtMilliseconds else { return }
+        sessions.evictedAtSweep[record.key.text, default: []].formUnion(dismissed)
         func fail(_ detail: String, of ended: UserRecord, unless excuse: Excuse?) {
             excuses.sweptKeys[record.key.text] = excuse
             violate(.expiry, "\(node.name) sweeps \(record.key)\(detail)", of: EncodedRow(ended), unless: excuse)

@@ -41,8 +41,9 @@ extension World {
         let shown: [UserRecord.Field?] = entries.filter { isShown($0.tally) }.map(register).filter { write in
             write.map { $0.life >= ends.certain || graveyard.isContested(key, $0.life) } ?? true
         }
-        if shown.isEmpty, !isUnwritten, !record.isDamaged {
-            violate(.counter, "\(key) shows a count or an element that no client has written to it")
+        if shown.isEmpty, !isUnwritten {
+            let detail: String = "\(key) shows a count or an element that no client has written to it"
+            violate(.counter, detail, of: EncodedRow(record), unless: excuse(forDamageTo: record))
         }
         for entry in entries {
             guard let write = register(entry), entry.promised.contains(write), write.life >= ends.possible,
@@ -94,7 +95,7 @@ extension World {
         guard sum < least ? sum >= least + room : sum <= most + room else {
             return violate(
                 .counter, "\(key) counts \(sum), and clients have added \(least) to \(most)", of: EncodedRow(record),
-                unless: record.isDamaged ? .lostDisk : nil)
+                unless: excuse(forDamageTo: record))
         }
         for (stamp, excuse, _) in excusable { excuses.exempt(.init(key: key, stamp: stamp), excuse) }
     }
@@ -115,9 +116,10 @@ extension World {
         }
         return found
     }
-}
 
-extension UserRecord {
-    /// Whether the record has values from a damaged copy, which has lost its stamps.
-    fileprivate var isDamaged: Bool { (fields + entries).contains { $0.life == .least } }
+    /// A fault has hit the key, and the record has values from the damaged copy, which has lost its stamps.
+    private func excuse(forDamageTo record: UserRecord) -> Excuse? {
+        guard excuses.forgottenKeys[record.key.text] != nil else { return nil }
+        return (record.fields + record.entries).contains { $0.life == .least } ? .lostDisk : nil
+    }
 }

@@ -65,7 +65,7 @@ extension EncodedRow {
 
     /// The same with only the writes of the latest life. While presence stays, no stamp of this todo goes back.
     var latestTodo: Row {
-        todo { all, name in all.last { $0.name == name && $0.life >= header.presenceStamp } }
+        todo { all, name in all.first { $0.name == name && $0.life >= header.presenceStamp } }
     }
 
     private func todo(_ choose: ([UserRecord.Field], ArraySlice<UInt8>) -> UserRecord.Field?) -> Row {

@@ -60,7 +60,10 @@ struct Stories {
             guard let step = story.steps[2], step.isDone == true, let row = step.row else { return }
             let found: UserRecord? = world.present[0].replica.rows[row.key.text]?.record
             guard found?.isAlive(at: world.trueMilliseconds + World.day * 10) != true else { return }
-            let excuse: Excuse? = excuse(for: step, in: story, world) ?? world.excuses.sweptKeys[row.key.text]
+            let evicted: Set<NodeID> = world.sessions.evictedAtSweep[row.key.text] ?? []
+            let excuse: Excuse? =
+                excuse(for: step, in: story, world) ?? world.excuses.sweptKeys[row.key.text]
+                ?? (evicted.contains(row.header.latestStamp.origin) ? .evictedRenewal : nil)
             world.violate(.expiry, "\(row.key) ends, though its last renewal said otherwise", of: row, unless: excuse)
         }
     }
