@@ -213,8 +213,11 @@ final class TestCluster: Logged {
 
     /// The end of each node's log.
     var output: String {
-        members.map { "--- \($0.name)\n\(($0.process?.output ?? "not running").suffix(3_000))" }
-            .joined(separator: "\n")
+        members.map { member in
+            let exit = member.process?.waitForExit(seconds: 0).map { ", which has ended: \($0)" } ?? ""
+            return "--- \(member.name)\(exit)\n\((member.process?.output ?? "not running").suffix(3_000))"
+        }
+        .joined(separator: "\n")
     }
 
     deinit {
