@@ -36,6 +36,10 @@ def undo(node, to):
     return subprocess.run(command, capture_output=True, text=True, timeout=90)
 
 
+def compact(node, name):
+    run(executable(), "compact", "--collection", "products", "--id", name, "--url", node.url)
+
+
 def write_apart(nodes, path, bodies, token=None):
     """Each of the first nodes takes a patch while no other node runs. All are stopped afterwards."""
     for node in nodes:
@@ -98,6 +102,31 @@ def test_an_earlier_write_that_lost_on_its_way_is_not_forgotten():
         bring_back([a, b], a)
         assert a.name in Client(b).expect(410, f"POST {TEA}/undo", {"to": then}).text
         assert a.ask("POST", f"{TEA}/undo", {"to": then})["price"] == 5
+
+
+def test_a_compaction_hides_no_missed_create():
+    with products(2) as [a, b]:
+        b.stop()
+        a.ask("PUT", "/api/products/mate", {"name": "Mate"})
+        then = moment()
+        compact(a, "mate")
+        bring_back([a, b], b)
+        assert a.name in Client(b).expect(410, "POST /api/products/mate/undo", {"to": then}).text
+        assert a.ask("POST", "/api/products/mate/undo", {"to": then})["name"] == "Mate"
+
+
+def test_a_compaction_hides_no_missed_delete():
+    with products(2) as [a, b]:
+        b.stop()
+        a.ask("DELETE", TEA)
+        then = moment()
+        a.ask("PUT", TEA, {"name": "Another tea"})
+        a.stop()
+        b.start_ready()
+        compact(b, "tea")
+        bring_back([a, b], a)
+        Client(b).expect(410, f"POST {TEA}/undo", {"to": then})
+        assert a.ask("POST", f"{TEA}/undo", {"to": then}) is None
 
 
 def test_an_undo_between_two_creates_keeps_the_owner():

@@ -57,20 +57,23 @@ struct RecordChange {
         guard isOwn != true, let new = after?.record ?? tombstone, self.time > time else { return nil }
         let old: UserRecord? = before?.record ?? earlierTombstone
         let seen: SeenWrites = SeenWrites(old)
-        // Writes to a life that had ended by then do not matter.
-        let ended: HybridTime = !new.isDeleted && new.since.isUpTo(time) ? new.since.time : .zero
+        let since: HybridTime = !new.isDeleted && new.since.isUpTo(time) ? new.since.time : .zero
+        let isCreatedLater: Bool = !new.presence.stamp.isUpTo(time)
+        // Writes to a life that had ended by then do not matter. But a `since` with a mark is no delete: it is the create
+        // of a life that has lasted until a compaction, an undo or its expiry.
+        let ended: HybridTime = isCreatedLater && new.marks.contains(where: { $0.time == since }) ? .zero : since
         let news: [Stamp] = seen.unseen(new.stamps).filter { $0.time > ended }
         if isOwn == nil, origin == node, news.allSatisfy({ $0.origin == node }) { return nil }
         // A node that was no replica then may still bring older writes.
         if isCaughtUp, !news.contains(where: { $0.isUpTo(time) }) { return nil }
         // A merge with a later create replaces the defaults and equal values of an earlier one, and leaves no mark.
-        if !new.presence.stamp.isUpTo(time),
+        if isCreatedLater,
             let create = seen.unseen((new.fields + new.entries).map(\.life)).first(where: { $0.isUpTo(time) })
         {
             return create.origin
         }
         let hasMissedDelete: Bool =
-            before?.record.map { $0.life.time < ended && !new.presence.stamp.isUpTo(time) } == true
+            isCreatedLater && before?.record.map { $0.lastLife(upTo: time).time < since } == true
         let skipped: Stamp? = seen.unseen(new.marks).first { $0.time > ended && !seen.reaches(beyond: time, $0.origin) }
         return skipped?.origin ?? (new.marks.isEmpty || hasMissedDelete || old == nil && new.isDeleted ? origin : nil)
     }
@@ -103,11 +106,18 @@ extension UserRecord {
     /// Of all writes that have left a trace in the record.
     var stamps: [Stamp] { [presence.stamp] + marks + (fields + entries).flatMap { [$0.stamp, $0.life] } }
 
+    /// The latest life that had begun by `time`, or else the end of those that the record has replaced.
+    fileprivate func lastLife(upTo time: Int64) -> Stamp { lastCreate(upTo: time) ?? since }
+
+    private func lastCreate(upTo time: Int64) -> Stamp? {
+        let lives: [Stamp] = [presence.stamp] + (fields + entries).map(\.life)
+        return lives.filter { $0.isUpTo(time) }.max()
+    }
+
     /// A living record without the writes after `time`; `nil`: nothing shows that it was created by then.
     fileprivate func part(upTo time: Int64) -> UserRecord? {
         func isEarly(_ field: Field) -> Bool { field.stamp.isUpTo(time) && field.life.isUpTo(time) }
-        let lives: [Stamp] = [presence.stamp] + (fields + entries).map(\.life)
-        guard let create = lives.filter({ $0.isUpTo(time) }).max() else { return nil }
+        guard let create = lastCreate(upTo: time) else { return nil }
         // The time of a later create must not replace that of an earlier version.
         let earliest: Register<Presence> = Register(presence.value, min(since, create))
         return UserRecord(
