@@ -104,6 +104,20 @@ def test_an_earlier_write_that_lost_on_its_way_is_not_forgotten():
         assert a.ask("POST", f"{TEA}/undo", {"to": then})["price"] == 5
 
 
+def test_an_earlier_create_that_a_later_delete_has_ended_is_not_forgotten():
+    with products(2) as [a, b]:
+        b.stop()
+        a.ask("PUT", "/api/products/mate", {"name": "Mate"})
+        then = moment()
+        a.stop()
+        b.start_ready()
+        b.ask("PUT", "/api/products/mate", {"name": "Another mate"})
+        b.ask("DELETE", "/api/products/mate")
+        bring_back([a, b], a)
+        assert a.name in Client(b).expect(410, "POST /api/products/mate/undo", {"to": then}).text
+        assert a.ask("POST", "/api/products/mate/undo", {"to": then})["name"] == "Mate"
+
+
 def test_a_compaction_hides_no_missed_create():
     with products(2) as [a, b]:
         b.stop()

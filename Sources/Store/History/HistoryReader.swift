@@ -158,10 +158,9 @@ final class HistoryReader {
         try reader.connection.conflictRecords(of: collection) { (record) throws(StoreError) in
             guard !record.presence.stamp.isUpTo(time), let conflict = Conflict(record), conflict.stamp.isUpTo(time)
             else { return }
-            // The values may be large, and only their presence counts.
-            let kept: FieldValue = conflict.kept == .null ? .null : FieldValue(.boolean(true))
+            // The values may be large, and do not count.
             found[conflict.key, default: []].append(
-                Conflict(key: conflict.key, field: conflict.field, lost: .null, kept: kept, stamp: conflict.stamp))
+                Conflict(key: conflict.key, field: conflict.field, lost: .null, kept: .null, stamp: conflict.stamp))
         }
         return found
     }
@@ -170,7 +169,7 @@ final class HistoryReader {
 extension Conflict {
     /// Whether the lost write may belong into this earlier state, which has neither seen nor beaten it.
     fileprivate func isMissing(from state: UserRecord?) -> Bool {
-        guard let state else { return kept != .null }
+        guard let state else { return true }
         return !state.isDeleted && !SeenWrites(state).unseen([stamp]).isEmpty
             && max(state.since, state.fields.shown(field)?.stamp ?? .least) < stamp
     }
