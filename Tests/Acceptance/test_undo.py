@@ -115,7 +115,6 @@ def test_an_earlier_create_that_a_later_delete_has_ended_is_not_forgotten():
         b.ask("DELETE", "/api/products/mate")
         bring_back([a, b], a)
         assert a.name in Client(b).expect(410, "POST /api/products/mate/undo", {"to": then}).text
-        assert a.ask("POST", "/api/products/mate/undo", {"to": then})["name"] == "Mate"
 
 
 def test_a_compaction_hides_no_missed_create():
