@@ -162,12 +162,13 @@ def uncounted(life: list[Write], total: Write | None) -> list[Write]:
 
 
 def elements(life: list[Write], chosen: set[Choice], keeps: bool) -> tuple[list[str], set[Excuse]]:
-    """`keeps`: the compaction of an empty set leaves unseen elements alone."""
+    """`keeps`: an empty set that is written anew leaves unseen elements alone."""
     present: dict[str, bool] = {}
     excuses = set()
     for write in life:
         values, replaced = written(write, chosen)
-        if write.change.by == "compact" and (values["tags"] or not keeps):
+        is_whole = is_anew(write, chosen) or (write.change.by == "undo" and write.creates)
+        if is_whole and (values["tags"] or not keeps):
             present = {}
         if "tags" in values:
             present |= {tag: tag in values["tags"] for tag in set(values["tags"]) ^ set(replaced["tags"])}
