@@ -59,11 +59,10 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
     for index, write in enumerate(log):
         unseen = [old for old in log[:index] if old not in write.seen]
         is_concurrent = unseen or any(write not in later.seen for later in log[index + 1 :])
-        meets_outsider = any(begins(old) and (old.is_outside or write.is_outside) for old in unseen)
+        meets_outsider = any(begins(old) or may_begin_anew(old) for old in unseen if old.is_outside or write.is_outside)
         is_rescued = write.number <= rescued_until
-        if is_concurrent and write.change.by == "undo" and write.before and write.after:
-            if sum(map(begins, write.seen)) > 1:
-                yield "begins anew", write
+        if is_concurrent and may_begin_anew(write):
+            yield "begins anew", write
         if is_rescued and meets_outsider and begins(write):
             yield "displaces", write
         if is_rescued and write.is_outside and write.after:
@@ -80,6 +79,11 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
 
 def begins(write: Write) -> bool:
     return write.creates or write.change.by == "compact"
+
+
+def may_begin_anew(write: Write) -> bool:
+    """An undo does if it goes back across a second create."""
+    return write.change.by == "undo" and bool(write.before and write.after) and sum(map(begins, write.seen)) > 1
 
 
 def is_anew(write: Write, chosen: set[Choice]) -> bool:
