@@ -5,6 +5,7 @@ import json
 import subprocess
 import time
 
+import pytest
 from harness.clients import Client, cluster
 from harness.nodes import await_equal, await_whole, eventually, executable, run
 from test_owners import moment, shop
@@ -93,9 +94,10 @@ def test_a_node_that_never_saw_the_state_refuses_and_names_one_that_did():
         assert a.ask("GET", "/api/products") == right
 
 
-def test_an_earlier_write_that_lost_on_its_way_is_not_forgotten():
+@pytest.mark.parametrize("surviving", [{}, {"stock": {"$add": -1}}], ids=["wholly", "partly"])
+def test_an_earlier_write_that_lost_on_its_way_is_not_forgotten(surviving):
     with products(2) as [a, b]:
-        write_apart([a, b], TEA, [{"price": 5}])
+        write_apart([a, b], TEA, [{"price": 5, **surviving}])
         then = moment()
         b.start_ready()
         b.ask("PATCH", TEA, {"price": 9})

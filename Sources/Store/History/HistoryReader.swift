@@ -122,11 +122,12 @@ final class HistoryReader {
             }
             let present: EncodedRow? = try reader.record(key)
             bytes += (present?.bytes.count ?? 0) + (then.map { Item.record($0).byteCount } ?? 0)
+            let lost: Conflict? = conflicts[key]?.first { $0.isMissing(from: then, shown: shown?.record) }
             all.append(
                 PastRecord(
                     key: key, then: then.flatMap { $0.isAlive(at: time) ? $0 : nil },
                     now: present?.record.flatMap { $0.isAlive(at: now) ? $0 : nil },
-                    hiddenWriter: writer ?? conflicts[key]?.first { $0.isMissing(from: then) }?.stamp.origin))
+                    hiddenWriter: writer ?? lost?.stamp.origin))
         }
         switch selection {
         case .one(let key): try add(key)
@@ -167,10 +168,11 @@ final class HistoryReader {
 }
 
 extension Conflict {
-    /// Whether the lost write may belong into this earlier state, which has neither seen nor beaten it.
-    fileprivate func isMissing(from state: UserRecord?) -> Bool {
+    /// Whether the lost write may belong into this earlier state, which has neither seen nor beaten it. Only the
+    /// version `shown` at that time tells what was seen: a later merge may have brought just a part of the write.
+    fileprivate func isMissing(from state: UserRecord?, shown: UserRecord?) -> Bool {
         guard let state else { return true }
-        return !state.isDeleted && !SeenWrites(state).unseen([stamp]).isEmpty
+        return !state.isDeleted && !SeenWrites(shown).unseen([stamp]).isEmpty
             && max(state.since, state.fields.shown(field)?.stamp ?? .least) < stamp
     }
 }
