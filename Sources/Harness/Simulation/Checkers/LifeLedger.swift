@@ -21,9 +21,10 @@ struct LifeLedger {
         }
     }
 
-    /// The registers of acknowledged writes.
-    func writes(to key: ByteString) -> [UserRecord.Field] {
-        (versions[key] ?? []).filter(\.isAcknowledged).flatMap(\.record.written)
+    /// The registers of acknowledged writes. One of the old form does not name its create, so that of its record counts.
+    func writes(to key: ByteString, createdSince start: Stamp = .least) -> [UserRecord.Field] {
+        (versions[key] ?? []).filter { $0.isAcknowledged && $0.record.presence.stamp >= start }.flatMap(
+            \.record.written)
     }
 
     /// The earliest end that this write or a later one has given to the lives before `end`.
@@ -75,7 +76,7 @@ extension World {
         for record in rows.compactMap(\.record) where record.isEndPresumed {
             let key: ByteString = record.key.text
             guard let end = ledger.todos[key]?.ends.possible, end < record.since else { continue }
-            for write in lives.writes(to: key) where (end..<record.since).contains(write.life) {
+            for write in lives.writes(to: key, createdSince: end) where write.life < record.since {
                 let hasEnded: Bool = lives.expiry(of: write, key, before: record.since) ?? .max <= latest
                 guard !hasEnded || lives.isRenewed(write, of: key, beyond: latest) else { continue }
                 if let excuse = lives.excuse(for: write, of: key) ?? graveyard.excuse(for: key, life: write.life) {
