@@ -8,7 +8,7 @@ from harness.nodes import Failure, await_equal, require
 from .differences import Row
 from .hosts import Host
 from .ideal import KEYS, TEXTS, Change, Key, Write, fields, keys_of, texts, unexpired
-from .losses import logs_without_silent_losses
+from .losses import logs_without_forgotten_lives, logs_without_silent_losses
 from .merging import outcomes, undone
 from .steps import Skipped, Turn, step
 from .world import World, read, shown
@@ -96,6 +96,8 @@ def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
                 return turn.world.excuse(Row.DISMISSED_WRITE, lost)
         if any(found in results(writes) for writes in logs_without_silent_losses(turn.ideal.log(key), to)):
             return turn.world.excuse(Row.SILENT_LOSS)
+        if any(found in results(writes) for writes in logs_without_forgotten_lives(turn.ideal.log(key), to)):
+            return turn.world.excuse(Row.FORGOTTEN_DELETE)
         raise
 
 

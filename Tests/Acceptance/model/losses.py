@@ -1,4 +1,4 @@
-"""The row `silent-loss`: parts of writes that lose without a conflict, so that an undo may not know of them."""
+"""Writes, and parts of writes, that go without a conflict, so that an undo may not know of them."""
 
 import dataclasses
 import itertools
@@ -27,6 +27,15 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
                     change = dataclasses.replace(without(write, parts), includes=includes)
                     copies[write] = dataclasses.replace(write, change=change, seen=seen)
             yield list(copies.values())
+
+
+def logs_without_forgotten_lives(log: list[Write], to: str) -> Iterator[list[Write]]:
+    """The writes up to that time, without a record that a node outside the cluster has created, and deleted later."""
+    early = [write for write in log if write.at <= to]
+    for delete in [write for write in log if write.at > to and write.is_outside and write.change.deletes]:
+        for create in [write for write in early if write.creates and write.is_outside and write in delete.seen]:
+            if all(write.is_outside for write in delete.seen if create in write.seen):
+                yield [write for write in early if write is not create and create not in write.seen]
 
 
 def changed_elements(write: Write) -> dict[str, bool]:
