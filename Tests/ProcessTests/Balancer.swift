@@ -17,6 +17,8 @@ final class Balancer {
         let port = try FreePorts.take(1)[0]
         let servers = cluster.members.map { "server \($0.host):\($0.httpPort) max_fails=0;" }.joined(separator: " ")
         let configuration = """
+            # A user namespace may have no other user to own the temporary files.
+            user root;
             daemon off;
             master_process off;
             pid nginx.pid;
