@@ -51,7 +51,7 @@ extension CollectionLayout {
         let rest: String = """
              ON \(quoted) BEGIN
               SELECT RAISE(ABORT, 'the node is filling \(name) and has yet to add this row; try again later')
-                FROM acs_records WHERE extern_id = '\(name)/' || NEW.id
+                WHERE \(RecordTable.exists("NEW.id", in: self))
                 AND NOT EXISTS (SELECT 1 FROM \(quoted) AS _shown WHERE _shown.id = NEW.id)
                 AND NOT EXISTS (SELECT 1 FROM acs_times WHERE collection = '\(name)' AND record_id = +NEW.id);
             END

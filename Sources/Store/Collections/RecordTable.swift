@@ -184,6 +184,11 @@ extension RecordTable {
         return "EXISTS (SELECT 1 FROM acs_records _r WHERE _r.extern_id = \(key) AND +_r.presence_time <= ?)"
     }
 
+    /// Whether the collection has a living record whose id is this expression.
+    static func exists(_ id: String, in layout: CollectionLayout) -> String {
+        "EXISTS (SELECT 1 FROM acs_records WHERE extern_id = '\(layout.name)/' || \(id))"
+    }
+
     /// The records of the collection with this name. The digit follows the slash.
     private static let ofCollection: String = "FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'"
     static let countOfCollection: String = "SELECT count(*) " + ofCollection
