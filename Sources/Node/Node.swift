@@ -94,21 +94,6 @@ public final class Node: Sendable {
         return version == latest ? names.latest : names.first
     }
 
-    /// The same for a client's write. A peer's roster can name a new replica before its version arrives by gossip, so this
-    /// waits up to 3 s for replicas that are no members yet.
-    func replicasAfterGossip(before version: UInt8) async -> [String] {
-        var names: [String] = await replicas(before: version)
-        for _ in 0..<30 {
-            guard !names.isEmpty,
-                let members = await driver?.look({ core, _ in core.membership.members.map(\.name) })
-            else { break }
-            if !names.contains(where: members.contains) { try? await Task.sleep(for: .milliseconds(100)) }
-            names = await replicas(before: version)
-            if names.contains(where: members.contains) { break }
-        }
-        return names
-    }
-
     /// Asks each second until there is a record of the latest form, since another program may write the first one.
     private func awaitFirstRecord(in store: Store) async {
         while store.recordVersion < ReplicationMessage.livesVersion, await SecondTick.next() {

@@ -75,7 +75,7 @@ extension Node {
     package func write(_ writes: [RecordWrite], _ mode: RecordWrite.Mode) async throws(NodeError) -> [RecordOutcome] {
         guard !writes.isEmpty else { return [] }
         let store: Store = try servingStore
-        let names: [String] = await replicasAfterGossip(before: writes.wireVersion)
+        let names: [String] = await replicasAfterJoins(before: writes.wireVersion)
         guard names.isEmpty else {
             let need: String =
                 writes.wireVersion == ReplicationMessage.recordsVersion
