@@ -90,6 +90,12 @@ def is_anew(write: Write, chosen: set[Choice]) -> bool:
     return write.change.by == "compact" or ("begins anew", write) in chosen
 
 
+def is_forgotten(write: Write, chosen: set[Choice]) -> bool:
+    """Whether a forgotten delete has taken the write along before the other side could see it."""
+    deletes = [delete for what, delete in chosen if what == "ends only what it saw"]
+    return any(write in delete.seen and write.is_outside == delete.is_outside for delete in deletes)
+
+
 def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> list[Write]:
     """The writes that show in the record."""
     # Each write with the create that it belongs to.
@@ -106,6 +112,8 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
         elif write.change.deletes:
             if write.stored and ("finds no row", write) not in chosen:
                 life, cause = {}, Row.DELETE_WINS
+        elif is_anew(write, chosen) and is_forgotten(write, chosen):
+            life = {old: create for old, create in life.items() if create not in write.seen} | {write: write}
         elif is_anew(write, chosen):
             # It ends the record that its node has, and merges with a later create as any create does.
             born = max(old.number for old in write.seen if old.creates or is_anew(old, chosen))
