@@ -53,7 +53,11 @@ struct AdministrationTests {
                 try await eventually("two replicas") {
                     try await items.put(Item(id: "a"), concern: .replicas(2)).id == "a"
                 }
-                for (name, code) in [("n2", NodeError.Code.refused), ("n1", .refused), ("n3", .notFound)] {
+                // A new node takes writes a moment before its roster names it.
+                try await eventually("a refuses to evict itself") {
+                    try await failure { try await a.evict("n1") }.code == .refused
+                }
+                for (name, code) in [("n2", NodeError.Code.refused), ("n3", .notFound)] {
                     await refuses(code) { try await a.evict(name) }
                 }
             }
