@@ -46,7 +46,7 @@ struct DiskFaultTests {
             try await takesWrites(scene)
             #expect(try cluster.process(0).pid == pid, "not restarted")
 
-            try disk.abort()
+            try await abort(disk, under: cluster.process(0))
             try await refusesWrites(scene, status: 503)
             try await scene.pass(FaultScene.seconds / 2)
             try await goesOnReading(scene)
@@ -75,6 +75,19 @@ struct DiskFaultTests {
         try disk.makeReadOnly()
         try cluster.start(0)
         #expect(try cluster.process(0).waitForExit(seconds: 10) == NodeProcess.Exit(status: 1, wasSignal: false))
+    }
+
+    /// Linux may report success for a sync that an abort cuts short, and lose its data. So the node stands still meanwhile.
+    private func abort(_ disk: TestDisk, under process: NodeProcess) async throws {
+        process.signal(SIGSTOP)
+        defer { process.signal(SIGCONT) }
+        let threads = "/proc/\(process.pid)/task"
+        try await process.eventually("all threads have stopped") {
+            try FileManager.default.contentsOfDirectory(atPath: threads).allSatisfy {
+                try String(contentsOfFile: "\(threads)/\($0)/stat", encoding: .utf8).contains(") T ")
+            }
+        }
+        try disk.abort()
     }
 
     /// Runs `action` before each try: the node may have freed space that has to be taken again.
