@@ -4,6 +4,7 @@ import sys
 from datetime import datetime
 
 from sqlalchemy import JSON, DateTime, Index, create_engine, event, func, select
+from sqlalchemy.dialects import sqlite
 from sqlalchemy.orm import DeclarativeBase, Mapped, Session, mapped_column
 from sqlalchemy.orm.attributes import flag_modified
 
@@ -12,11 +13,18 @@ class Base(DeclarativeBase):
     pass
 
 
+class UTCDateTime(sqlite.DATETIME):
+    """Python reads the Z at the end of a time only from 3.11 on."""
+
+    def result_processor(self, dialect, coltype):
+        return lambda text: text and datetime.fromisoformat(text.replace("Z", "+00:00"))
+
+
 class Item(Base):
     __tablename__ = "items"
     id: Mapped[str] = mapped_column(primary_key=True)
     name: Mapped[str | None]
-    at: Mapped[datetime | None] = mapped_column(DateTime)
+    at: Mapped[datetime | None] = mapped_column(DateTime if sys.version_info >= (3, 11) else UTCDateTime)
     details: Mapped[dict | None] = mapped_column(JSON)
 
 
