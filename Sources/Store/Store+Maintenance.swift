@@ -70,11 +70,11 @@ extension Store {
     /// one snapshot at a time. `doubt` goes into its label.
     package func snapshot(doubt: String? = nil) async throws(StoreError) -> Snapshot {
         try await chore { [self] (core) throws(StoreError) in
-            let reader: Reader = try core.settledReader()
+            try core.takeOutsideChanges()
             let label = BackupLabel(
                 fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds,
                 doubt: doubt)
-            return Snapshot(of: core.database.files, in: reader, label: label, keepsEdits: core.rows.hasWaitingEdits)
+            return try Snapshot(of: core.database.files, label: label, keepsEdits: core.rows.hasWaitingEdits)
         }
     }
 }

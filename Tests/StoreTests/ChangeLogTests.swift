@@ -138,6 +138,30 @@ struct ChangeLogTests {
         await reopened.close()
     }
 
+    @Test("A backup is whole if another program writes between the node's last transaction and the snapshot")
+    func beforeSnapshot() async throws {
+        let all = Self.writes.map(\.sql).filter { $0.contains("todos") }
+        let swap = [("x", 1), ("key 0", 2), ("key 1", 1)].map {
+            "UPDATE todos SET extern_id = '\($0)' WHERE id = \($1)"
+        }
+        for (number, writes) in (all.indices.map { Array(all[...$0]) } + [swap, ["DELETE FROM todos"]]).enumerated() {
+            let store = try await filled(20, "\(number).db")
+            let label = BackupLabel(fingerprint: store.summary.fingerprint, madeAtMilliseconds: 0, doubt: nil)
+            let files = try await store.chore { $0.database.files }
+            try OtherProgram(store.path).run("BEGIN; \(writes.joined(separator: "; ")); COMMIT")
+            let saved = "\(number)-saved.db"
+            try Snapshot(of: files, label: label, keepsEdits: false).withBackup(isCancelled: { false }) {
+                try FileManager.default.copyItem(atPath: $0, toPath: directory.file(saved))
+            }
+            await store.close()
+            #expect(try FileCheck(directory.file(saved)).faults == [], "\(writes)")
+            let restored = try open(saved)
+            #expect(restored.summary.fingerprint == label.fingerprint, "\(writes)")
+            #expect(restored.outsideChanges == OutsideChanges(), "\(writes)")
+            await restored.close()
+        }
+    }
+
     @Test(
         "A todo whose id another one takes is deleted on all nodes",
         arguments: [

@@ -15,8 +15,10 @@ package struct Snapshot: Sendable {
     /// The node may not write records yet, so the edits of other programs are all that it has of them.
     private let keepsEdits: Bool
 
-    /// `reader` comes from `WriterCore.settledReader`.
-    init(of files: WatchedFiles, in reader: Reader, label: BackupLabel, keepsEdits: Bool) {
+    /// For the writer's thread, between two transactions.
+    init(of files: WatchedFiles, label: BackupLabel, keepsEdits: Bool) throws(StoreError) {
+        let reader = try Reader(files)
+        try reader.connection.beginSnapshot()
         self.reader = Handover(reader)
         self.files = files
         self.label = label
@@ -53,7 +55,10 @@ package struct Snapshot: Sendable {
         let connection = try Connection(path: path, mode: .readWrite, vfsName: files.system.vfsName)
         // Without a write-ahead log the backup stays one file, also on a medium that is read-only.
         try connection.execute("PRAGMA journal_mode = OFF")
-        if !keepsEdits { try connection.transaction { () throws(StoreError) in try connection.revertLateEdits() } }
+        try connection.transaction { () throws(StoreError) in
+            try ChangeLog.revert(connection)
+            if !keepsEdits { try connection.revertLateEdits() }
+        }
         try label.write(connection)
     }
 }

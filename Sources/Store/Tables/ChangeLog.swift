@@ -71,6 +71,27 @@ enum ChangeLog {
         return try count.step() && count.integer(0) == texts.count
     }
 
+    /// Takes the logged writes back, so that the todos are those of the tree. Call this within a transaction. A row that
+    /// still has its key is updated, which keeps the columns that other programs have added.
+    static func revert(_ connection: borrowing Connection) throws(StoreError) {
+        guard try isInstalled(connection), try connection.integer("SELECT 1 FROM acs_changes") == 1 else { return }
+        let values: String = "id, extern_id, todo, completed, created_at"
+        let stamps: String =
+            "id, presence_time, presence_origin, text_time, text_origin, completed_time, completed_origin, checksum, edits"
+        try connection.execute(
+            """
+            DELETE FROM todos WHERE id IN
+              (SELECT id FROM acs_changes c JOIN todos t USING (id) WHERE c.extern_id IS NOT t.extern_id);
+            INSERT INTO todos (\(values)) SELECT \(values) FROM acs_changes WHERE extern_id NOTNULL
+              ON CONFLICT (id) DO UPDATE
+              SET todo = excluded.todo, completed = excluded.completed, created_at = excluded.created_at;
+            DELETE FROM stamps WHERE id IN (\(ids));
+            INSERT INTO stamps (\(stamps)) SELECT \(stamps) FROM acs_changes WHERE presence_time NOTNULL;
+            DELETE FROM removals;
+            """)
+        try reset(connection)
+    }
+
     /// Leaves an empty log that works. Call this within a transaction in which the tree has all writes of other programs.
     static func reset(_ connection: borrowing Connection) throws(StoreError) {
         try EditTimes.clear("todos", connection)
