@@ -35,7 +35,7 @@ extension Cluster {
         let limit = Duration.seconds(request.seconds) + Self.drainLimit
         let handed = try await within(limit, "a flow of \(request.payloadBytes) bytes") { [self] in
             let handed = await hand(request, run, window, watch)
-            try await Self.drain(window)
+            try await Self.drain(window, targets)
             return handed
         }
         let use = ResourceUse.now - before
@@ -72,8 +72,12 @@ extension Cluster {
         return handed
     }
 
-    private static func drain(_ window: FlowWindow) async throws {
-        while !window.isComplete, window.silence < FlowWindow.patience { try await Task.sleep(for: .milliseconds(2)) }
+    private static func drain(_ window: FlowWindow, _ targets: [any Transport]) async throws {
+        // A message in a receiver's queue is not lost, however long the receiver waits for a processor.
+        var hasQueued: Bool { targets.contains { $0.arrivals(on: channel).waiting.count > 0 } }
+        while !window.isComplete, window.silence < FlowWindow.patience || hasQueued {
+            try await Task.sleep(for: .milliseconds(2))
+        }
     }
 
     private static func count(
