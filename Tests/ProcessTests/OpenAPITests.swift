@@ -38,15 +38,20 @@ struct OpenAPITests {
     @Test("A node answers hundreds of valid and invalid requests as its description says")
     func conforms() async throws {
         let cluster = try await start(3)
-        try Checkers.run(
-            "schemathesis",
-            [
-                "--config-file", Checkers.configuration, "--no-color", "run",
-                "http://127.0.0.1:\(cluster[0].client.port)/openapi.json",
-                "--checks", "all",
-                // One thread: with two, the parser of Python 3.11 sometimes fails (CPython issue 106905).
-                "--max-examples", "60", "--seed", "1", "--generation-database", "none", "--workers", "1",
-            ], in: cluster.directory)
+        // The last Schemathesis for Python 3.10 begins its stateful phase anew whenever a replay gets another answer.
+        // A node keeps its records between replays, so only a time budget ends that phase.
+        let budget = Checkers.usePython310 ? ["--max-time", "20"] : []
+        for phase in [["examples"], ["coverage"], ["fuzzing"], ["stateful"] + budget] {
+            try Checkers.run(
+                "schemathesis",
+                [
+                    "--config-file", Checkers.configuration, "--no-color", "run",
+                    "http://127.0.0.1:\(cluster[0].client.port)/openapi.json",
+                    // One thread: with two, the parser of Python 3.11 sometimes fails (CPython issue 106905).
+                    "--max-examples", "60", "--seed", "1", "--generation-database", "none", "--workers", "1",
+                    "--phases",
+                ] + phase, in: cluster.directory)
+        }
         #expect(cluster.members[0].process?.isRunning == true)
         try await cluster.eventually("all nodes hold the same", within: .seconds(10)) {
             let infos = try await [cluster[0].info(), cluster[1].info(), cluster[2].info()]
@@ -62,6 +67,8 @@ enum Checkers {
     private static let programs = root.appendingPathComponent(".build/checkers/bin")
 
     static let configuration = root.appendingPathComponent("Tests/ProcessTests/schemathesis.toml").path
+
+    static let usePython310 = FileManager.default.fileExists(atPath: programs.path + "/../lib/python3.10")
 
     static var areInstalled: Bool {
         ["openapi-spec-validator", "schemathesis", "sqlite-utils"].allSatisfy {
