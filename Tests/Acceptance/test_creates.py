@@ -97,6 +97,8 @@ def test_an_evicted_nodes_record_is_merged_or_rescued(
     if restarts:
         switch(cluster[:1], cluster[:1])
     count(cluster[0], 1)
+    # A member that gets the branch's record before this create would rescue it too.
+    await_equal(cluster)
     branch.start()
     expect(nodes, views=views)
     assert [rescued_views(node) for node in nodes] == [[], [], rescued]

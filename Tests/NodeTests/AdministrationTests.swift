@@ -1,5 +1,7 @@
+import ACSReplication
+import ACSStore
 import ACSTestSupport
-import AutoClusterSyncNode
+@testable import AutoClusterSyncNode
 import Foundation
 import Testing
 import TransportKit
@@ -53,11 +55,9 @@ struct AdministrationTests {
                 try await eventually("two replicas") {
                     try await items.put(Item(id: "a"), concern: .replicas(2)).id == "a"
                 }
-                // A new node takes writes a moment before its roster names it.
-                try await eventually("a refuses to evict itself") {
-                    try await failure { try await a.evict("n1") }.code == .refused
-                }
-                for (name, code) in [("n2", NodeError.Code.refused), ("n3", .notFound)] {
+                // A new node takes writes a moment before its stored roster names the replicas.
+                try await eventually("a has stored both replicas") { a.store?.gc.state.roster.replicas.count == 2 }
+                for (name, code) in [("n1", .refused), ("n2", NodeError.Code.refused), ("n3", .notFound)] {
                     await refuses(code) { try await a.evict(name) }
                 }
             }

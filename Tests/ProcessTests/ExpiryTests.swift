@@ -94,7 +94,7 @@ struct ExpiryTests {
             try cluster.database(index).rows("SELECT id FROM sessions ORDER BY id")
         }
         for id in ["forgotten", "renewed"] {
-            #expect(try await first.send("PUT", "/api/sessions/\(id)?ttl=3s&w=all", Self.body).status == 201)
+            #expect(try await first.send("PUT", "/api/sessions/\(id)?ttl=10s&w=all", Self.body).status == 201)
         }
         cluster.crash(1)
         #expect(try await first.send("PATCH", "/api/sessions/renewed", "{}").status == 200)

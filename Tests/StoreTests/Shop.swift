@@ -56,6 +56,8 @@ final class Shop {
 
     /// Runs SQL as another program, and lets the store notice it.
     func edit(_ sql: String) async throws {
+        // The writer saves its tree after an answer. That transaction must not fall between two of the statements.
+        try await store.chore { _ in }
         try OtherProgram(directory.file()).run(sql)
         try await store.repair(after: nil)
     }
