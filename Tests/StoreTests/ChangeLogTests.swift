@@ -162,6 +162,24 @@ struct ChangeLogTests {
         }
     }
 
+    @Test("Such a backup keeps the values of an added column, or fails")
+    func addedColumn() async throws {
+        let store = try await filled(2)
+        try OtherProgram(path).run("ALTER TABLE todos ADD owner; UPDATE todos SET owner = 'ann'")
+        try await store.repair(after: nil)
+        let label = BackupLabel(fingerprint: store.summary.fingerprint, madeAtMilliseconds: 0, doubt: nil)
+        let files = try await store.chore { $0.database.files }
+        func owners(after sql: String) throws -> [String] {
+            try OtherProgram(path).run(sql)
+            return try Snapshot(of: files, label: label, keepsEdits: false).withBackup(isCancelled: { false }) {
+                try OtherProgram($0).rows("SELECT owner FROM todos WHERE todo <> 'late'")
+            }
+        }
+        #expect(try owners(after: "UPDATE todos SET todo = 'late'") == ["ann", "ann"])
+        #expect(throws: StoreError.busy(path: files.path)) { try owners(after: "DELETE FROM todos WHERE id = 1") }
+        await store.close()
+    }
+
     @Test(
         "A todo whose id another one takes is deleted on all nodes",
         arguments: [

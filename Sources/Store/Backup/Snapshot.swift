@@ -56,7 +56,7 @@ package struct Snapshot: Sendable {
         // Without a write-ahead log the backup stays one file, also on a medium that is read-only.
         try connection.execute("PRAGMA journal_mode = OFF")
         try connection.transaction { () throws(StoreError) in
-            try ChangeLog.revert(connection)
+            try ChangeLog.revert(connection, path: files.path)
             if !keepsEdits { try connection.revertLateEdits() }
         }
         try label.write(connection)

@@ -71,10 +71,16 @@ enum ChangeLog {
         return try count.step() && count.integer(0) == texts.count
     }
 
-    /// Takes the logged writes back, so that the todos are those of the tree. Call this within a transaction. A row that
-    /// still has its key is updated, which keeps the columns that other programs have added.
-    static func revert(_ connection: borrowing Connection) throws(StoreError) {
+    /// Takes the logged writes back, so that the todos are those of the tree. Call this within a transaction.
+    /// The log lacks the columns that other programs have added, so this throws `busy` if a row with such columns is gone.
+    static func revert(_ connection: borrowing Connection, path: String) throws(StoreError) {
         guard try isInstalled(connection), try connection.integer("SELECT 1 FROM acs_changes") == 1 else { return }
+        let losesValues: String = """
+            SELECT 1 FROM acs_changes c LEFT JOIN todos t USING (id)
+              WHERE c.extern_id NOTNULL AND c.extern_id IS NOT t.extern_id
+              AND (SELECT count(*) FROM pragma_table_info('todos')) > 5
+            """
+        guard try connection.integer(losesValues) == 0 else { throw .busy(path: path) }
         let values: String = "id, extern_id, todo, completed, created_at"
         let stamps: String =
             "id, presence_time, presence_origin, text_time, text_origin, completed_time, completed_origin, checksum, edits"
