@@ -5,7 +5,7 @@ import pytest
 from harness.browser import element
 from harness.checks import MARKUP, check, expect
 from harness.live_page import IDS, LivePage, glance
-from harness.nodes import Failure
+from harness.nodes import Failure, await_equal
 from harness.walk import new_node
 
 pytestmark = pytest.mark.extended
@@ -103,6 +103,8 @@ def choice(record: str, field: str, place: int) -> str:
 def conflicts(page: Any, north: Any, south: Any) -> None:
     """The nodes run in turns, so neither sees the writes of the other."""
     expect("the other node has the undo", lambda: values(south, TEA, "price", "stock"), [250, 55])
+    # The record had these values before its delete, too.
+    await_equal([north, south])
     north.kill()
     south.ask("PATCH", TEA, {"price": 270, "name": MARKUP})
     south.ask("PATCH", CAKE, {"price": 450})

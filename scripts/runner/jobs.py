@@ -74,7 +74,8 @@ def lint(_: Path) -> Iterator[Job]:
 
 
 def simulations(build: Path, file: str) -> Iterator[Job]:
-    simulator = f"{build}/simulator"
+    # Each build of an example removes the link `build` for a moment.
+    simulator = f"{build.resolve()}/simulator"
     transports = " ".join(lines_of(simulator, "transports")).split()
     for line in Path("Tests/SimulationTests", file).read_text().splitlines():
         if line and not line.startswith("#"):
