@@ -71,9 +71,7 @@ struct OpenedStore {
         shared.hasUncheckedIndexes.set(opening.hasUncheckedIndexes)
         // A node that stands alone has no first sync to resume.
         shared.isBulkLoadOver.set(configuration.place == nil && shared.resumeKey != nil)
-        var readers: [ReaderSlot] = []
-        for _ in 0..<readerCount { readers.append(ReaderSlot(try Reader(files))) }
-        self.readers = readers
+        let inboxes: [ReaderSlot.Inbox] = (0..<readerCount).map { _ in ReaderSlot.Inbox(nil) }
         queue = WriteQueue(
             maxRequests: configuration.maxWaitingRequests, maxBytes: configuration.maxWaitingBytes,
             vitals: WriterVitals())
@@ -82,7 +80,7 @@ struct OpenedStore {
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
                 vitals: queue.vitals),
             rows: rows, cluster: opening.cluster, keeper: opening.keeper, hasAudit: configuration.hasAudit,
-            recovery: FileRecovery(configuration, lock: lock, readers: readers.map(\.inbox)),
+            recovery: FileRecovery(configuration, lock: lock, readers: inboxes),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
                 onChanges: configuration.onChanges,
@@ -92,6 +90,8 @@ struct OpenedStore {
         streamStart = opening.streamStart
         try core.declareCollections()
         try? core.endBulkLoadIfDue()
+        // Each reader parses the schema. That is final now, and the writer has freed the memory of its comparison.
+        readers = try inboxes.map { (inbox) throws(StoreError) in ReaderSlot(try Reader(files), inbox: inbox) }
     }
 
     /// Throws for a file that is neither this program's nor can be taken over. Leaves the file and its log as they are.

@@ -5,10 +5,10 @@ final class ReaderSlot {
     /// Holds the next reader until the slot's thread takes it.
     typealias Inbox = LockedBox<Handover<Reader>?>
 
-    let inbox = Inbox(nil)
+    private let inbox: Inbox
     private var current: Reader
 
-    init(_ reader: Reader) { current = reader }
+    init(_ reader: Reader, inbox: Inbox) { (current, self.inbox) = (reader, inbox) }
 
     /// A reader that sees all acknowledged writes.
     var reader: Reader {
