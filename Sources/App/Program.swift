@@ -1,4 +1,5 @@
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ACSStore
 internal import Glibc
 public import TransportKit
@@ -10,6 +11,7 @@ public import TransportKit
 public func runProgram(transports: [TransportPlugin]) async -> Never {
     // Only the owner may read the files that a command creates, above all databases and their copies.
     umask(0o077)
+    Allocator.releaseLargeBuffers()
     SQLiteProcess.skipMemoryStatistics()
     await TransportRegistry.with(transports) { await RootCommand.run(nil) }.end()
 }

@@ -120,4 +120,7 @@ int cs_timer_create(void);
 /// Lets the timer expire once, after this time, in place of any earlier setting. `nanoseconds` must be above 0.
 void cs_timer_set(int timer, int64_t nanoseconds);
 
+/// Sets M_MMAP_THRESHOLD and M_TRIM_THRESHOLD of mallopt(3) for the whole process.
+void cs_set_heap_thresholds(int mmap_bytes, int trim_bytes);
+
 #endif
