@@ -102,28 +102,3 @@ extension RecordQuery {
         }
     }
 }
-
-extension RecordQuery.Test {
-    var isEquality: Bool { if case .compare(.equal, _) = self { true } else { self == .isNull(true) } }
-
-    fileprivate func sql(on column: String) -> SQLText {
-        func list(_ count: Int) -> String { repeatElement("?", count: count).joined(separator: ", ") }
-        return switch self {
-        case .compare(let comparison, let value): SQLText("\(column) \(comparison.rawValue) ?", [value])
-        case .oneOf(let values): SQLText("\(column) IN (\(list(values.count)))", values)
-        case .json(let texts, let isOneOf):
-            SQLText(
-                "acs_json(\(column)) \(isOneOf ? "IN" : "NOT IN") (\(list(texts.count)))",
-                texts.map(FieldValue.Content.string))
-        case .has(let element):
-            SQLText("EXISTS (SELECT 1 FROM json_each(\(column)) _e WHERE _e.atom = ?)", [.string(element)])
-        case .contains(let text): SQLText("instr(\(column), ?) > 0", [.string(text)])
-        // UTF-8 has no byte 0xFF. As a range, this can use an index.
-        case .startsWith(let text):
-            SQLText("\(column) >= ? AND \(column) < ? || x'ff'", [.string(text), .string(text)])
-        case .isNull(let isNull): SQLText("\(column) \(isNull ? "ISNULL" : "NOTNULL")")
-        case .either(let text, let number):
-            SQLText("iif(typeof(\(column)) = 'text', ", [text.sql(on: column), number.sql(on: column)], ", ", ")")
-        }
-    }
-}

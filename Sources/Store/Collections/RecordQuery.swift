@@ -5,32 +5,6 @@ package struct RecordQuery: Sendable {
     /// A column of the collection.
     package typealias Column = CollectionLayout.Column
 
-    /// What a column has to meet. NULL meets only `isNull`.
-    package enum Test: Hashable, Sendable {
-        case compare(Comparison, FieldValue.Content)
-        case oneOf([FieldValue.Content])
-        /// These two compare bytes, and have no wildcards.
-        case contains(String)
-        case startsWith(String)
-        case isNull(Bool)
-        /// Whether a set has this element.
-        case has(String)
-        /// Whether the column is one of these JSON values, or is none of them: see `byValue`.
-        case json(comparable: [String], isOneOf: Bool)
-        /// For a column without a type: one test for its texts, and one for its numbers.
-        indirect case either(text: Test, number: Test)
-    }
-
-    /// The raw value is the operator in SQL.
-    package enum Comparison: String, Sendable {
-        case equal = "="
-        case notEqual = "<>"
-        case less = "<"
-        case lessOrEqual = "<="
-        case greater = ">"
-        case greaterOrEqual = ">="
-    }
-
     /// A test of one column.
     package typealias Condition = (column: Column, test: Test)
     /// A key of the order. NULL is the least value.

@@ -1,0 +1,54 @@
+package import ACSReplication
+
+extension RecordQuery {
+    /// What a column has to meet. NULL meets only `isNull`.
+    package enum Test: Hashable, Sendable {
+        case compare(Comparison, FieldValue.Content)
+        case oneOf([FieldValue.Content])
+        /// These two compare bytes, and have no wildcards.
+        case contains(String)
+        case startsWith(String)
+        case isNull(Bool)
+        /// Whether a set has this element.
+        case has(String)
+        /// Whether the column is one of these JSON values, or is none of them: see `byValue`.
+        case json(comparable: [String], isOneOf: Bool)
+        /// For a column without a type: one test for its texts, and one for its numbers.
+        indirect case either(text: Test, number: Test)
+    }
+
+    /// The raw value is the operator in SQL.
+    package enum Comparison: String, Sendable {
+        case equal = "="
+        case notEqual = "<>"
+        case less = "<"
+        case lessOrEqual = "<="
+        case greater = ">"
+        case greaterOrEqual = ">="
+    }
+}
+
+extension RecordQuery.Test {
+    var isEquality: Bool { if case .compare(.equal, _) = self { true } else { self == .isNull(true) } }
+
+    func sql(on column: String) -> SQLText {
+        func list(_ count: Int) -> String { repeatElement("?", count: count).joined(separator: ", ") }
+        return switch self {
+        case .compare(let comparison, let value): SQLText("\(column) \(comparison.rawValue) ?", [value])
+        case .oneOf(let values): SQLText("\(column) IN (\(list(values.count)))", values)
+        case .json(let texts, let isOneOf):
+            SQLText(
+                "acs_json(\(column)) \(isOneOf ? "IN" : "NOT IN") (\(list(texts.count)))",
+                texts.map(FieldValue.Content.string))
+        case .has(let element):
+            SQLText("EXISTS (SELECT 1 FROM json_each(\(column)) _e WHERE _e.atom = ?)", [.string(element)])
+        case .contains(let text): SQLText("instr(\(column), ?) > 0", [.string(text)])
+        // UTF-8 has no byte 0xFF. As a range, this can use an index.
+        case .startsWith(let text):
+            SQLText("\(column) >= ? AND \(column) < ? || x'ff'", [.string(text), .string(text)])
+        case .isNull(let isNull): SQLText("\(column) \(isNull ? "ISNULL" : "NOTNULL")")
+        case .either(let text, let number):
+            SQLText("iif(typeof(\(column)) = 'text', ", [text.sql(on: column), number.sql(on: column)], ", ", ")")
+        }
+    }
+}
