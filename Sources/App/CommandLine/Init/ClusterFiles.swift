@@ -18,6 +18,8 @@ struct ClusterFiles {
     let port: UInt16
     /// A checked duration.
     let backupInterval: String
+    /// Each backup is a full copy on the disk of the database.
+    private static let keptBackupCount: Int = 6
 
     /// The name of the cluster, and of its folder on each host. Neither YAML nor a shell gives it a meaning.
     var name: String {
@@ -84,7 +86,7 @@ struct ClusterFiles {
             "  http:", "    host: \"\(bound)\"", "    port: \(port)", "    tokens_file: tokens",
             "    admin_tokens_file: admin-tokens", "    # tls: {cert: node.pem, key: node.key}", "  database:",
             "    path: todos.db", "  backup:", "    directory: backups", "    interval: \(backupInterval)",
-            "    keep: \(Settings.Backup().keepCount)",
+            "    keep: \(Self.keptBackupCount)",
         ]
         if host != nil {
             let seeds: String = hosts.map { address($0, Self.clusterPort) }.joined(separator: ", ")

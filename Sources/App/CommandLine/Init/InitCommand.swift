@@ -38,7 +38,7 @@ struct InitCommand: ParsableCommand {
     @Option(
         name: CommandLineNames.both("backup-interval"),
         help: ArgumentHelp("The time between a node's backups.", valueName: "duration"))
-    var backupInterval: String = "1h"
+    var backupInterval: String = "12h"
     @OptionGroup var result: ResultOptions
 
     private var hostList: [String] {
