@@ -262,6 +262,36 @@ tests:
         eval_time: 6m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
 
+  - name: HistoryCutShort
+    interval: 1m
+    input_series:
+      - { series: 'acs_collection_history_cut_short{instance="bad"}', values: 1x40 }
+      - { series: 'acs_collection_history_cut_short{instance="harmless"}', values: 0x30 1x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="HistoryCutShort", alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: RecordCrowded
+    interval: 1m
+    input_series:
+      - { series: 'acs_collection_most_entries{instance="bad"}', values: 2048x40 }
+      - { series: 'acs_collection_most_entries{instance="harmless"}', values: 1100x40 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="RecordCrowded", alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
+  - name: EditsWait
+    interval: 1m
+    input_series:
+      - { series: 'acs_store_waiting_edits{instance="bad"}', values: 500x40 }
+      - { series: 'acs_store_waiting_edits{instance="harmless"}', values: 90000x20 0x19 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="EditsWait", alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }]
+
   - name: BackupOverdue
     interval: 1m
     input_series:

@@ -139,7 +139,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tombstones have waited for {{ $labels.peer }} for {{ $value | humanizeDuration }}."
-          description: Start the member, or evict it if it is gone for good.
+          description: All members must run at the same time. Start this one, or evict it if it is gone for good.
 
       - alert: MajorityUnreachable
         expr: acs_replication_stalled{work="majority"} > 0
@@ -155,7 +155,31 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} keeps the rows of expired records."
-          description: "`auto-cluster-sync status` names the replicas or seeds. Start them, or evict those that are gone."
+          description: "All must run at the same time. `auto-cluster-sync status` names the replicas or seeds. Start them, or evict those that are gone."
+
+      - alert: HistoryCutShort
+        expr: acs_collection_history_cut_short > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The history of {{ $labels.collection }} on {{ $labels.instance }} is shorter than declared."
+          description: "`auto-cluster-sync status` tells how far an undo reaches. Raise history_size."
+
+      - alert: RecordCrowded
+        expr: acs_collection_most_entries >= 2048
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A record of {{ $labels.collection }} has {{ $value }} of 4096 entries."
+          description: Run `auto-cluster-sync compact` before writes to its counters and sets get 409.
+
+      - alert: EditsWait
+        expr: acs_store_waiting_edits > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not replicated about {{ $value }} writes by SQL."
+          description: Write less by SQL, and check the disk and the log of the node.
 
       - alert: TodosRescued
         expr: acs_store_rescued_todos > 0

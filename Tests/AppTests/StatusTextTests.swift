@@ -33,7 +33,7 @@ struct StatusTextTests {
         ]
         let info = JSONObject(fields)
         let expected = """
-            a over udp: ready, not synced, 1 todo
+            a over udp: ready, not synced, 12.0s behind, 1 todo
 
             MEMBER  ADDRESS  STATE   RTT    LAG    CLOCK  FINGERPRINT
             a       a:1      alive   -      0.0ms  -      11111111 this node
@@ -46,6 +46,7 @@ struct StatusTextTests {
               2 held-back rows, for a repair: another program has spoilt the data
               1 tombstone, for the next collection
               the collection of tombstones, for c: down since 2026-01-02T03:04:05Z
+              the room of deleted and expired records, until all members run at the same time
             """
         #expect(StatusText(info: info, terminal: Terminal()).lines.joined(separator: "\n") == expected)
     }
@@ -75,6 +76,31 @@ struct StatusTextTests {
         #expect(held.contains("Backups are held up: the disk is full"))
         #expect(lines(["file": "a.db", "age": 119]).contains("Last good backup: 119 seconds ago, a.db"))
         #expect(lines(.object(JSONObject())).contains("No good backup yet."))
+    }
+
+    @Test("Collections are shown with their sizes and their nearest limits")
+    func collections() {
+        let history: JSONValue = ["reach": 600, "declared": 604_800, "bytes": 1_048_576, "cut_short": true]
+        let orders: JSONValue = [
+            "name": "orders", "records": 12, "bytes": 1_536, "crowded_records": 2, "most_entries": 3_000, "age": 0,
+            "history": history,
+        ]
+        let fields: [(String, JSONValue)] = [
+            ("collections", .array([orders, ["name": "logs"]])), ("waiting_edits", 7),
+        ]
+        let expected = """
+            COLLECTION  RECORDS  SIZE    MEASURED  HISTORY
+            orders      12       1.5KiB  now       10 minutes of 7 days, 1.0MiB
+            logs        -        -       not yet   -
+
+            orders: an undo reaches back only 10 minutes; raise history_size
+            orders: 2 records with up to 3000 of 4096 entries; see 'auto-cluster-sync compact'
+
+            Waiting:
+              about 7 writes by SQL, to be taken over and replicated
+            """
+        let lines = StatusText(info: JSONObject(fields), terminal: Terminal()).lines
+        #expect(lines.suffix(9).joined(separator: "\n") == expected)
     }
 
     @Test("Rates follow the time that has really passed, and the history has a bound")

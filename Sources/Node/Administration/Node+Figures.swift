@@ -1,4 +1,5 @@
 package import ACSCluster
+internal import ACSNodeConfiguration
 internal import ACSReplication
 package import ACSStore
 internal import Transport
@@ -16,6 +17,13 @@ package struct StoreFigures: Sendable {
 extension Node {
     /// `nil` until the database is open.
     package var figures: StoreFigures? { store.map(StoreFigures.init) }
+
+    /// The declared collections: see `CollectionSurvey`. Empty until the node serves, so a first sync has the disk to itself.
+    package func collectionFigures() async -> [CollectionFigures] {
+        let layouts: [CollectionLayout] = declarations.collections.map(\.layout)
+        guard let store, isServing, !layouts.isEmpty else { return [] }
+        return await survey.figures(of: layouts, in: store)
+    }
 
     /// Reads the core at one moment. `nil` for a node that stands alone, or does not look for others yet.
     package func look<Answer: Sendable>(_ read: @Sendable (NodeCore, Moment) -> Answer) async -> Answer? {

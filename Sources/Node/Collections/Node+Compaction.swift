@@ -7,7 +7,7 @@ internal import Logging
 /// Records whose counters and sets have gathered many entries: the shares of former nodes, and removed elements.
 extension Node {
     /// From this many entries on, the log warns, and a compaction of the collection takes the record.
-    private static let crowdedEntryCount: Int = UserRecord.maxWrittenEntryCount / 4
+    private static let crowdedEntryCount: Int = CollectionSize.crowdedEntryCount
 
     /// Compacts the record with this id. Returns whether there is one.
     package func compact(_ id: String, by rules: RecordRules, isDryRun: Bool) async throws(NodeError) -> Bool {

@@ -111,6 +111,15 @@ extension Schema {
                     integer(0...Int64.max).noted("The records of all collections, declared or not. Missing if none.")
                         .example(5)),
                 .optional(
+                    "collections",
+                    array(of: CollectionStatus.schema).noted(
+                        "The declared collections. Those with `access` have sizes only if the node has tokens, or at `node.http.admin`."
+                    )),
+                .optional(
+                    "waiting_edits",
+                    integer(0...Int64.max).noted("About how many writes by SQL wait to be taken over. Missing if none.")
+                        .example(0)),
+                .optional(
                     "mistyped",
                     object(named: "Mistyped", []).noted(
                         "For each collection that has any, the number of values of another type than the declared one.")
@@ -178,7 +187,7 @@ extension Operation {
 /// Reports the health of the node, from the first moment.
 package struct HealthEndpoints: Sendable {
     let readiness: @Sendable () -> NodeReadiness
-    let status: @Sendable () async -> NodeStatus
+    var status: @Sendable () async -> NodeStatus
     /// The kind of this node's transport; `nil` for a node that stands alone.
     var transport: String?
     let rates = LockedBox(RateHistory())

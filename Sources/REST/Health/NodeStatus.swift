@@ -70,11 +70,16 @@ struct NodeStatus: Sendable, Equatable {
     /// `nil`: the node makes no backups by itself.
     var backup: BackupStatus?
     var isolation: Isolation = Isolation()
+    var collections: [CollectionStatus] = []
+    /// See `Store.waitingEditCount`.
+    var waitingEditCount: Int = 0
 }
 
 extension NodeStatus {
     var json: JSONValue {
         let mistyped = mistypedCounts.filter { $1 > 0 }.sorted(by: <).map { ($0, JSONValue.integer($1)) }
+        let declared: JSONValue? = collections.isEmpty ? nil : .array(collections.map(\.json))
+        let waitingEdits: JSONValue? = waitingEditCount > 0 ? .integer(waitingEditCount) : nil
         return .object(ifAny: [
             "node_name": .string(nodeName),
             "ready": .boolean(readiness == .ready),
@@ -91,6 +96,8 @@ extension NodeStatus {
             "members": .array(members.map(Self.json)),
             "todo_count": todoCount.map(JSONValue.integer),
             "record_count": recordCount > 0 ? .integer(recordCount) : nil,
+            "collections": declared,
+            "waiting_edits": waitingEdits,
             "mistyped": mistyped.isEmpty ? nil : .object(JSONObject(mistyped)),
             "undeclared": undeclared.isEmpty ? nil : .array(undeclared.map(JSONValue.string)),
             "set_aside": asideTables.isEmpty ? nil : .array(asideTables.map(JSONValue.string)),

@@ -22,7 +22,10 @@ struct StatusReporter: Sendable {
         var summary: TreeSummary
     }
 
-    func report() async -> NodeStatus {
+    /// `isForOperator`: see `CollectionStatus.all`.
+    func report(isForOperator: Bool) async -> NodeStatus {
+        let collections: [CollectionStatus] = await CollectionStatus.all(of: parts.node, isForOperator: isForOperator)
+        let waitingEditCount: Int = parts.node.figures?.waitingEditCount ?? 0
         let (figures, node, readiness) = (parts.node.figures, parts.node, parts.readiness)
         let view = await node.look { core, moment in
             View(
@@ -46,7 +49,8 @@ struct StatusReporter: Sendable {
             diskFault: figures?.diskFault?.description, recordCount: figures?.recordCount ?? 0,
             mistypedCounts: figures?.mistypedCounts ?? [:], undeclared: figures?.undeclaredCollections ?? [],
             asideTables: figures?.asideTables ?? [],
-            dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation)
+            dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,
+            collections: collections, waitingEditCount: waitingEditCount)
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

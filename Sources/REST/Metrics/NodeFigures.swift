@@ -28,13 +28,15 @@ struct NodeFigures: Sendable {
     var transport = TransportStats()
     var isolation: Isolation = Isolation()
     var system = SystemFigures()
+    var collections: [CollectionStatus] = []
 }
 
 extension NodeFigures {
     /// A copy with the current figures of every part of the node. Requests to the disk and the kernel run outside of
-    /// the cooperative pool.
-    func read(_ parts: NodeParts, _ feed: EventFeed, certificateEnd: Int?) async -> Self {
+    /// the cooperative pool. `isForOperator`: see `CollectionStatus.all`.
+    func read(_ parts: NodeParts, _ feed: EventFeed, certificateEnd: Int?, isForOperator: Bool) async -> Self {
         var figures = self
+        figures.collections = await CollectionStatus.all(of: parts.node, isForOperator: isForOperator)
         figures.events = await feed.figures
         figures.certificateEnd = certificateEnd ?? 0
         let (database, node) = (parts.node.figures, parts.node)

@@ -17,7 +17,8 @@ enum NodeMetrics {
 
     static let sections = [
         Section(title: "This program", metrics: program), Section(title: "HTTP", metrics: http),
-        Section(title: "Store", metrics: store), Section(title: "Replication", metrics: replication),
+        Section(title: "Store", metrics: store), Section(title: "Collections", metrics: collections),
+        Section(title: "Replication", metrics: replication),
         Section(title: "Membership", metrics: membership), Section(title: "Transport", metrics: transport),
         Section(title: "Process", metrics: process),
     ]
@@ -112,6 +113,10 @@ enum NodeMetrics {
         .gauge("acs_store_waiting_writes", "Writes of clients and merges from other nodes that wait for the writer.") {
             $0.database?.waitingWriteCount ?? 0
         },
+        .gauge(
+            "acs_store_waiting_edits",
+            "About how many writes of other programs, by SQL, wait to be taken over. Other nodes lack them."
+        ) { $0.database?.waitingEditCount ?? 0 },
         .gauges(
             "acs_store_disk_fault", by: "cause",
             "1 while the disk takes no writes. cause is hanging if a call to the disk has not returned for 4 s; full or failing if the last write ended that way."

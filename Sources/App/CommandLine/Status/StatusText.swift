@@ -19,8 +19,9 @@ struct StatusText {
         let waiting = waiting.map { "  " + terminal.paint($0) }
         let head: [String] =
             [heading, ""] + table.takeLines(for: terminal) + isolation.map { terminal.paint($0, .bad) }
-        return head + declarations.map { terminal.paint($0, .warning) }
-            + backup + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
+        let collections: [String] = CollectionsText(collections: info.objects("collections"), terminal: terminal).lines
+        let notes: [String] = collections + declarations.map { terminal.paint($0, .warning) } + backup
+        return head + notes + ["", waiting.isEmpty ? "Nothing waits." : terminal.paint("Waiting:", .strong)] + waiting
     }
 
     /// After a restart, a node knows a member that is down only from its roster.
@@ -37,9 +38,12 @@ struct StatusText {
     }
 
     private var heading: String {
-        let facts = [
+        let lag: Double = members.compactMap { $0.number("lag") }.max() ?? 0
+        let behind: Cell? = lag < Self.notableSeconds ? nil : Cell("\(Self.time(lag)) behind", .warning)
+        let facts: [Cell?] = [
             info.string("activity").map { Cell("not ready: \($0)", .bad) } ?? Cell("ready", .good),
             info.boolean("synced") == true ? Cell("synced", .good) : Cell("not synced", .warning),
+            behind,
             info.integer("todo_count").map { Cell($0.counted("todo")) },
             info.integer("record_count").map { Cell($0.counted("record")) },
         ]
@@ -127,6 +131,9 @@ struct StatusText {
             let cause = member.string("obstacle").map { ": \($0)" } ?? ""
             lines.append("changes of \(Self.name(member)), for \(Self.time(lag))\(cause)")
         }
+        if let count = info.integer("waiting_edits"), count > 0 {
+            lines.append("about \(count.counted("write")) by SQL, to be taken over and replicated")
+        }
         let gc = info.object("collection")
         let counts = [
             (info.integer("held_back"), "held-back row", "for a repair: another program has spoilt the data"),
@@ -143,6 +150,9 @@ struct StatusText {
             let (cause, since) = (holdup.string("cause") ?? "", Self.date(holdup.string("since") ?? ""))
             lines.append("the collection of tombstones, for \(Self.name(holdup)): \(cause) since \(since)")
         }
+        if gc.objects("held_up_by").contains(where: { $0.string("cause") == "down" }) {
+            lines.append("the room of deleted and expired records, until all members run at the same time")
+        }
         return lines
     }
 
@@ -152,7 +162,7 @@ struct StatusText {
     private static func name(_ object: JSONObject) -> String { object.string("name") ?? "" }
 
     /// In the largest unit that has passed twice.
-    private static func age(_ seconds: Int64) -> String {
+    static func age(_ seconds: Int64) -> String {
         let units: [(seconds: Int64, noun: String)] = [(86_400, "day"), (3_600, "hour"), (60, "minute")]
         return units.first { seconds >= 2 * $0.seconds }.map { (seconds / $0.seconds).counted($0.noun) }
             ?? seconds.counted("second")

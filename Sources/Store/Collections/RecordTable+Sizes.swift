@@ -1,0 +1,69 @@
+internal import ACSReplication
+
+/// Measures collections. Each call is one short read.
+extension RecordTable {
+    /// A pass over all records in the order of the file, so a cold disk reads it without seeks.
+    struct SizePass: Sendable {
+        /// The totals so far. Records of other collections are skipped.
+        var sizes: [String: CollectionSize]
+        /// The id of the last record that was read.
+        var lastID: Int64 = .min
+        /// The greatest id at the first step. Later records are left out, so the pass ends under any load.
+        var endID: Int64?
+
+        var isDone: Bool { lastID == endID }
+    }
+
+    /// One read ends at either limit.
+    private static let sizeStep: (recordCount: Int, bytes: Int) = (2_000, 4 << 20)
+
+    /// The size of a record, and its encoding if it can be crowded: an entry takes more than four bytes. SQLite knows the
+    /// length of a blob without reading it.
+    private static let sizeColumns: String =
+        "length(bytes), CASE WHEN length(bytes) > \(4 * CollectionSize.crowdedEntryCount) THEN bytes END"
+
+    /// `nil`: the collection is too large for one read.
+    static func size(of collection: String, _ connection: borrowing Connection) throws(StoreError) -> CollectionSize? {
+        let rows: Statement = try Statement(
+            "SELECT \(sizeColumns) FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'",
+            on: connection)
+        try rows.bind(collection, at: 1)
+        var size: CollectionSize = CollectionSize()
+        while try rows.step() {
+            guard size.recordCount < sizeStep.recordCount, size.bytes < sizeStep.bytes else { return nil }
+            size.addRecord(bytes: Int(rows.integer(0)), entryCount: rows.entryCount(1))
+        }
+        return size
+    }
+
+    /// The pass after one more read.
+    static func advance(_ start: SizePass, _ connection: borrowing Connection) throws(StoreError) -> SizePass {
+        var pass: SizePass = start
+        if pass.endID == nil { pass.endID = try connection.integer("SELECT max(id) FROM acs_records") }
+        let endID: Int64 = pass.endID ?? 0
+        let rows: Statement = try Statement(
+            """
+            SELECT \(sizeColumns), id, substr(extern_id, 1, instr(extern_id, '/') - 1) FROM acs_records
+              WHERE id > ?1 AND id <= ?2 ORDER BY id
+            """, on: connection)
+        try rows.bind([pass.lastID, endID])
+        var (readCount, readBytes): (Int, Int) = (0, 0)
+        while try rows.step() {
+            let (bytes, entryCount, name): (Int, Int, String) = (Int(rows.integer(0)), rows.entryCount(1), rows.text(3))
+            pass.sizes[name]?.addRecord(bytes: bytes, entryCount: entryCount)
+            pass.lastID = rows.integer(2)
+            (readCount, readBytes) = (readCount + 1, readBytes + bytes)
+            guard readCount < sizeStep.recordCount, readBytes < sizeStep.bytes else { return pass }
+        }
+        pass.lastID = endID
+        return pass
+    }
+}
+
+extension Statement {
+    /// 0 for NULL, and for a damaged record.
+    fileprivate borrowing func entryCount(_ column: Int32) -> Int {
+        guard !isNull(column), let row = decodedRecord(column) else { return 0 }
+        return row.record?.entries.count ?? 0
+    }
+}
