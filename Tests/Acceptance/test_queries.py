@@ -1,5 +1,5 @@
 """Asks three real nodes 300 seeded random searches, totals and queries of views, and compares each answer with one that
-this test computes without SQL.
+this test computes without SQL. Then it changes records and searches again. All of it runs with and without `search`.
 
 The data is a generated music shop in the shape of Chinook. `--seed=N` gives other data and queries.
 `--chinook=FOLDER` takes the real ChinookData.json or ChinookData.json.gz.
@@ -7,6 +7,7 @@ The data is a generated music shop in the shape of Chinook. `--seed=N` gives oth
 
 import collections
 import concurrent.futures
+import contextlib
 import dataclasses
 import datetime
 import functools
@@ -16,6 +17,7 @@ import math
 import operator
 import pathlib
 import random
+import sqlite3
 import time
 import unicodedata
 import urllib.parse
@@ -24,7 +26,7 @@ from typing import Any
 
 import pytest
 from harness.clients import Client, Record, cluster, same
-from harness.nodes import Failure, await_equal, require
+from harness.nodes import PATIENCE_SECONDS, Failure, Node, await_equal, eventually, require
 
 Tables = dict[str, list[Record]]
 
@@ -75,6 +77,9 @@ TYPES = FIELDS | {name: columns for name, (_, columns) in VIEWS.items()}
 WORDS = """Love love LOVER glove night Night's São Paulo sao Straße STRASSE Köhler Ångström Bjørn Łódź Æon cœur Água
     Ελλάδα ΟΔΟΣ Ёлка Москва 東京 100% a_b "live" (remix) Rock&Roll Smith, O'Brien 1979 007 x+y the of
     blue Édith""".split()
+# Only changed records have these words.
+NEW_WORDS = ["Donaudampfschifffahrtsgesellschaft", "Crème", 'say"when', "東京都庁", "القاهرة", "🎸🎹🎺", "NEAR(a*"]
+SEARCHES = [*WORDS, *NEW_WORDS, "a", "ß", "æo", "京", '"', '"""', "cre\u0300me", "of LOVE", "AND", "l_v", "l%e", "lov*"]
 COMPARISONS = {"ne": operator.ne, "lt": operator.lt, "lte": operator.le, "gt": operator.gt, "gte": operator.ge}
 PERIODS = {"day": 10, "month": 7, "year": 4}
 FUNCTIONS: dict[str, Callable[[list[Any]], Any]] = {
@@ -303,12 +308,46 @@ def ask(query: Query, expected: list[Record], clients: list[Client], rng: random
         path = answer.next
 
 
-def test_answers_equal_an_independent_computation(pytestconfig: pytest.Config) -> None:
+def change_tracks(tracks: list[Record], nodes: list[Node], rng: random.Random) -> list[Record]:
+    """Updates, deletes and creates tracks by requests and by SQL. Returns the tracks that all nodes have then."""
+    rows = {row["id"]: dict(row) for row in tracks}
+    ids, client = rng.sample(sorted(rows), 80), Client(nodes[0])
+
+    def renamed(key: str) -> Record:
+        texts = {"Name": f"{rng.choice(NEW_WORDS)} {rng.choice(WORDS)}", "Composer": rng.choice([None, *NEW_WORDS])}
+        rows.setdefault(key, {"id": key}).update(texts)
+        return texts
+
+    for key in ids[:20]:
+        client.expect(200, f"PATCH /api/track/{key}", renamed(key))
+    for key in ids[20:40]:
+        client.expect(204, f"DELETE /api/track/{rows.pop(key)['id']}")
+    for key in ids[20:25]:
+        client.expect(201, f"PUT /api/track/{key}", renamed(key))
+    with contextlib.closing(sqlite3.connect(nodes[1].database, timeout=PATIENCE_SECONDS)) as database, database:
+        database.execute("PRAGMA wal_autocheckpoint = 0")
+        database.executemany("DELETE FROM track WHERE id = :id", [rows.pop(key) for key in ids[40:55]])
+        for sql, keys in [
+            ("UPDATE track SET Name = :Name, Composer = :Composer WHERE id = :id", ids[55:75]),
+            ("REPLACE INTO track (id, Name, Composer) VALUES (:id, :Name, :Composer)", ids[75:]),
+            ("INSERT INTO track (id, Name, Composer) VALUES (:id, :Name, :Composer)", ["new-1", "new-2"]),
+        ]:
+            database.executemany(sql, [renamed(key) | {"id": key} for key in keys])
+    expected = Query("track", fields=["Name", "Composer"]).result(list(rows.values()))
+    eventually("the SQL has replicated", lambda: client.get("/api/track?fields=Name,Composer").json == expected)
+    await_equal(nodes)
+    return expected
+
+
+@pytest.mark.parametrize("options", [{}, {"search": True}], ids=["plain", "indexed"])
+def test_answers_equal_an_independent_computation(pytestconfig: pytest.Config, options: Record) -> None:
     seed, folder = pytestconfig.option.seed, pytestconfig.option.chinook
     rng = random.Random(seed)
     tables = records(chinook(folder) if folder else generated(rng))
     declarations = {
-        "collections": {name: {"fields": fields, "indexes": INDEXES.get(name, [])} for name, fields in FIELDS.items()},
+        "collections": {
+            name: {"fields": fields, "indexes": INDEXES.get(name, [])} | options for name, fields in FIELDS.items()
+        },
         "views": {name: {"sql": sql} for name, (sql, _) in VIEWS.items()},
     }
     with cluster(3, declarations) as nodes:
@@ -327,7 +366,12 @@ def test_answers_equal_an_independent_computation(pytestconfig: pytest.Config) -
                 pages += ask(query, expected, clients, own)
             except Failure as failure:
                 failures.append(f"query {number}: {failure}")
-    require(not failures, f"{len(failures)} differ with --seed {seed}\n" + "\n".join(failures[:10]))
+        require(not failures, f"{len(failures)} differ with --seed {seed}\n" + "\n".join(failures[:10]))
+        tracks = change_tracks(tables["track"], nodes, rng)
+        for text in SEARCHES:
+            query = Query("track", words=text.split(), fields=["Name", "Composer"])
+            for client in clients:
+                ask(query, query.result(tracks), [client], rng)
     require(results > QUERY_COUNT / 2 and pages > 1.5 * QUERY_COUNT, f"only {results} results in {pages} pages")
 
 

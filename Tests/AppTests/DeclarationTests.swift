@@ -38,9 +38,22 @@ struct DeclarationTests {
             CollectionDeclaration(JSONObject([("name", "things")] + declaration.json))?.fields == declaration.fields)
     }
 
+    @Test("search shows, and changes the digest, only if it is true", arguments: [true, false])
+    func search(isOn: Bool) throws {
+        let plain = try readSettings("collections: {a: {}}").settings.collections
+        let given = try readSettings("collections: {a: {search: \(isOn)}}").settings.collections
+        let declaration = try #require(given.first)
+        let isShown = declaration.json.contains { $0.0 == "search" }
+        let hasOtherDigest = given.digest != plain.digest
+        #expect(declaration.layout.hasSearchIndex == isOn)
+        #expect(isShown == isOn)
+        #expect(hasOtherDigest == isOn)
+    }
+
     @Test(
         "a fault of ttl, history, write concern, access or a role names its cause",
         arguments: [
+            ("collections: {a: {search: name}}", "expected boolean"),
             ("collections: {a: {ttl: 0}}", "expected a duration"),
             ("collections: {a: {history: never}}", "from 1s to 36500d"),
             ("collections: {a: {history: }}", "from 1s to 36500d"),

@@ -67,6 +67,58 @@ struct ViewQueryTests {
         #expect(try view("SELECT id FROM products WHERE created_at > date('now')").view?.isVolatile == true)
     }
 
+    @Test(
+        "a column of a union keeps its type only if each arm has it",
+        arguments: [
+            ("@time UNION ALL @time", true), ("@time UNION ALL SELECT 'a', NULL", true),
+            ("@time /* union ( */ WHERE id IN (SELECT 'it''s )' UNION SELECT 1)", true),
+            ("@time UNION ALL @text", false), ("@time UNION @text UNION @time ORDER BY v", false),
+            ("@time UNION ALL SELECT 'a', count(*) FROM products", false),
+            ("WITH u AS (@text UNION @time) SELECT * FROM u UNION @time", false),
+        ])
+    func unions(form: String, isTyped: Bool) throws {
+        let sql = form.replacing("@time", with: "SELECT id, created_at AS v FROM products")
+            .replacing("@text", with: "SELECT id, name AS v FROM products")
+        #expect(try view(sql).columns[1].isTyped == isTyped)
+    }
+
+    @Test(
+        "an order moves only by a computed column of SQL that asks for the present time",
+        arguments: [
+            ("julianday('NOW')", true), ("unixepoch( )", true), ("strftime('%s')", true), ("current_time", true),
+            ("random()", true), ("date(created_at)", false), ("strftime('%s', created_at)", false), ("'now'", false),
+        ])
+    func movingOrders(value: String, moves: Bool) throws {
+        let layout = try view("SELECT id, name, \(value) AS v FROM products")
+        var query = RecordQuery(layout)
+        query.order = [(layout.columns[1], false)]
+        #expect(!query.hasMovingOrder)
+        query.order = [(layout.columns[2], false)]
+        #expect(query.hasMovingOrder == moves)
+    }
+
+    @Test(
+        "an index finds a view's row by its id, and the rows of an owner",
+        arguments: [
+            "SELECT id, name FROM products", "SELECT name AS id, count(*) AS n FROM products GROUP BY name",
+            "SELECT name AS id FROM products UNION ALL SELECT 'all'",
+        ])
+    func indexed(sql: String) throws {
+        let connection = try Connection(path: ":memory:", mode: .readWrite)
+        try connection.execute("CREATE TABLE products (id TEXT PRIMARY KEY, name TEXT)")
+        try connection.execute("CREATE INDEX names ON products (name)")
+        let equal = RecordQuery.Test.compare(.equal, .string("a"))
+        for test in [equal, RecordQuery.Test.either(text: equal, number: equal, time: nil)] {
+            var query = RecordQuery(try view(sql))
+            query.conditions = [(query.layout.key, test)]
+            let text = query.select(query.columns, in: [[]], limit: 2).text
+            let plan = try Statement("EXPLAIN QUERY PLAN " + text, on: connection)
+            var steps = ""
+            while try plan.step() { steps += plan.text(3) + "\n" }
+            #expect(steps.contains("SEARCH products"))
+        }
+    }
+
     @Test("a view sees no expired record, and may have comments and semicolons", arguments: [true, false])
     func expired(showsExpiry: Bool) async throws {
         let fields: [CollectionLayout.Column] = try Shop.layout().fields + (showsExpiry ? [.expiresAt] : [])

@@ -27,11 +27,11 @@ final class DeclarationReload: Sendable {
         do {
             guard let (settings, useRoles) = try await Blocking.run({ [self] in try changes() }) else { return }
             node.logger.info("Applying changed declarations")
-            try await node.declare(Declarations(settings))
-            guard !Task.isCancelled else { return }
-            useRoles()
-            roles.value = settings.http.roles
-            publish()
+            try await node.declare(Declarations(settings)) {
+                useRoles()
+                roles.value = settings.http.roles
+                publish()
+            }
             node.logger.log(.info, "Reloaded", [.reloaded: "collections, views, roles"])
         } catch {
             guard !Task.isCancelled else { return }

@@ -9,8 +9,8 @@ package struct Declarations: Sendable, Equatable {
     package let collections: [CollectionDeclaration]
     /// In the order of the configuration.
     package let views: [CollectionDeclaration]
-    /// Equal on nodes that declare the same; `nil`: nothing is declared.
-    package let digest: String?
+    /// Equal on nodes that declare the same; `nil`: nothing is declared. The node announces it to members and clients.
+    package fileprivate(set) var digest: String?
 
     /// Those of these settings.
     package init(_ settings: Settings) {
@@ -23,17 +23,21 @@ extension Node {
     /// Those of `configuration`, until `declare`.
     package var declarations: Declarations { declared.value }
 
-    /// Gives the running node other declarations: see `Store.declare`. Calls must not overlap.
-    package func declare(_ new: Declarations) async throws(NodeError) {
+    /// Gives the running node other declarations: see `Store.declare`. After a throw nothing has changed. Calls must not
+    /// overlap.
+    ///
+    /// `serve` makes the routes from `declarations`. The digest changes only after that, since a client that sees it asks for
+    /// the new routes at once.
+    package func declare(_ new: Declarations, serve: () -> Void) async throws(NodeError) {
         // The database may still be opening, with the declarations of the start.
         while store == nil {
             guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { throw .cancelled }
         }
-        do {
-            try await store?.declare(new.collections.map(\.layout)) {
-                logger.log(.error, "Could not fill the table of a changed collection: trying on", [.reason: "\($0)"])
-            }
-        } catch { throw NodeError(error) }
+        do { try await store?.declare(new.collections.map(\.layout)) } catch { throw NodeError(error) }
+        var unannounced: Declarations = new
+        unannounced.digest = declarations.digest
+        declared.value = unannounced
+        serve()
         declared.value = new
     }
 }

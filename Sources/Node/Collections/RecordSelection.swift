@@ -180,19 +180,37 @@ package struct RecordSelection: Sendable {
         if let test { query.conditions.append((column, column.isTyped ? test.byValue : Self.untyped(test))) }
     }
 
-    /// A text of the query may mean a text or a number in a computed column.
+    /// A text of the query may mean a text, a number or a time in a computed column.
     private static func untyped(_ test: RecordQuery.Test) -> RecordQuery.Test {
         func number(_ value: FieldValue.Content) -> FieldValue.Content? {
             guard case .string(let text) = value, case let json = FieldType.number.json(ofText: text), json != .null
             else { return nil }
             return [FieldType.integer, .number, .boolean].lazy.compactMap { $0.content(of: json) }.first
         }
-        return switch test {
-        case .compare(let comparison, let value):
-            .either(text: test, number: .compare(comparison, number(value) ?? value))
-        case .oneOf(let values): .oneOf(values + values.compactMap(number))
-        default: test
+        func time(_ value: FieldValue.Content) -> FieldValue.Content? {
+            guard case .string(let text) = value else { return nil }
+            return timestamp(text)
         }
+        switch test {
+        case .compare(let comparison, let value):
+            return .either(
+                text: test, number: .compare(comparison, number(value) ?? value),
+                time: time(value).map { RecordQuery.Test.compare(comparison, $0) })
+        case .oneOf(let values):
+            let numbers: [FieldValue.Content] = values.compactMap(number)
+            let times: [FieldValue.Content] = values.compactMap(time)
+            // With a number in the list, the column's numbers are no times.
+            guard numbers.isEmpty, !times.isEmpty else { return .oneOf(values + numbers + times) }
+            return .either(text: test, number: .oneOf([]), time: .oneOf(times))
+        default: return test
+        }
+    }
+
+    private static func timestamp(_ text: String) -> FieldValue.Content? {
+        if let time = FieldType.timestamp.content(of: .string(text)) { return time }
+        // The plus sign of an offset arrives as a blank, unless the client has encoded it.
+        guard let blank = text.lastIndex(of: " ") else { return nil }
+        return FieldType.timestamp.content(of: .string(text.replacingCharacters(in: blank...blank, with: "+")))
     }
 
     /// Reads the cursor, and throws `invalid` with all faults. `isLive`: the conditions are for a `RecordFilter`.
@@ -200,9 +218,7 @@ package struct RecordSelection: Sendable {
         if query.conditions.count > Self.maximumConditionCount {
             faults.add("expected at most \(Self.maximumConditionCount) conditions", at: "query", nil)
         }
-        var valueCount: Int = 0
-        for case (_, .oneOf(let values)) in query.conditions { valueCount += values.count }
-        for case (_, .json(let values, _)) in query.conditions { valueCount += values.count }
+        let valueCount: Int = query.conditions.reduce(0) { $0 + $1.test.listedCount }
         if valueCount > Self.maximumValueCount {
             faults.add("expected at most \(Self.maximumValueCount) values for in", at: "query", nil)
         }
@@ -213,14 +229,19 @@ package struct RecordSelection: Sendable {
         guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
     }
 
-    /// The parameters `cursor` and `offset` of the page after this one; `nil` at the end. A long cursor names a record,
-    /// and a view or a group has none. So that page is found from the present cursor.
+    /// The parameters `cursor` and `offset` of the page after this one; `nil` at the end. The cursor alone names the place.
+    ///
+    /// A long cursor names a record, and a view or a group has none. Values that move with the clock mark no place. In both
+    /// cases the cursor has the values of the present one, and the number of rows to skip behind them.
     package func next(after page: RecordQuery.Page) -> (cursor: String?, offset: Int)? {
         guard let next = page.next else { return nil }
-        guard query.isComputed, Self.text(of: next).readableBytes > Self.maximumCursorBytes else {
-            return (Self.text(ofCursor: next), 0)
-        }
-        return (query.cursor.map(Self.text(ofCursor:)), query.offset + page.rowCount)
+        guard query.isComputed, query.hasMovingOrder || Self.text(of: next).readableBytes > Self.maximumCursorBytes
+        else { return (Self.text(ofCursor: next), 0) }
+        let after: JSONValue = query.cursor.map { Self.json(of: $0) } ?? JSONValue.null
+        let place: JSONValue = ["after": after, "skip": .integer(query.offset + page.rowCount)]
+        var text: ByteBuffer = ByteBuffer()
+        text.writeJSON(place)
+        return (Data(text.readableBytesView).base64EncodedString(), 0)
     }
 
     /// A cursor for clients. Long values would not fit into a header, so such a cursor has only the record's id and a
@@ -247,8 +268,12 @@ package struct RecordSelection: Sendable {
 
     private static func text(of cursor: [FieldValue.Content]) -> ByteBuffer {
         var text = ByteBuffer()
-        text.writeJSON(JSONValue.array(cursor.map { if case .json(let text) = $0 { .string(text) } else { $0.json } }))
+        text.writeJSON(json(of: cursor))
         return text
+    }
+
+    private static func json(of cursor: [FieldValue.Content]) -> JSONValue {
+        JSONValue.array(cursor.map { if case .json(let text) = $0 { .string(text) } else { $0.json } })
     }
 
     private static func hash(of cursor: [FieldValue.Content]) -> String {
@@ -256,7 +281,15 @@ package struct RecordSelection: Sendable {
     }
 
     private mutating func readCursor(_ text: String) {
-        let (keys, value) = (query.sortKeys, Data(base64Encoded: text).flatMap { try? JSONValue(parsing: $0) })
+        let keys: [RecordQuery.SortKey] = query.sortKeys
+        var value: JSONValue? = Data(base64Encoded: text).flatMap { try? JSONValue(parsing: $0) }
+        if query.isComputed, case .object(let place) = value, let count = place.integer("skip"),
+            (0...Int64(Self.maximumOffset)).contains(count)
+        {
+            query.offset += Int(count)
+            guard let after = place["after"], after != .null else { return }
+            value = after
+        }
         if !query.isComputed, case .object(let long) = value, let id = long.string("id"), let hash = long.string("hash")
         {
             return cursorRecord = (id, hash)
@@ -276,11 +309,8 @@ package struct RecordSelection: Sendable {
 
     private mutating func value(_ text: String, of column: Column, at name: String) -> FieldValue.Content? {
         let type: FieldType = name.hasSuffix(":null") ? .boolean : column.type
+        if type == .timestamp, let time = Self.timestamp(text) { return time }
         var json = type.json(ofText: text)
-        // The plus sign of an offset arrives as a blank, unless the client has encoded it.
-        if type == .timestamp, type.content(of: json) == nil, let blank = text.lastIndex(of: " ") {
-            json = .string(text.replacingCharacters(in: blank...blank, with: "+"))
-        }
         if type == .boolean, let value = ["true": true, "1": true, "false": false, "0": false][text.lowercased()] {
             json = .boolean(value)
         }

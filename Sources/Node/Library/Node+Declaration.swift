@@ -41,11 +41,16 @@ extension Node {
 
         /// The same collection, whose records belong to the subject of a JWT that this string field names. The role `owner`
         /// of `access` reaches only those. It does not bind Swift code.
-        public func owned(by field: String) -> Declaration {
+        public func owned(by field: String) -> Declaration { setting("owner", to: .string(field)) }
+
+        /// The same collection with an index for ``Condition/search(_:)``. The results are the same as without it.
+        public func indexedForSearch() -> Declaration { setting("search", to: .boolean(true)) }
+
+        private func setting(_ key: String, to value: JSONValue) -> Declaration {
             guard case .object(let object) = json else { return self }
             var declaration: Declaration = self
-            let others: [(String, JSONValue)] = object.pairs.filter { $0.name != "owner" }
-            declaration.json = .object(JSONObject(others + [("owner", .string(field))]))
+            let others: [(String, JSONValue)] = object.pairs.filter { $0.name != key }
+            declaration.json = .object(JSONObject(others + [(key, value)]))
             return declaration
         }
     }

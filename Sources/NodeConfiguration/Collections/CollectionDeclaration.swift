@@ -42,6 +42,7 @@ package struct CollectionDeclaration: Sendable, Equatable {
             ("history_size", layout.history.map { .integer($0.bytes) }),
             ("access", readers.followsServer ? nil : ["read": names(readers), "write": names(writers)]),
             ("owner", owner.map { .string($0.name) }), ("view", layout.view == nil ? nil : true),
+            ("search", layout.hasSearchIndex ? JSONValue.boolean(true) : nil),
         ]
         return members.compactMap { name, value in value.map { (name, $0) } }
     }

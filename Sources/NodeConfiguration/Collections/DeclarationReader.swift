@@ -70,7 +70,7 @@ struct DeclarationReader {
         checkName(of: entry)
         let parts = entries(
             of: entry.node, at: entry.path,
-            keys: ["fields", "indexes", "ttl", "write_concern", "history", "history_size", "access", "owner"])
+            keys: ["fields", "indexes", "ttl", "write_concern", "history", "history_size", "access", "owner", "search"])
         let fields = parts.first { $0.name == "fields" }.map { self.fields($0) } ?? []
         guard faults.count == faultCount else { return nil }
         let ttl = parts.first { $0.name == "ttl" && !$0.node.isAbsent }
@@ -91,9 +91,13 @@ struct DeclarationReader {
                 fields.first { $0.name == name && $0.type == .string }
             }
         }
+        let search: JSONValue? = parts.first { $0.name == "search" && !$0.node.isAbsent }.flatMap {
+            value($0, .boolean, .boolean)
+        }
         guard faults.count == faultCount, var layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
         else { return nil }
         (layout.history, layout.owner) = (history, owner?.column.storedName)
+        layout.hasSearchIndex = search == JSONValue.boolean(true)
         layout.automatic = Set(fields.filter(\.isAutomatic).map(\.column.storedName))
         var declaration = CollectionDeclaration(
             layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern, owner: owner?.column)

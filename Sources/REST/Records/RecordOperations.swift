@@ -38,7 +38,8 @@ extension Operation {
         answer: Answer(
             status: .ok,
             note:
-                "The collections and views of this node's configuration that the caller may read. A view has no count.",
+                "The collections and views of this node's configuration that the caller may read. A view has no count, "
+                + "and a collection has none if counting takes too long.",
             schema: .array(
                 of: .object(
                     named: "DeclaredCollection",
@@ -47,7 +48,7 @@ extension Operation {
                         .required("fields", .any), .required("indexes", .array(of: .array(of: .string()))),
                         .optional("ttl", .any), .optional("write_concern", .string()), .optional("history", .number),
                         .optional("history_size", .integer(0...Int64.max)), .optional("access", .any),
-                        .optional("owner", .string()), .optional("view", .boolean),
+                        .optional("owner", .string()), .optional("view", .boolean), .optional("search", .boolean),
                     ])))
     ).onRecords()
 

@@ -23,7 +23,10 @@ extension RecordQuery.Test {
     package func isMet(by value: FieldValue.Content) -> Bool {
         switch self {
         case .isNull(let isNull): return (value == .null) == isNull
-        case .either(let text, let number):
+        case .either(let text, let number, let time):
+            if let time, let milliseconds = ComputedTime.milliseconds(of: value) {
+                return time.isMet(by: .timestamp(milliseconds: milliseconds))
+            }
             if case .string = value { return text.isMet(by: value) }
             return number.isMet(by: value)
         case .has(let element): return StringSet(FieldValue(value))?[ArraySlice(element.utf8)] == true

@@ -24,7 +24,11 @@ package struct Totals: Sendable {
         /// The value that the records of a group share.
         package init(group source: CollectionLayout.Column, by period: Period?) {
             column = period == nil ? source : CollectionLayout.Column(result: source.name, .string)
-            (self.source, sql) = (source, period.map { "substr(\(source.quoted), 1, \($0.length))" } ?? source.quoted)
+            let name: String = source.quoted
+            // A computed text such as `2026-03` is no time, but begins with its year.
+            let time: String =
+                source.isTyped ? name : "coalesce(acs_time(\(name)), iif(typeof(\(name)) = 'text', \(name), NULL))"
+            (self.source, sql) = (source, period.map { "substr(\(time), 1, \($0.length))" } ?? name)
         }
 
         /// An aggregate. Without `source`, the function is `count`.

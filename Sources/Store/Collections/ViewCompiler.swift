@@ -7,7 +7,7 @@ final class ViewCompiler {
 
     private static let volatileFunctions: Set<String> = [
         "date", "time", "datetime", "julianday", "unixepoch", "strftime", "current_date", "current_time",
-        "current_timestamp", "random", "randomblob",
+        "current_timestamp", "timediff", "random", "randomblob",
     ]
 
     /// The names of the collections that the SQL reads.
@@ -57,7 +57,36 @@ final class ViewCompiler {
         sqlite3_set_authorizer(connection.handle, nil, nil)
         try findTables(of: String(Substring(text)))
         choosePlan(for: String(Substring(text)))
+        let mixed: Set<Int> = mixedColumns(of: String(Substring(text)), columns)
+        for index in mixed { columns[index] = Column(result: columns[index].name, nil) }
         return (String(Substring(text)), columns)
+    }
+
+    /// The places of the columns that have another type in some arm of a compound SELECT. SQLite reports the types of one
+    /// arm only, which in a subquery is the last. So each arm becomes the last in its turn.
+    private func mixedColumns(of sql: String, _ columns: [Column]) -> Set<Int> {
+        let arms: [String] = ViewTokens(sql).arms(constant: "(SELECT value FROM acs_constant)")
+        guard arms.count > 1 else { return [] }
+        try? connection.execute("CREATE TABLE acs_constant (value constant)")
+        var mixed: Set<Int> = []
+        for arm in arms {
+            var statement: OpaquePointer?
+            defer { sqlite3_finalize(statement) }
+            let code: Int32 = sqlite3_prepare_v2(connection.handle, "SELECT * FROM (\(arm))", -1, &statement, nil)
+            guard code == SQLITE_OK else { continue }
+            for (index, column) in columns.enumerated() {
+                let type: Substring? = Self.declaredType(statement, Int32(index)).last
+                // Without its type, a column would show JSON as texts. So an arm may compute its JSON.
+                if type == "constant" || type == nil && column.type == .json { continue }
+                if type != "\(column.type)" { mixed.insert(index) }
+            }
+        }
+        return mixed
+    }
+
+    /// The words of the type that `init` has given a column; none for a computed column.
+    private static func declaredType(_ statement: OpaquePointer?, _ index: Int32) -> [Substring] {
+        sqlite3_column_decltype(statement, index).map { String(cString: $0).split(separator: "_") } ?? []
     }
 
     /// A query hides expired records behind tables of a WITH clause, which a name such as `main.orders` would pass by. And
@@ -166,8 +195,7 @@ final class ViewCompiler {
             sqlite3_bind_parameter_count(statement) == 0
         else { throw ViewQuery.Fault(message: "expected a SELECT without parameters") }
         let columns: [Column] = (0..<sqlite3_column_count(statement)).map { index in
-            let declared: [Substring] =
-                sqlite3_column_decltype(statement, index).map { String(cString: $0).split(separator: "_") } ?? []
+            let declared: [Substring] = Self.declaredType(statement, index)
             return Column(
                 result: sqlite3_column_name(statement, index).map { String(cString: $0) } ?? "",
                 FieldType.allCases.first { declared.last == "\($0)" }, kind: declared.contains("set") ? .set : .plain)

@@ -19,11 +19,26 @@ package struct ViewQuery: Hashable, Sendable {
     package let tables: [CollectionLayout]
     /// Whether its rows can change without a write, since it may ask for the time or a random number.
     package let isVolatile: Bool
+    /// Whether a computed column may differ in each query: the SQL names the present time or a random number.
+    let hasMovingValues: Bool
     /// The names of the tables that each query copies first. SQLite can then make an index for a join, which it does for no
     /// table without rowids.
     let copied: Set<String>
     /// The names in the SQL of the tables that SQLite reads whole for each row of another.
     package let nestedScans: [String]
+}
+
+extension RecordQuery {
+    /// Whether the sorted values may change without a write. Then those of one page mark no place for the next.
+    package var hasMovingOrder: Bool {
+        guard layout.view?.hasMovingValues == true else { return false }
+        var sources: [Column] = sortKeys.map { $0.column }
+        if let totals {
+            let terms: [Totals.Term] = (totals.groups + totals.aggregates).filter { sources.contains($0.column) }
+            sources = terms.compactMap { $0.source }
+        }
+        return sources.contains { !$0.isTyped && $0 != layout.key }
+    }
 }
 
 extension CollectionLayout {
@@ -52,7 +67,7 @@ extension CollectionLayout {
         }
         let query: ViewQuery = ViewQuery(
             sql: text, tables: collections.filter { compiler.tables.contains($0.name) },
-            isVolatile: compiler.isVolatile,
+            isVolatile: compiler.isVolatile, hasMovingValues: compiler.isVolatile && ViewTokens(text).hasMovingValues,
             copied: compiler.plan.copied, nestedScans: compiler.plan.nestedScans)
         return CollectionLayout(view: name, query, columns: columns)
     }

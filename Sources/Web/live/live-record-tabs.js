@@ -6,8 +6,6 @@ import { RecordAccess } from "./live-record-access.js";
 import { RecordTable } from "./live-record-table.js";
 import { notice, patch } from "./live-view.js";
 
-const reloadMilliseconds = 2000;
-
 export class RecordTabs {
     /** A URL that names no tab leads to the first collection, but only before the reader has seen the todos. */
     #hasLanded = false;
@@ -24,8 +22,6 @@ export class RecordTabs {
                 : contact === "answering" && info.ready && `declares ${declarationDigest(info)}`;
             if (this.access.isStale || (!now && contact !== "connecting")) document.body.classList.remove("is-landing");
             if (now && (now !== before || this.access.isStale)) this.access.read();
-            // A node tells of new declarations a moment before it serves them.
-            if (now && before && now !== before) setTimeout(() => this.access.read(), reloadMilliseconds);
             before = now;
         };
         node.on("health", onHealth);

@@ -23,7 +23,7 @@ NOTES = {
     "owner": "author", "access": {"read": ["owner", "office"], "write": ["owner", "office"]}, "history": "1d",
 }
 DECLARATIONS = {
-    "collections": {"notes": NOTES, "sessions": {**NOTES, "ttl": "never"}},
+    "collections": {"notes": {**NOTES, "search": True}, "sessions": {**NOTES, "ttl": "never"}},
     "views": {"scores": {
         "sql": "SELECT author AS id, sum(hits) AS hits FROM sessions GROUP BY author",
         "owner": "id", "access": {"read": ["owner", "office"]},

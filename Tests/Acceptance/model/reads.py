@@ -19,6 +19,7 @@ def some_query(turn: Turn) -> tuple[str, dict[Key, Record]]:
         ("hits:gte=40", lambda record: record["hits"] >= 40),
         ("tags:has=a", lambda record: "a" in record["tags"]),
         ("q=1", lambda record: any("1" in text for text in texts(record))),
+        ("q=BEN", lambda record: record["author"] == "ben"),
     ])
     return query, {key: one for key, one in turn.ideal.records(turn.collection, turn.owner).items() if holds(one)}
 
@@ -57,6 +58,15 @@ def list_pages(turn: Turn) -> None:
         found += by_key(turn.collection, answer.json).items()
         path, turn.host = answer.next, turn.pick(turn.world.side(turn.host))
     same(found, sorted(expected.items(), key=lambda item: (item[1]["hits"], item[0])), "the pages")
+
+
+@step()
+def search(turn: Turn) -> None:
+    """Looks for a text that the record has, or once had."""
+    word = turn.pick(sorted({text for write in turn.ideal.writes[turn.key] for text in texts(write.after)}) or ["t10"])
+    records = turn.ideal.records(turn.collection, turn.owner)
+    expected = {key: one for key, one in records.items() if any(word in text for text in texts(one))}
+    same(by_key(turn.collection, turn.send(f"GET /api/{turn.collection}?q={word}").json), expected, "the search")
 
 
 @step("GET /api", "GET /api/{view}", "GET /api/{view}/{id}")

@@ -1,0 +1,91 @@
+/// The tokens of a view's valid SQL, for two facts that SQLite does not report.
+struct ViewTokens {
+    /// `text` has the blanks and comments before the token. `word` is the token alone, in small letters.
+    private typealias Token = (text: String, word: String)
+
+    /// The most results of `arms`.
+    static let maxArmCount: Int = 64
+
+    /// Without a time among their arguments, these take the present one.
+    private static let timeFunctions: Set<String> = ["date", "time", "datetime", "julianday", "unixepoch"]
+    private static let movingWords: Set<String> = [
+        "'now'", "'subsec'", "'subsecond'", "current_date", "current_time", "current_timestamp", "random", "randomblob",
+    ]
+    /// A doubled quote reads as two tokens without a gap.
+    private static let delimiters: [(start: String, end: String)] = [
+        ("'", "'"), ("\"", "\""), ("`", "`"), ("[", "]"), ("--", "\n"), ("/*", "*/"),
+    ]
+
+    private var tokens: [Token] = []
+
+    init(_ sql: String) {
+        let bytes: [UInt8] = Array(sql.utf8)
+        var (gapStart, start): (Int, Int) = (0, 0)
+        while start < bytes.count {
+            let end: Int = Self.endOfToken(in: bytes[start...])
+            let word: String = String(decoding: bytes[start..<end], as: UTF8.self).lowercased()
+            let isComment: Bool = word.utf8.starts(with: "--".utf8) || word.utf8.starts(with: "/*".utf8)
+            if bytes[start] > UInt8(ascii: " "), !isComment {
+                tokens.append((String(decoding: bytes[gapStart..<end], as: UTF8.self), word))
+                gapStart = end
+            }
+            start = end
+        }
+    }
+
+    /// See `ViewQuery`. The authorizer cannot tell `date('now')` from `date(due)`.
+    var hasMovingValues: Bool {
+        tokens.indices.contains { index in
+            let word: String = tokens[index].word
+            let next: [String] = tokens[index...].dropFirst().prefix(3).map { $0.word }
+            if word == "strftime" { return next.last == ")" }
+            return Self.timeFunctions.contains(word) ? next.starts(with: ["(", ")"]) : Self.movingWords.contains(word)
+        }
+    }
+
+    /// The SQL with its compound SELECTs cut off behind one of their arms, in each combination. `constant` replaces each
+    /// NULL, TRUE and FALSE that begins a column.
+    func arms(constant: String) -> [String] {
+        // For the text within one pair of parentheses: the forms that were cut off, and those that go on.
+        var (cut, whole): ([String], [String]) = ([], [""])
+        var outer: [(cut: [String], whole: [String])] = []
+        var previous: String = ""
+        func append(_ text: String) { for index in whole.indices { whole[index] += text } }
+        for (text, word) in tokens {
+            if ["union", "intersect", "except"].contains(word) { cut += whole.prefix(Self.maxArmCount - cut.count) }
+            if word == ")", !outer.isEmpty {
+                let inner: [String] = cut + whole
+                (cut, whole) = outer.removeLast()
+                if inner.count == 1 {
+                    append(inner[0])
+                } else {
+                    let count: Int = min(whole.count * inner.count, Self.maxArmCount)
+                    whole = (0..<count).map { whole[$0 / inner.count] + inner[$0 % inner.count] }
+                }
+            }
+            let beginsColumn: Bool = ["select", "distinct", ","].contains(previous)
+            append(beginsColumn && ["null", "true", "false"].contains(word) ? constant : text)
+            if word == "(" {
+                outer.append((cut, whole))
+                (cut, whole) = ([], [""])
+            }
+            previous = word
+        }
+        return Array((cut + whole).prefix(Self.maxArmCount))
+    }
+
+    private static func endOfToken(in rest: ArraySlice<UInt8>) -> Int {
+        guard let (start, end) = delimiters.first(where: { rest.starts(with: $0.start.utf8) }) else {
+            return max(rest.prefix(while: isOfWord).endIndex, rest.startIndex + 1)
+        }
+        let place: Int? = rest.indices.dropFirst(start.utf8.count).first { rest[$0...].starts(with: end.utf8) }
+        return place.map { $0 + end.utf8.count } ?? rest.endIndex
+    }
+
+    private static func isOfWord(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case "a"..."z", "A"..."Z", "0"..."9", "_", "$": true
+        default: byte >= 0x80
+        }
+    }
+}
