@@ -207,7 +207,7 @@ let package = Package(
             "ACSBenchmarks", in: "Harness/Benchmarks",
             [
                 "ACSReplication", "ACSReports", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSRawLimits",
-                "CACSSQLite", "CACSSockets", "Transport", logging,
+                "CACSSQLite", "CACSSockets", "CACSSodium", "Transport", logging,
             ]),
         module(
             "ACSSimulation", in: "Harness/Simulation",

@@ -11,7 +11,7 @@ struct BenchCommand: AsyncParsableCommand {
             """,
         subcommands: [
             BenchTransportsCommand.self, BenchClusterCommand.self, BenchStoreCommand.self, BenchEventsCommand.self,
-            BenchCompareCommand.self, BenchBareHandlerCommand.self, BenchLineWorkerCommand.self,
+            BenchShopCommand.self, BenchCompareCommand.self, BenchBareHandlerCommand.self, BenchLineWorkerCommand.self,
         ],
         helpNames: CommandLineNames.help)
 }

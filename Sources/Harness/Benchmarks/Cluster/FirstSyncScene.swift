@@ -77,8 +77,8 @@ final class FirstSyncScene {
 extension MeasuredNode {
     /// Waits until the node has used less than a twentieth of a core for a second and a half. Its upkeep begins within a
     /// second of its start.
-    fileprivate func waitUntilIdle() throws(BenchmarkError) {
-        try waitUntil(600, "\(name) is idle") {
+    func waitUntilIdle(within seconds: Double = 600) throws(BenchmarkError) {
+        try waitUntil(seconds, "\(name) is idle") {
             let before: Double = figures.processorSeconds
             usleep(1_500_000)
             return figures.processorSeconds - before < 0.075

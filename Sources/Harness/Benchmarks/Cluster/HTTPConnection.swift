@@ -30,7 +30,7 @@ final class HTTPConnection {
         bytes = [UInt8](repeating: 0, count: 16 << 10)
         var entry = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
         guard poll(&entry, 1, 5_000) == 1, cs_take_error(descriptor) == 0 else {
-            close(descriptor)
+            // All properties have values, so `deinit` runs and closes the descriptor.
             throw .connectionFailed(port: port)
         }
         var one: Int32 = 1
@@ -150,6 +150,14 @@ enum HTTPRequestText {
 
     static func get(_ path: String, syncToken: String) -> [UInt8] {
         Array("GET \(path) HTTP/1.1\r\nHost: localhost\r\nSync-Token: \(syncToken)\r\n\r\n".utf8)
+    }
+
+    /// A request with a bearer token, and with JSON unless `body` is empty.
+    static func authorized(_ token: String, _ method: String, _ path: String, _ body: String = "") -> [UInt8] {
+        let head: String = "\(method) \(path) HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer \(token)\r\n"
+        let content: String =
+            body.isEmpty ? "" : "Content-Type: application/json\r\nContent-Length: \(body.utf8.count)\r\n"
+        return Array("\(head)\(content)\r\n\(body)".utf8)
     }
 
     static func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") -> [UInt8] {

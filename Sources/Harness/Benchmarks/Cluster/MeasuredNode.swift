@@ -21,6 +21,8 @@ final class MeasuredNode {
         var access: String = ""
         /// The value of `node.http.limits.connections`; `nil`: the default.
         var connectionLimit: Int?
+        /// The value of `node.database.query_timeout`; `nil`: the default.
+        var queryTimeoutSeconds: Int?
         /// The value of `cluster.profile`; empty for the default.
         var profile: String = ""
         /// On an emulated network, the site of each node by its port.
@@ -43,7 +45,8 @@ final class MeasuredNode {
     let name: String
     let port: UInt16
     let httpPort: UInt16
-    let options: Options
+    /// A change takes effect with `start` or `reload`.
+    var options: Options
     private(set) var figures: ProcessFigures
     private let fleet: Fleet
     private var process: Process?
@@ -80,14 +83,14 @@ final class MeasuredNode {
     /// Without the log, which a stopped node has moved into the file.
     var databaseBytes: Int { (try? FileManager.default.attributesOfItem(atPath: databasePath)[.size]) as? Int ?? 0 }
     var logPath: String { "\(fleet.directory)/\(name).log" }
+    private var configurationPath: String { "\(fleet.directory)/\(name).yaml" }
 
     func start() throws(BenchmarkError) {
         connection = nil
         try options.sites[port]?.enter()
-        let path = "\(fleet.directory)/\(name).yaml"
         do {
-            try configuration.write(toFile: path, atomically: false, encoding: .utf8)
-            process = try fleet.start(["-config", path], log: logPath)
+            try configuration.write(toFile: configurationPath, atomically: false, encoding: .utf8)
+            process = try fleet.start(["-config", configurationPath], log: logPath)
         } catch {
             throw .failed("\(name) cannot be started: \(error)")
         }
@@ -103,6 +106,22 @@ final class MeasuredNode {
         return stopwatch.seconds
     }
 
+    /// Writes the configuration anew and sends SIGHUP. Does not wait for the effect.
+    func reload() throws(BenchmarkError) {
+        try checkRunning()
+        do {
+            try configuration.write(toFile: configurationPath, atomically: false, encoding: .utf8)
+        } catch {
+            throw .failed("\(name) cannot be reloaded: \(error)")
+        }
+        if let process { Glibc.kill(process.processIdentifier, SIGHUP) }
+    }
+
+    /// Throws when the process has ended.
+    func checkRunning() throws(BenchmarkError) {
+        guard process?.isRunning == true else { throw .node("\(name) ended", log: logEnd) }
+    }
+
     /// Sends SIGKILL, and does not wait for the end. `crash` must follow.
     func kill() { if let process { Glibc.kill(process.processIdentifier, SIGKILL) } }
 
@@ -112,12 +131,12 @@ final class MeasuredNode {
         if let process = process.take() { fleet.end(process) }
     }
 
-    /// Sends SIGTERM and waits for the end, for 10 s at most. Then kills the process.
-    func stop() {
+    /// Sends SIGTERM and waits for the end, for `seconds` at most. Then kills the process.
+    func stop(within seconds: Double = 10) {
         connection = nil
         guard let process = process.take() else { return }
         process.terminate()
-        fleet.end(process, after: 10)
+        fleet.end(process, after: seconds)
     }
 
     /// Stops the node, and removes its database.
@@ -157,7 +176,7 @@ final class MeasuredNode {
 
     /// Returns `false` also while the node does not listen yet. Throws when the process has ended.
     func isReady() throws(BenchmarkError) -> Bool {
-        guard process?.isRunning == true else { throw .node("\(name) ended", log: logEnd) }
+        try checkRunning()
         return (try? ask(HTTPRequestText.get("/health/ready")))?.status == 200
     }
 
@@ -192,6 +211,12 @@ final class MeasuredNode {
 
     var logBytes: Int { Self.contents(logPath).utf8.count }
 
+    /// Whether a line of the log has all these words, not counting the first `offset` bytes.
+    func hasLogged(_ words: [String], from offset: Int) -> Bool {
+        let text: String = String(decoding: Self.contents(logPath).utf8.dropFirst(offset), as: UTF8.self)
+        return text.split(separator: "\n").contains { line in words.allSatisfy { line.contains($0) } }
+    }
+
     /// The last figure with this name in the log, not counting the first `offset` bytes.
     func loggedFigure(_ key: String, from offset: Int) -> Double? {
         let text = String(decoding: Self.contents(logPath).utf8.dropFirst(offset), as: UTF8.self)
@@ -207,12 +232,13 @@ final class MeasuredNode {
 
     private var configuration: String {
         let limits = options.connectionLimit.map { ", limits: { connections: \($0) }" } ?? ""
+        let timeout: String = options.queryTimeoutSeconds.map { ", query_timeout: \($0)" } ?? ""
         var text = """
             log_level: \(options.logLevel)
             node:
               name: \(name)
               http: { host: 127.0.0.1, port: \(httpPort)\(limits)\(options.access.isEmpty ? "" : ", " + options.access) }
-              database: { path: "\(databasePath)", synchronous: full }
+              database: { path: "\(databasePath)", synchronous: full\(timeout) }
 
             """
         if let seeds = options.seeds {

@@ -11,8 +11,13 @@ final class QueryReaders: Sendable {
 
     /// Opens a stream for each path, and returns when each has said `ready`. The field `sent` of a record must hold the
     /// microseconds of `clock` at its request.
-    init(port: UInt16, paths: [String], clock: Stopwatch) throws(BenchmarkError) {
-        let handover = Handover(try paths.map { (path) throws(BenchmarkError) in try Self.open(path, port: port) })
+    convenience init(port: UInt16, paths: [String], clock: Stopwatch) throws(BenchmarkError) {
+        try self.init(port: port, requests: paths.map { HTTPRequestText.get($0) }, clock: clock)
+    }
+
+    /// The same for whole requests.
+    init(port: UInt16, requests: [[UInt8]], clock: Stopwatch) throws(BenchmarkError) {
+        let handover = Handover(try requests.map { (text) throws(BenchmarkError) in try Self.open(text, port: port) })
         do throws(SystemThread.Refused) {
             try SystemThread.start("query-readers") { [delays, isStopping] in
                 Self.read(handover.take(), clock: clock, into: delays, until: isStopping)
@@ -25,9 +30,9 @@ final class QueryReaders: Sendable {
     /// The delay of each event so far, of all readers together.
     var delayMilliseconds: [Double] { delays.value }
 
-    private static func open(_ path: String, port: UInt16) throws(BenchmarkError) -> HTTPConnection {
+    private static func open(_ request: [UInt8], port: UInt16) throws(BenchmarkError) -> HTTPConnection {
         let connection = try HTTPConnection(port: port, isWaiting: true)
-        try connection.send(HTTPRequestText.get(path))
+        try connection.send(request)
         var (text, bytes) = ([UInt8](), [UInt8](repeating: 0, count: 4 << 10))
         while !text.contains("event: ready".utf8) {
             let got = Glibc.read(connection.descriptor, &bytes, bytes.count)

@@ -1,0 +1,26 @@
+import Foundation
+import Testing
+
+/// The figures of so short a run do not matter.
+@Suite("bench shop")
+final class BenchShopTests: SingleNode {
+    @Test("Two nodes go through all phases, and understand every request")
+    func phases() throws {
+        let output = try directory.command("bench shop --orders 1000 --nodes 2 --seconds 0.2 --directory .")
+        let rows = [
+            "search for a rare word: ms", "resident memory: MB", "view with a join: ms", "owner's page: p99 ms",
+            "First sync", "Steady", "New field", "New index", "Backup", "SQL update, after its commit",
+        ]
+        for row in rows { #expect(output.contains("| \(row) "), "\(output)") }
+        let words = output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        for fault in ["status 4", "has failed", "is refused", "cannot be read"] {
+            #expect(!words.contains(fault), "\(output)")
+        }
+    }
+
+    @Test("Sizes out of range are refused", arguments: ["--orders 999", "--nodes 0", "--seconds 0", "--rate 0"])
+    func refusals(option: String) throws {
+        let flag = option.prefix { $0 != " " }
+        #expect(try directory.command("bench shop \(option)", status: 2).contains("Error: \(flag)"))
+    }
+}
