@@ -140,6 +140,8 @@ node:
     # Seconds between collections of tombstones, the marks that deletes leave. A tombstone stays at least this long, and
     # until every node of the cluster has it. Give all nodes the same value.
     collection_interval: 10
+    # Seconds that a query may work for one page or one count. A query that takes longer gets 503.
+    query_timeout: 2
 
   backup:
     # The node writes verified backups into this directory, and creates it if its parent exists. Default: no backups.

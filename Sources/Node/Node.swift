@@ -197,6 +197,12 @@ public final class Node: Sendable {
         configuration.onCommit = hooks.onCommit
         configuration.onChanges = hooks.onChanges
         configuration.onOutsideChanges = { [logger] in logger.note($0) }
+        configuration.slowQueryTime = min(configuration.slowQueryTime, settings.database.queryTimeout)
+        let slowQueries: LockedBox<RepeatedLog> = LockedBox(RepeatedLog(interval: .seconds(60)))
+        configuration.onSlowQuery = { [logger] query in
+            guard let repeats = slowQueries.update({ $0.note(query.collection, at: SecondTick.now) }) else { return }
+            logger.note(query, repeats: repeats)
+        }
         let final = configuration
         do {
             return try await Blocking.run { [logger] in
@@ -226,6 +232,14 @@ extension Logger {
         log(
             .warning, "Every user of this machine can read the database: chmod 600 this file, and its -wal and -shm",
             [.path: path])
+    }
+
+    fileprivate func note(_ query: SlowQuery, repeats: Int) {
+        let milliseconds: Int = Int(query.duration / Duration.milliseconds(1))
+        let plan: String = String(query.plan.joined(separator: "; ").prefix(2_000))
+        log(
+            .warning, "A query was slow",
+            [.collection: query.collection, .durationMilliseconds: milliseconds, .plan: plan, .repeats: repeats])
     }
 
     /// Logs rows that differ from what this node had written.

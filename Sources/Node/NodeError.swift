@@ -36,7 +36,7 @@ public struct NodeError: LocalizedError, Sendable, CustomStringConvertible {
         public static let undecodable: Code = Code("undecodable")
         /// A batch has too many writes or bytes.
         public static let tooLarge: Code = Code("tooLarge")
-        /// A query took over 2 s. The description names the index to declare.
+        /// A query took longer than `node.database.query_timeout`. The description names the remedy.
         public static let slowQuery: Code = Code("slowQuery")
         /// The write is done, and goes on spreading. But too few replicas have confirmed it within 5 s.
         public static let tooFewReplicas: Code = Code("tooFewReplicas")

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import ACSOperations
-internal import ACSRuntime
+internal import ACSStore
 internal import Hummingbird
 internal import NIOCore
 
@@ -30,17 +30,18 @@ struct Lists: Sendable {
 
     /// The room for answers that clients have not taken.
     private let unsent: SharedRoom
-    /// The store reads one list at a time, so more turns would only fill the memory.
-    private let turns: AsyncSemaphore = AsyncSemaphore(16, maximumWaiting: 4_096)
 
     init(unsent: SharedRoom) { self.unsent = unsent }
 
     /// Reads the first part, so a failure can still be the answer. A client that has used up its share gets no list. A list
     /// that has begun breaks off only when the whole room is full.
-    func body(for client: Client, in frame: Frame = .array, read: @escaping () async throws -> Part) async throws
+    func body(
+        for client: Client, as caller: Caller = Caller(), in frame: Frame = .array,
+        read: @escaping () async throws -> Part
+    ) async throws
         -> ResponseBody
     {
-        let list: List = List(self, client, frame, read)
+        let list: List = List(self, client, ListCaller(client, caller), frame, read)
         let first: ByteBuffer = try await list.nextPiece()
         // The server counts a whole answer itself.
         guard !list.isAtEnd else { return ResponseBody(byteBuffer: first) }
@@ -56,7 +57,7 @@ struct Lists: Sendable {
         private let lists: Lists
         private let frame: Frame
         private let share: SharedRoom.Share
-        private let isWanted: @Sendable () -> Bool
+        private let caller: ListCaller
         private let read: () async throws -> Part
         private var part: Part = Part() { didSet { share.add(part.bytes - oldValue.bytes) } }
         /// The next item of `part`.
@@ -64,8 +65,11 @@ struct Lists: Sendable {
         private var isAtStart: Bool = true
         private(set) var isAtEnd: Bool = false
 
-        init(_ lists: Lists, _ client: Client, _ frame: Frame, _ read: @escaping () async throws -> Part) {
-            (self.lists, isWanted, self.frame, self.read) = (lists, client.isThere, frame, read)
+        init(
+            _ lists: Lists, _ client: Client, _ caller: ListCaller, _ frame: Frame,
+            _ read: @escaping () async throws -> Part
+        ) {
+            (self.lists, self.caller, self.frame, self.read) = (lists, caller, frame, read)
             share = lists.unsent.share(of: client.address().flatMap { ClientNetwork($0) })
         }
 
@@ -73,7 +77,7 @@ struct Lists: Sendable {
 
         func nextPiece() async throws -> ByteBuffer {
             if index == part.count { try await readPart() }
-            guard isWanted() else { throw CancellationError() }
+            guard caller.isThere() else { throw CancellationError() }
             var (piece, next): (ByteBuffer, Int) = (ByteBuffer(), index)
             let part: Part = part
             piece.reserveCapacity(min(part.bytes, Lists.pieceBytes))
@@ -91,14 +95,20 @@ struct Lists: Sendable {
 
         private func readPart() async throws {
             (part, index) = (Part(), 0)
-            try await lists.turns.run {
-                guard isWanted() else { throw CancellationError() }
-                guard isAtStart ? !share.isUsedUp : !lists.unsent.isFull else { throw Problem.unavailable }
-                // The part and a piece of it count before the next list has its turn, so the next one sees them.
-                var next: Part = try await read()
-                next.bytes += min(next.bytes, Lists.pieceBytes)
-                part = next
+            let hasRoom: @Sendable () -> Bool = { [isAtStart, share, unsent = lists.unsent] in
+                isAtStart ? !share.isUsedUp : !unsent.isFull
             }
+            guard caller.isThere() else { throw CancellationError() }
+            guard hasRoom() else { throw Problem.unavailable }
+            // Other lists may take the room while this one waits for a reader, or is read.
+            var waiter: ListCaller = caller
+            waiter.isThere = { [isThere = caller.isThere] in isThere() && hasRoom() }
+            waiter.isPatient = !isAtStart
+            var next: Part = try await waiter.run(read)
+            guard hasRoom() else { throw Problem.unavailable }
+            // A piece of the part counts too.
+            next.bytes += min(next.bytes, Lists.pieceBytes)
+            part = next
         }
     }
 }

@@ -18,6 +18,10 @@ internal import NIOHTTPTypesHTTP1
 /// A client that sent `Expect: 100-continue` is told to send the body when the responder is about to read it (RFC 9110
 /// §10.1.1).
 ///
+/// A client that has gone looks like one that has closed only its sending side. So a read that is still unanswered soon
+/// after that gets `100 Continue`. A waiting client skips it (RFC 9110 §15.2). The system of one that has gone resets the
+/// connection, which ends the work for it.
+///
 /// A request is refused if it names no host, several hosts or an invalid host, or has a transfer coding besides
 /// `chunked` (RFC 9112 §3.2, §6.1). With HTTP/1.0 it may name no host.
 final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
@@ -35,7 +39,11 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
         var isOld: Bool
         var isHead: Bool
         var awaitsContinue: Bool
+        /// Whether this is a read that can still get an interim answer.
+        var mayBeProbed: Bool
     }
+
+    private static let probeDelay: TimeAmount = .milliseconds(100)
 
     /// The oldest first.
     private var pending = CircularBuffer<Pending>(initialCapacity: 4)
@@ -65,7 +73,10 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
         if !head.isKeepAlive || isOld || fields.offersUpgrade || head.method == .CONNECT {
             request.headerFields[.connection] = "close"
         }
-        pending.append(Pending(isOld: isOld, isHead: isHead, awaitsContinue: !isOld && fields.awaitContinue))
+        pending.append(
+            Pending(
+                isOld: isOld, isHead: isHead, awaitsContinue: !isOld && fields.awaitContinue,
+                mayBeProbed: !isOld && (isHead || head.method == .GET)))
         context.fireChannelRead(wrapInboundOut(.head(request)))
     }
 
@@ -94,7 +105,10 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
             // Otherwise the encoder would send chunks, which HTTP/1.0 does not know.
             if pending.first?.isOld == true { head.version = .http1_0 }
             // The client needs no `100 Continue` once it gets the answer.
-            if !pending.isEmpty { pending[pending.startIndex].awaitsContinue = false }
+            if !pending.isEmpty {
+                pending[pending.startIndex].awaitsContinue = false
+                pending[pending.startIndex].mayBeProbed = false
+            }
             part = .head(head)
         case .body(let buffer): part = .body(.byteBuffer(buffer))
         case .end:
@@ -110,6 +124,20 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
         promise?.succeed()
         guard pending.first?.awaitsContinue == true else { return }
         pending[pending.startIndex].awaitsContinue = false
+        sendContinue(context)
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if case .inputClosed? = event as? ChannelEvent, !pending.isEmpty {
+            let timer: Scheduled<Void> = context.eventLoop.assumeIsolated().scheduleTask(in: Self.probeDelay) {
+                if self.pending.first?.mayBeProbed == true { self.sendContinue(context) }
+            }
+            context.channel.closeFuture.whenComplete { _ in timer.cancel() }
+        }
+        context.fireUserInboundEventTriggered(event)
+    }
+
+    private func sendContinue(_ context: ChannelHandlerContext) {
         context.writeAndFlush(
             wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
     }

@@ -4,16 +4,16 @@ extension Store {
     /// Looks whether the disk hangs. Call this once in each `StallWatch.interval`; it does not block.
     ///
     /// While the writer stands still, all requests for it fail with `diskHangs`. While the readers stand still, so do the
-    /// reads of walks.
+    /// reads of walks. The bound on the wait of lists also goes by these calls.
     package func watchDisk() {
         writer.queue.watch()
-        readers.watch()
+        readers.watch(isLogOversized: writer.queue.vitals.isLogOversized.isSet)
     }
 
     /// Why the disk takes no writes; `nil`: no fault is known. Read from memory.
     package var diskFault: DiskFault? { writer.queue.diskFault }
 
-    /// Whether the write-ahead log is far larger than usual, since a reader keeps it from being reused. As of the last
-    /// `repair`.
-    package var isLogOversized: Bool { writer.queue.vitals.isLogOversized.isSet }
+    /// Whether the write-ahead log is far larger than usual, since a backup or another program keeps it from being
+    /// reused. As of the last `watchDisk`.
+    package var isLogOversized: Bool { readers.isLogPinnedByOthers }
 }

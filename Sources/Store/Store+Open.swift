@@ -9,12 +9,17 @@ extension Store {
     /// it throws, the todos are as they were: see `OpenedStore.init`.
     package static func open(_ configuration: StoreConfiguration) throws(StoreError) -> Store {
         // A query of records may take seconds, and walks must not wait for it.
-        let opened = try OpenedStore(
-            configuration,
-            readerCount: readerCount + (configuration.collections.isEmpty && !configuration.expectsCollections ? 0 : 1))
+        let hasQueries: Bool = !configuration.collections.isEmpty || configuration.expectsCollections
+        let opened = try OpenedStore(configuration, readerCount: readerCount + (hasQueries ? 1 : 0))
         let (writer, pool): (Writer, ReaderPool)
         do throws(SystemThread.Refused) {
-            pool = try ReaderPool(opened.readers.map { Handover($0) }, maxJobs: configuration.maxWaitingRequests)
+            pool = try ReaderPool(
+                opened.readers.map { Handover($0) }, source: hasQueries ? opened.readerSource : nil,
+                maxJobs: configuration.maxWaitingRequests
+            ) { [queue = opened.queue] done in
+                let reply: Reply<Bool> = { done($0 == .success(true)) }
+                queue.submit(chore: LocalWrite<Bool>(bytes: 0, reply: reply) { $0.database.emptyLogAfterQuickReads() })
+            }
             do throws(SystemThread.Refused) {
                 writer = try Writer(Handover(opened.core), queue: opened.queue, lock: opened.lock)
             } catch {

@@ -20,6 +20,7 @@ extension Store {
 
     /// `nil`: there is no such record, or it has expired.
     package func record(_ key: RowKey) async throws(StoreError) -> EncodedRow? {
+        try await takeWaitingEdit(of: key)
         let row = try await readers.read(.short) { (reader) throws(StoreError) in try reader.record(key) }
         return row?.record?.isAlive(at: wallMilliseconds) == true ? row : nil
     }
@@ -33,16 +34,40 @@ extension Store {
 
     /// One snapshot of a declared collection. Throws `cancelled` after `timeLimit`.
     package func page(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> RecordQuery.Page {
-        try await read(query) { (reader, query) throws(StoreError) in
+        try await read(query, QueryBudget(query, rowCount: query.limit)) { (reader, query) throws(StoreError) in
             try reader.page(query, timeLimit: timeLimit)
         }
     }
 
     /// The number of records that meet the query's conditions. Throws `cancelled` after `timeLimit`.
     package func count(_ query: RecordQuery, timeLimit: Duration) async throws(StoreError) -> Int {
-        try await read(query) { (reader, query) throws(StoreError) in
+        let count: Int = try await read(query, queryNotes.budget(toCount: query)) {
+            (reader, query) throws(StoreError) in
             try reader.count(query, timeLimit: timeLimit)
         }
+        queryNotes.note(count: count, of: query)
+        return count
+    }
+
+    /// Runs a query for `ListCaller.current`, without the records that have expired. `body` may run twice. Throws
+    /// `cancelled` if the caller has gone or the task is cancelled, and `overloaded` if no reader becomes free.
+    func read<Value: Sendable>(
+        _ query: RecordQuery, _ budget: QueryBudget,
+        _ body: @escaping @Sendable (Reader, RecordQuery) throws(StoreError) -> Value
+    ) async throws(StoreError) -> Value {
+        let (query, isCancelled): (RecordQuery, AtomicFlag) = (hidingExpired(query), AtomicFlag())
+        var caller: ListCaller = ListCaller.current ?? ListCaller()
+        caller.isThere = { [isThere = caller.isThere] in !isCancelled.isSet && isThere() }
+        let result: Result<Value, StoreError> = await withTaskCancellationHandler { [caller] in
+            await readers.list(for: caller, budget: budget) { [queryNotes] (reader) throws(StoreError) in
+                let start: ContinuousClock.Instant = .now
+                defer { queryNotes.note(.now - start, of: query, on: reader) }
+                return try body(reader, query)
+            }
+        } onCancel: {
+            isCancelled.set()
+        }
+        return try result.get()
     }
 
     /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.commonVersion`.

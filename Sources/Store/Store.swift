@@ -24,14 +24,13 @@ package final class Store: Sendable {
     let writer: Writer
     let readers: ReaderPool
     let spool: ListSpool = ListSpool()
-    /// The fields of each table that queries may read, by name.
-    let listedFields: LockedBox<[String: [CollectionLayout.Column]]>
+    let queryNotes: QueryNotes
 
     init(_ opened: OpenedStore, _ configuration: StoreConfiguration, writer: Writer, readers: ReaderPool) {
         (path, nodeID, streamStart) = (opened.path, opened.nodeID, opened.streamStart)
         (committed, rows) = (opened.committed, opened.rows)
         (files, wallClock) = (configuration.files, configuration.wallClock)
-        listedFields = LockedBox(configuration.collections.fieldsByName)
+        queryNotes = QueryNotes(configuration)
         self.writer = writer
         self.readers = readers
     }

@@ -47,6 +47,10 @@ package struct StoreConfiguration: Sendable {
     /// Called with the numbers of rows that were found not to be as this node wrote them while the store is open. Must
     /// return at once, like `onCommit`.
     package var onOutsideChanges: @Sendable (OutsideChanges) -> Void = { _ in }
+    /// Called on a reader's thread after each query that took `slowQueryTime`. Must return at once.
+    package var onSlowQuery: @Sendable (SlowQuery) -> Void = { _ in }
+    /// See `onSlowQuery`.
+    package var slowQueryTime: Duration = .milliseconds(500)
 
     /// Pages of 4 KiB in the log. With more of them SQLite moves the log into the database.
     package var checkpointPages = 4_000

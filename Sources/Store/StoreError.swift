@@ -44,11 +44,11 @@ package enum StoreError: Error, Hashable, Sendable {
     case recordsNotAdmitted
     /// The history of a collection is complete only from this later wall time on.
     case beyondHistory(reachesTo: Int64)
-    /// Too many requests wait. This one was not queued. Try again later.
+    /// Too many requests wait. This one was not queued, or has waited too long for a reader. Try again later.
     case overloaded
     /// `close` was called. The request was not queued.
     case closed
-    /// The caller gave up while the file was being opened. The file is as it was.
+    /// The caller gave up an opening or a list, or a query has reached its time limit. The file is as it was.
     case cancelled
     /// Any other error of SQLite, with its extended result code. Nothing has changed.
     case failed(path: String, code: Int32, reason: String)

@@ -150,32 +150,32 @@ struct ReadingTests {
 
     @Test("Walks and lists take turns, so neither kind waits for more than one of the other")
     func turns() {
-        var jobs = LongJobs<String>()
+        var jobs = LongJobs<String>(threadCount: 2, maxQuickCount: 2, maxSlowCount: 2)
         func next() -> String? {
-            guard let (job, isList) = jobs.begin() else { return nil }
-            jobs.end(isList: isList)
+            guard let (job, kind) = jobs.begin() else { return nil }
+            jobs.end(kind)
             return job
         }
-        for number in 0..<4 { jobs.append("list \(number)", isList: true) }
+        for number in 0..<4 { jobs.append("list \(number)", .quick) }
         let first = next()
         #expect(first == "list 0")
-        for number in 0..<2 { jobs.append("walk \(number)", isList: false) }
+        for number in 0..<2 { jobs.append("walk \(number)", .walk) }
         let order = (0..<6).map { _ in next() }
         #expect(order == ["walk 0", "list 1", "walk 1", "list 2", "list 3", nil])
         #expect(jobs.count == 0)
-        jobs.append("walk", isList: false)
+        jobs.append("walk", .walk)
         let last = next()
         #expect(last == "walk")
     }
 
-    @Test("A list that runs holds up other lists, and no walk")
+    @Test("Lists leave a thread to walks, and ask for a further one")
     func oneOfEachKind() {
-        var jobs = LongJobs<String>()
-        for name in ["slow", "list"] { jobs.append(name, isList: true) }
+        var jobs = LongJobs<String>(threadCount: 3, maxQuickCount: 2, maxSlowCount: 2)
+        for name in ["slow", "list"] { jobs.append(name, .quick) }
         let before = (0..<2).map { _ in jobs.begin()?.job }
-        jobs.append("walk", isList: false)
+        jobs.append("walk", .walk)
         let walk = jobs.begin()?.job
-        #expect(before == ["slow", nil] && walk == "walk" && jobs.runningCount == 2)
+        #expect(before == ["slow", nil] && walk == "walk" && jobs.runningCount == 2 && jobs.lacksThreads)
     }
 
     @Test("A row with an id below 1 is hidden from every read", arguments: [-5, 0, Int64.min])

@@ -1,13 +1,14 @@
 internal import ACSAPIValues
+internal import ACSNodeConfiguration
 package import ACSReplication
 package import ACSStore
 
 /// Reads and writes of records. The REST API and the library both use these calls, and no others.
 extension Node {
     /// SQLite may work this long for one page, or for one count.
-    private static let queryTimeLimit: Duration = .seconds(2)
+    private var queryTimeLimit: Duration { configuration.database.queryTimeout }
     /// The same for sorting a whole list, whose first page has kept that limit.
-    private static let sortTimeLimit: Duration = .seconds(30)
+    private var sortTimeLimit: Duration { max(.seconds(30), queryTimeLimit) }
 
     /// The store, while callers may use it.
     var servingStore: Store {
@@ -29,16 +30,16 @@ extension Node {
     /// One page, of one moment. A list that has begun may go on while the node does not serve.
     package func page(_ query: RecordQuery) async throws(NodeError) -> RecordQuery.Page {
         let store: Store = if let store, query.cursor != nil { store } else { try servingStore }
-        do { return try await store.page(query, timeLimit: Self.queryTimeLimit) } catch {
+        do { return try await store.page(query, timeLimit: queryTimeLimit) } catch {
             throw NodeError(error, of: query)
         }
     }
 
     /// All records of the query, of one moment.
-    func list(_ query: RecordQuery, isWanted: @escaping @Sendable () -> Bool) async throws(NodeError) -> SpooledList {
+    func list(_ query: RecordQuery) async throws(NodeError) -> SpooledList {
         let store: Store = try servingStore
-        let limit: Duration = query.isComputed ? Self.queryTimeLimit : Self.sortTimeLimit
-        do { return try await store.list(query, timeLimit: limit, isWanted: isWanted) } catch {
+        let limit: Duration = query.isComputed ? queryTimeLimit : sortTimeLimit
+        do { return try await store.list(query, timeLimit: limit) } catch {
             guard case .diskFull = error else { throw NodeError(error, of: query) }
             throw NodeError(
                 .unavailable,
@@ -59,7 +60,7 @@ extension Node {
     /// The number of records that meet the query's conditions.
     package func count(_ query: RecordQuery) async throws(NodeError) -> Int {
         let store: Store = try servingStore
-        do { return try await store.count(query, timeLimit: Self.queryTimeLimit) } catch {
+        do { return try await store.count(query, timeLimit: queryTimeLimit) } catch {
             throw NodeError(error, of: query)
         }
     }
@@ -124,11 +125,12 @@ extension NodeError {
             self.init(error)
             return
         }
-        let names: String = query.helpfulIndex.map(\.name).joined(separator: ", ")
-        let advice =
-            query.layout.view != nil
-            ? "narrow it by a condition, or declare indexes for the SQL of the view"
-            : names.isEmpty ? "narrow it by a condition that an index can serve" : "declare indexes: [[\(names)]]"
-        self.init(.slowQuery, "the query took too long; \(advice)")
+        if Task.isCancelled {
+            self = .cancelled
+        } else if ListCaller.current?.isThere() == false {
+            self.init(.cancelled, "the list is no longer wanted")
+        } else {
+            self.init(.slowQuery, "the query took too long; \(query.advice)")
+        }
     }
 }

@@ -13,27 +13,29 @@ package struct RecordParts: Sendable {
     }
 
     private var state: State
-    private let isWanted: @Sendable () -> Bool
 
-    /// The query's `limit` and `maxBytes` are those of a part. `isWanted` can end the reading of a long list.
-    package init(_ query: RecordQuery, isWanted: @escaping @Sendable () -> Bool = { true }) {
-        (state, self.isWanted) = (.reading(query), isWanted)
-    }
+    /// The query's `limit` and `maxBytes` are those of a part.
+    package init(_ query: RecordQuery) { state = .reading(query) }
 
     /// Whether the last part was handed out.
     package var isAtEnd: Bool { if case .ended = state { true } else { false } }
 
-    /// The first part may be empty. `nil` after the last one.
+    /// The first part may be empty. `nil` after the last one. Without a `ListCaller`, the wait for a reader has no bound.
     package mutating func next(from node: Node) async throws(NodeError) -> RecordQuery.Page? {
+        let caller: ListCaller = ListCaller.current ?? ListCaller(isPatient: true)
+        return try await caller.run { () async throws(NodeError) in try await read(from: node) }
+    }
+
+    private mutating func read(from node: Node) async throws(NodeError) -> RecordQuery.Page? {
         switch state {
         case .reading(let query) where query.isComputed:
-            state = .spooled(try await node.list(query, isWanted: isWanted), next: 0)
-            return try await next(from: node)
+            state = .spooled(try await node.list(query), next: 0)
+            return try await read(from: node)
         case .reading(var query):
             let page: RecordQuery.Page = try await node.page(query)
             guard page.next == nil || query.sortKeys.count == 1 else {
-                state = .spooled(try await node.list(query, isWanted: isWanted), next: 0)
-                return try await next(from: node)
+                state = .spooled(try await node.list(query), next: 0)
+                return try await read(from: node)
             }
             (query.cursor, query.offset) = (page.next, 0)
             state = page.next == nil ? .ended : .reading(query)

@@ -20,6 +20,7 @@ package enum LogKey: String {
     case cause
     case count
     case collection
+    case plan = "query.plan"
     case created = "import.created"
     case updated = "import.updated"
     case deleted = "import.deleted"

@@ -14,6 +14,8 @@ package struct NodeSettings: Sendable {
         package var synchronous = StoreConfiguration.Synchronous.full
         /// Time between rounds of garbage collection, and the least age of a collected tombstone.
         package var gcInterval: Duration = .seconds(10)
+        /// SQLite may work this long for one page, or for one count.
+        package var queryTimeout: Duration = .seconds(2)
         /// The collections that get a table.
         package var collections: [CollectionLayout] = []
 

@@ -116,6 +116,10 @@ package struct SettingsTable: Sendable {
             "Seconds between collections of tombstones, the marks that deletes leave. A tombstone stays at least this long, and "
                 + "until every node of the cluster has it. Give all nodes the same value."
         ) { $0.gcInterval = $1 },
+        Setting(
+            "node.database.query_timeout", .seconds, default: "2",
+            "Seconds that a query may work for one page or one count. A query that takes longer gets 503."
+        ) { $0.settings.database.queryTimeout = $1 },
     ]
 
     private static func cluster(_ transports: TransportRegistry) -> [Setting] {

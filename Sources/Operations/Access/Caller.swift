@@ -6,13 +6,14 @@ internal import HTTPTypes
 package struct Caller: Sendable {
     /// The server's own tokens admit the request, or the server has none.
     private var passesServer: Bool = true
-    private(set) var roles: Set<String> = []
+    /// Those of its token.
+    package private(set) var roles: Set<String> = []
     /// `nil`: the token is one of the server or of a role.
     private(set) var fault: AccessTokens.Refusal?
     /// Why the token is no valid JWT, if it has that form.
     private var identityFault: Identity.Fault?
     /// That of a valid JWT.
-    private var subject: String?
+    package private(set) var subject: String?
     private var realm: String = ""
     /// The admin tokens have judged the request. They give every right or none.
     private var isJudgedAsAdmin: Bool = false

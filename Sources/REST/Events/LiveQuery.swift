@@ -12,6 +12,7 @@ internal import NIOCore
 final class LiveQuery: Sendable {
     private let resource: RecordResource
     private let node: Node
+    private let caller: ListCaller
     private let filter: RecordFilter
     private let wantsSnapshot: Bool
     /// All that `filter` was made of, as bytes: Swift takes texts for equal that a filter tells apart.
@@ -24,6 +25,10 @@ final class LiveQuery: Sendable {
         let declaration: CollectionDeclaration = resource.declaration
         filter = RecordFilter(try RecordList(arguments, declaration, isLive: true).selection)
         (self.resource, self.node, wantsSnapshot) = (resource, node, arguments.boolean("snapshot") == true)
+        var caller: ListCaller = ListCaller(arguments)
+        // The status is sent before a snapshot, so no 503 can tell of a long wait.
+        caller.isPatient = true
+        self.caller = caller
         owner = Owner(arguments.caller, declaration, \.readers).flatMap { owner in
             declaration.layout.columns.firstIndex(of: owner.column).map { ($0, owner.subject) }
         }
@@ -40,7 +45,7 @@ final class LiveQuery: Sendable {
             name: { self.name(of: $0) }
         ) {
             let rest = LockedBox(RecordParts(self.filter.snapshot))
-            return { try await self.nextPart(of: rest) }
+            return { try await self.caller.run { try await self.nextPart(of: rest) } }
         }
         view.hasEnded = { [resource] in resource.isReplaced.isSet }
         guard owner != nil else { return view }

@@ -10,6 +10,9 @@ internal import NIOCore
 
 /// Carries out the operations on collections and their records.
 struct RecordEndpoints: Sendable {
+    /// The time that the list of collections has for slow counts, and for all counts.
+    private static let countTimes: (slow: Duration, all: Duration) = (.seconds(1), .seconds(5))
+
     let resources: [RecordResource]
     private let views: [RecordResource]
     private let node: Node
@@ -34,7 +37,7 @@ struct RecordEndpoints: Sendable {
         }
         let common = [
             consistency.around(
-                Endpoint(.listCollections.open(to: anyone(\.readers))) { try await listCollections($0.caller) }),
+                Endpoint(.listCollections.open(to: anyone(\.readers))) { try await listCollections($0) }),
             consistency.around(
                 Endpoint(.batch.open(to: anyone(\.writers))) { try await write(batch($0)) },
                 concerns: { hasConcerns ? batch($0).concerns : [] }),
@@ -72,7 +75,13 @@ struct RecordEndpoints: Sendable {
         }
     }
 
-    private func listCollections(_ caller: Caller) async throws -> Response {
+    private func listCollections(_ arguments: Arguments) async throws -> Response {
+        let (caller, start): (Caller, ContinuousClock.Instant) = (arguments.caller, .now)
+        var counter: ListCaller = ListCaller(arguments)
+        counter.slowDeadline = start + Self.countTimes.slow
+        counter.isThere = { [client = arguments.client] in
+            client.isThere() && ContinuousClock.now < start + Self.countTimes.all
+        }
         var (all, challenge) = ([JSONValue](), String?.none)
         for declaration in (resources + views).map(\.declaration) {
             if let refusal = caller.refusal(by: declaration.readers) {
@@ -80,7 +89,7 @@ struct RecordEndpoints: Sendable {
                 continue
             }
             let count: [(String, JSONValue)] =
-                try await count(of: declaration, for: caller).map { [("count", .integer($0))] } ?? []
+                await count(of: declaration, for: caller, as: counter).map { [("count", .integer($0))] } ?? []
             all.append(.object(JSONObject([("name", .string(declaration.name))] + count + declaration.json)))
         }
         var response = Response.json(.ok, .array(all))
@@ -89,13 +98,11 @@ struct RecordEndpoints: Sendable {
         return response
     }
 
-    /// `nil` for a view, which may take seconds, and for a table that is being filled.
-    private func count(of declaration: CollectionDeclaration, for caller: Caller) async throws -> Int? {
+    /// `nil` for a view, which may take seconds, and for a count that is slow, is refused or fails.
+    private func count(of declaration: CollectionDeclaration, for caller: Caller, as counter: ListCaller) async -> Int?
+    {
         guard declaration.layout.view == nil else { return nil }
-        do { return try await node.count(RecordSelection(declaration, for: caller).query) } catch {
-            guard case .tableChanges? = error.storeError else { throw error }
-            return nil
-        }
+        return try? await counter.run { try await node.count(RecordSelection(declaration, for: caller).query) }
     }
 
     private func list(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
@@ -114,10 +121,11 @@ struct RecordEndpoints: Sendable {
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
         var query: RecordQuery = list.selection.query
         if list.wantsCount, let name = HTTPField.Name("X-Total-Count") {
-            headers[name] = String(try await node.count(query))
+            let count: Int = try await ListCaller(arguments).run { [query] in try await node.count(query) }
+            headers[name] = String(count)
         }
         query.maxBytes = list.isPaged ? RecordSelection.maximumPageBytes : 256 << 10
-        var parts: RecordParts = RecordParts(query, isWanted: arguments.client.isThere)
+        var parts: RecordParts = RecordParts(query)
         var next: (cursor: String?, offset: Int)?
         let form: RecordForm = RecordForm(query.columns.map(\.name))
         let table: CSVForm? = list.wantsCSV ? CSVForm(query.columns.map { ($0.name, $0.type == .json) }) : nil
@@ -126,7 +134,8 @@ struct RecordEndpoints: Sendable {
             headers[.contentDisposition] = "attachment; filename=\"\(resource.declaration.name).csv\""
         }
         let frame: Lists.Frame = table.map { Lists.Frame(start: $0.header) } ?? .array
-        let body: ResponseBody = try await lists.body(for: arguments.client, in: frame) { [list, query] in
+        let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller, in: frame) {
+            [list, query] in
             guard let page = list.isPaged ? try await node.page(query) : try await parts.next(from: node) else {
                 throw Problem.unexpected
             }
@@ -150,7 +159,9 @@ struct RecordEndpoints: Sendable {
         selection.limit(to: 1)
         // An id of the wrong type is no condition.
         guard (try? selection.finish()) != nil else { throw Problem.noSuchRecord }
-        let page: RecordQuery.Page = try await node.page(selection.query)
+        let page: RecordQuery.Page = try await ListCaller(arguments).run { [query = selection.query] in
+            try await node.page(query)
+        }
         guard page.rowCount > 0 else { throw Problem.noSuchRecord }
         var text: ByteBuffer = ByteBuffer()
         view.form.write(row: 0, of: page, to: &text)

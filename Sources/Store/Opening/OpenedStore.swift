@@ -20,6 +20,7 @@ struct OpenedStore {
     let committed: BatchQueue<EncodedRow>
     let core: WriterCore
     let readers: [ReaderSlot]
+    let readerSource: ReaderSource
     let queue: WriteQueue
     /// Released only after the core's connection is closed.
     let lock: any DatabaseLock
@@ -71,7 +72,8 @@ struct OpenedStore {
         shared.hasUncheckedIndexes.set(opening.hasUncheckedIndexes)
         // A node that stands alone has no first sync to resume.
         shared.isBulkLoadOver.set(configuration.place == nil && shared.resumeKey != nil)
-        let inboxes: [ReaderSlot.Inbox] = (0..<readerCount).map { _ in ReaderSlot.Inbox(nil) }
+        let source: ReaderSource = ReaderSource(files)
+        readerSource = source
         queue = WriteQueue(
             maxRequests: configuration.maxWaitingRequests, maxBytes: configuration.maxWaitingBytes,
             vitals: WriterVitals())
@@ -80,7 +82,7 @@ struct OpenedStore {
                 connection, files: files, bound: opening.clock.bound, dataVersion: opening.dataVersion,
                 vitals: queue.vitals),
             rows: rows, cluster: opening.cluster, keeper: opening.keeper, hasAudit: configuration.hasAudit,
-            recovery: FileRecovery(configuration, lock: lock, readers: inboxes),
+            recovery: FileRecovery(configuration, lock: lock, readers: source),
             news: CommitNews(
                 shared: shared, committed: committed, onCommit: configuration.onCommit,
                 onChanges: configuration.onChanges,
@@ -91,7 +93,7 @@ struct OpenedStore {
         try core.declareCollections()
         try? core.endBulkLoadIfDue()
         // Each reader parses the schema. That is final now, and the writer has freed the memory of its comparison.
-        readers = try inboxes.map { (inbox) throws(StoreError) in ReaderSlot(try Reader(files), inbox: inbox) }
+        readers = try (0..<readerCount).map { (_) throws(StoreError) in try source.open() }
     }
 
     /// Throws for a file that is neither this program's nor can be taken over. Leaves the file and its log as they are.

@@ -1,34 +1,91 @@
-internal import DequeModule
+/// The queues of reads of many rows.
+enum LongJobKind: Int {
+    /// For other nodes.
+    case walk
+    /// A list, until it has used up its `QueryBudget`.
+    case quick
+    case slow
+}
 
-/// Reads of many rows, for other nodes and for clients. At most one of each kind runs. Where the two kinds share a thread
-/// they take turns, so that neither waits for more than one of the other.
+/// Decides which reads of many rows run. They leave one thread to reads of single rows. If there are enough threads,
+/// lists leave one to walks, and slow lists one to quick lists. Kinds that share a thread take turns.
 struct LongJobs<Job> {
-    private var walks = Deque<Job>()
-    private var lists = Deque<Job>()
-    private var isListsTurn = false
-    private var running = (walk: false, list: false)
+    /// The readers that are open.
+    var threadCount: Int
+    /// Whether no further slow list may begin.
+    var holdsSlow: Bool = false
+    /// Whether no further list may begin.
+    var holdsLists: Bool = false
+
+    /// For each kind, by its raw value.
+    private var lanes: [(waiting: FairQueue<Job>, runningCount: Int, maxCount: Int)]
+    private var lastKind: LongJobKind = .slow
+    /// The recent time of each caller's slow lists. A caller with little goes first.
+    private var usage: [Int: Duration] = [:]
+
+    init(threadCount: Int, maxQuickCount: Int, maxSlowCount: Int) {
+        self.threadCount = threadCount
+        lanes = [1, maxQuickCount, maxSlowCount].map { (FairQueue(), 0, $0) }
+    }
 
     /// Number of jobs that wait.
-    var count: Int { walks.count + lists.count }
-    var runningCount: Int { (running.walk ? 1 : 0) + (running.list ? 1 : 0) }
+    var count: Int { lanes.reduce(0) { $0 + $1.waiting.count } }
+    var runningCount: Int { lanes.reduce(0) { $0 + $1.runningCount } }
+    var canBegin: Bool { nextKind(threadCount: threadCount) != nil }
+    /// Whether a job waits only for lack of threads. A second slow list may lack two.
+    var lacksThreads: Bool { !canBegin && nextKind(threadCount: threadCount + 2) != nil }
 
-    func isRunning(isList: Bool) -> Bool { isList ? running.list : running.walk }
+    func count(of kind: LongJobKind) -> Int { lanes[kind.rawValue].waiting.count }
 
-    mutating func append(_ job: Job, isList: Bool) {
-        if isList { lists.append(job) } else { walks.append(job) }
+    func runningCount(of kind: LongJobKind) -> Int { lanes[kind.rawValue].runningCount }
+
+    mutating func append(_ job: Job, _ kind: LongJobKind, of caller: Int = 0) {
+        lanes[kind.rawValue].waiting.append(job, of: caller)
     }
 
-    /// The next job that may begin. Within each kind the oldest comes first.
-    mutating func begin() -> (job: Job, isList: Bool)? {
-        let (hasWalk, hasList) = (!running.walk && !walks.isEmpty, !running.list && !lists.isEmpty)
-        guard hasWalk || hasList else { return nil }
-        let isList = !hasWalk || isListsTurn && hasList
-        isListsTurn = !isList
-        if isList { running.list = true } else { running.walk = true }
-        return (isList ? lists.removeFirst() : walks.removeFirst(), isList)
+    /// The next job that may begin.
+    mutating func begin() -> (job: Job, kind: LongJobKind)? {
+        guard let kind = nextKind(threadCount: threadCount),
+            let job = lanes[kind.rawValue].waiting.popFirst(usage: kind == .slow ? usage : [:])
+        else { return nil }
+        lanes[kind.rawValue].runningCount += 1
+        lastKind = kind
+        return (job, kind)
     }
 
-    mutating func end(isList: Bool) {
-        if isList { running.list = false } else { running.walk = false }
+    /// Turns a running quick list into a slow one. Returns `false` if the list has to queue for that.
+    mutating func continueAsSlow() -> Bool {
+        guard count(of: .slow) == 0, hasSlot(for: .slow, threadCount: threadCount) else { return false }
+        end(.quick)
+        lanes[LongJobKind.slow.rawValue].runningCount += 1
+        return true
+    }
+
+    mutating func end(_ kind: LongJobKind) { lanes[kind.rawValue].runningCount -= 1 }
+
+    mutating func charge(_ time: Duration, to caller: Int) { usage[caller, default: .zero] += time }
+
+    /// Call this once a second. The usage then halves in about five seconds.
+    mutating func fadeUsage() { usage = usage.compactMapValues { $0 > .milliseconds(1) ? $0 * 7 / 8 : nil } }
+
+    mutating func removeAll(of kind: LongJobKind, where isRemoved: (Job) -> Bool) {
+        lanes[kind.rawValue].waiting.removeAll(where: isRemoved)
+    }
+
+    private func nextKind(threadCount: Int) -> LongJobKind? {
+        guard runningCount < max(1, threadCount - 1) else { return nil }
+        let admitsList: Bool = !holdsLists && runningCount - runningCount(of: .walk) < max(1, threadCount - 2)
+        for step in 1...lanes.count {
+            guard let kind = LongJobKind(rawValue: (lastKind.rawValue + step) % lanes.count) else { continue }
+            if count(of: kind) > 0, kind == .walk || admitsList, hasSlot(for: kind, threadCount: threadCount) {
+                return kind
+            }
+        }
+        return nil
+    }
+
+    private func hasSlot(for kind: LongJobKind, threadCount: Int) -> Bool {
+        guard runningCount(of: kind) < lanes[kind.rawValue].maxCount else { return false }
+        return kind != .slow || (!holdsSlow && runningCount(of: .slow) < max(1, threadCount - 3))
     }
 }

@@ -1,10 +1,11 @@
+internal import ACSRuntime
 internal import DequeModule
 internal import class Foundation.NSCondition
-internal import ACSRuntime
+internal import class Foundation.ProcessInfo
 internal import Transport
 
-/// The reader threads. Each has its own connection, and takes its next job from common queues. Walks and lists never
-/// occupy all threads, so that reads of single rows stay fast.
+/// The reader threads. Each has its own connection, and takes its next job from a common `ReaderSchedule`. A connection
+/// costs memory, so further threads start only when lists overlap.
 ///
 /// `@unchecked Sendable`: all mutable state is used under `condition` only.
 final class ReaderPool: @unchecked Sendable {
@@ -14,170 +15,300 @@ final class ReaderPool: @unchecked Sendable {
         case short
         /// Many rows, for other nodes.
         case walk
-        /// Many rows, for clients. `LongJobs` lets the two kinds take turns.
+        /// A bounded number of rows, for `ListCaller.current`.
         case list
     }
 
-    /// Short jobs that share one transaction, at most.
-    private static let maxJobsTogether = 32
+    /// Lets the writer empty the log, and passes on whether that has succeeded. Must return at once.
+    typealias EmptyLog = @Sendable (_ done: @escaping @Sendable (Bool) -> Void) -> Void
 
-    typealias Job = (Reader) -> Void
+    private struct Threads {
+        /// Opens further readers; `nil`: the pool does not grow.
+        let source: ReaderSource?
+        var livingCount: Int
+        var idleCount: Int = 0
+        var isOneOpening: Bool = false
+        /// Set until the next look.
+        var hasOpeningFailed: Bool = false
+    }
 
-    private let condition = NSCondition()
-    private let ended = AsyncLatch()
+    /// The lists that run side by side. Slow ones get half of the processors, within this range.
+    private static let listCounts: (quick: Int, slow: ClosedRange<Int>) = (2, 2...4)
+    static let maxThreadCount: Int = 2 + listCounts.quick + listCounts.slow.upperBound
+    static let slowCount: Int = min(
+        max(ProcessInfo.processInfo.activeProcessorCount / 2, listCounts.slow.lowerBound), listCounts.slow.upperBound)
+
+    private let condition: NSCondition = NSCondition()
+    private let ended: AsyncLatch = AsyncLatch()
+    private let isClosed: AtomicFlag = AtomicFlag()
     private let maxJobs: Int
-    private let maxLongJobsRunning: Int
-    private var shortJobs = Deque<Job>()
-    private var longJobs = LongJobs<Job>()
-    private var waitingThreads = 0
-    private var runningThreads: Int
-    private var isClosed = false
-    private var stall = ReaderStall()
+    private let emptyLog: EmptyLog
+    private var schedule: ReaderSchedule
+    private var threads: Threads
 
     /// Starts one thread for each reader. If this throws, the threads that were started end.
-    init(_ readers: [Handover<ReaderSlot>], maxJobs: Int) throws(SystemThread.Refused) {
-        self.maxJobs = maxJobs
-        runningThreads = readers.count
-        maxLongJobsRunning = max(1, readers.count - 1)
+    init(_ readers: [Handover<ReaderSlot>], source: ReaderSource?, maxJobs: Int, emptyLog: @escaping EmptyLog)
+        throws(SystemThread.Refused)
+    {
+        (self.maxJobs, self.emptyLog) = (maxJobs, emptyLog)
+        threads = Threads(source: source, livingCount: readers.count)
+        schedule = ReaderSchedule(
+            LongJobs(threadCount: readers.count, maxQuickCount: Self.listCounts.quick, maxSlowCount: Self.slowCount))
         do throws(SystemThread.Refused) {
-            for (index, reader) in readers.enumerated() {
-                try SystemThread.start("store-reader-\(index)") { [self] in
-                    SystemThread.wakeGently()
-                    run(reader)
-                    threadEnded()
-                }.detach()
-            }
+            for (index, reader) in readers.enumerated() { try startThread(index) { reader.take() } }
         } catch {
             beginClose()
             throw error
         }
     }
 
+    /// The open readers, and the slow lists.
+    var counts: (threads: Int, runningSlow: Int, waitingSlow: Int) {
+        condition.withLock {
+            (schedule.long.threadCount, schedule.long.runningCount(of: .slow), schedule.long.count(of: .slow))
+        }
+    }
+
+    /// See `LogRelief.isPinnedByOthers`.
+    var isLogPinnedByOthers: Bool { condition.withLock { schedule.relief.isPinnedByOthers } }
+
     /// Runs `body` on a reader thread and waits for it.
     func read<Value: Sendable>(
         _ lane: Lane, _ body: @escaping @Sendable (Reader) throws(StoreError) -> Value
     ) async throws(StoreError) -> Value {
+        if lane == .list {
+            return try await list(for: ListCaller.current ?? ListCaller(isPatient: true), budget: nil, body).get()
+        }
         let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
-            let answer = FirstAnswer(continuation)
-            let refusal = submit(lane, answer) { reader in
-                let result = Result { () throws(StoreError) in try body(reader) }
-                // The cache must not keep a bad page after the disk has recovered.
-                if case .failure = result { reader.connection.dropCache() }
-                answer.take(result)
+            let answer: FirstAnswer<Value> = FirstAnswer(continuation)
+            let refusal: StoreError? = change {
+                if let refusal = self.refusal { return refusal }
+                guard lane == .short else { return queueWalk(answer, body) }
+                schedule.short.append { answer.take($0.result(of: body)) }
+                return nil
             }
             if let refusal { answer.take(.failure(refusal)) }
         }
         return try result.get()
     }
 
+    /// Runs `body` among the lists. If it exceeds the budget, it may be interrupted and run again later. Fails with
+    /// `cancelled` if the caller has gone, and with `overloaded` after too long a wait.
+    func list<Value: Sendable>(
+        for caller: ListCaller, budget: QueryBudget?, _ body: @escaping @Sendable (Reader) throws(StoreError) -> Value
+    ) async -> Result<Value, StoreError> {
+        let kind: LongJobKind = budget?.checkCount == 0 ? .slow : .quick
+        guard caller.wantsList(isSlow: kind == .slow) else { return .failure(.cancelled) }
+        defer { change { schedule.untakenCount -= 1 } }
+        return await withCheckedContinuation { continuation in
+            var job: LongJob = LongJob(caller: caller, budget: budget) { reader in
+                let result: Result<Value, StoreError> = reader.result(of: body)
+                return { continuation.resume(returning: result) }
+            } fail: {
+                continuation.resume(returning: .failure($0))
+            }
+            let refusal: StoreError? = change {
+                job.arrival = schedule.lookCount
+                return queue(job, kind)
+            }
+            if let refusal { job.fail(refusal) }
+        }
+    }
+
     /// Runs `body` among the lists, unless the pool is closed or full.
     func runLater(_ body: @escaping @Sendable () -> Void) {
-        Task { try? await read(.list) { _ in body() } }
+        Task { _ = await list(for: ListCaller(isPatient: true), budget: nil) { _ in body() } }
     }
 
     /// For a long job that has done a step. Returns `false` if the pool is closed, and waits for the job.
     func noteProgress() -> Bool {
-        condition.withLock {
-            stall.noteProgress()
-            return !isClosed
+        condition.withLock { schedule.stall.noteProgress() }
+        return !isClosed.isSet
+    }
+
+    /// Fails the reads of walks if the long jobs stand still, and the lists that should wait no longer. Call this once in
+    /// each `StallWatch.interval`.
+    func watch(isLogOversized: Bool) {
+        let failures: [() -> Void] = change {
+            threads.hasOpeningFailed = false
+            return schedule.look(isLogOversized: isLogOversized)
         }
+        for fail in failures { fail() }
     }
 
-    /// Fails the reads of walks if the long jobs stand still. Call this once in each `StallWatch.interval`.
-    func watch() {
-        let givenUp = condition.withLock { stall.look(hasWork: longJobs.runningCount + longJobs.count > 0) }
-        for giveUp in givenUp { giveUp() }
-    }
-
-    /// Accepts no more jobs. Returns when the waiting ones are done and all connections are closed.
+    /// Accepts no more jobs, and fails the slow lists. Returns when the other jobs are done and all connections are closed.
     func close() async {
         beginClose()
         await ended.wait()
     }
 
     func beginClose() {
-        condition.lock()
-        isClosed = true
-        condition.broadcast()
-        condition.unlock()
+        let failures: [() -> Void] = change {
+            isClosed.set()
+            return schedule.removeLists(.slow) { _ in .closed }
+        }
+        for fail in failures { fail() }
     }
 
-    private func submit<Value>(_ lane: Lane, _ answer: FirstAnswer<Value>, _ job: @escaping Job) -> StoreError? {
-        var wakes = false
-        condition.lock()
-        defer {
-            condition.unlock()
-            // Under the lock, the thread would wake only to wait for the lock.
-            if wakes { condition.signal() }
+    // MARK: Under the lock
+
+    private var refusal: StoreError? {
+        if isClosed.isSet { return .closed }
+        return schedule.short.count + schedule.long.count < maxJobs ? nil : .overloaded
+    }
+
+    /// The caller fails the list with the result, if there is one.
+    private func queue(_ list: LongJob, _ kind: LongJobKind) -> StoreError? {
+        let refusal: StoreError? = self.refusal
+        if refusal == nil { schedule.long.append(list, kind, of: list.caller.id) } else { schedule.untakenCount += 1 }
+        return refusal
+    }
+
+    private func queueWalk<Value>(
+        _ answer: FirstAnswer<Value>, _ body: @escaping @Sendable (Reader) throws(StoreError) -> Value
+    ) -> StoreError? {
+        guard let number = schedule.stall.admit(giveUp: { answer.take(.failure(.diskHangs)) }) else {
+            return .diskHangs
         }
-        guard !isClosed else { return .closed }
-        guard shortJobs.count + longJobs.count < maxJobs else { return .overloaded }
-        switch lane {
-        case .short: shortJobs.append(job)
-        case .list: longJobs.append(job, isList: true)
-        case .walk:
-            guard let number = stall.admit(giveUp: { answer.take(.failure(.diskHangs)) }) else { return .diskHangs }
-            longJobs.append(
-                { [self] reader in
-                    job(reader)
-                    condition.withLock { stall.noteAnswer(number) }
-                }, isList: false)
+        let job: LongJob = LongJob(caller: ListCaller(), budget: nil) { [self] reader in
+            let result: Result<Value, StoreError> = reader.result(of: body)
+            condition.withLock { schedule.stall.noteAnswer(number) }
+            return { answer.take(result) }
+        } fail: {
+            answer.take(.failure($0))
         }
-        // The thread that runs a job of this kind takes the next one too, and has its pages in the cache.
-        let mayBegin: Bool = longJobs.runningCount < maxLongJobsRunning && !longJobs.isRunning(isList: lane == .list)
-        wakes = waitingThreads > 0 && (lane == .short || mayBegin)
+        schedule.long.append(job, .walk)
         return nil
+    }
+
+    /// Runs `body` under the lock, and then starts whatever the new state allows. `wakes`: which jobs need another thread.
+    private func change<Value>(
+        wakes: (ReaderSchedule) -> Bool = { !$0.short.isEmpty || $0.long.canBegin }, _ body: () -> Value
+    ) -> Value {
+        condition.lock()
+        let value: Value = body()
+        guard !isClosed.isSet else {
+            condition.broadcast()
+            condition.unlock()
+            return value
+        }
+        let signals: Bool = threads.idleCount > 0 && wakes(schedule)
+        let emptiesLog: Bool =
+            schedule.long.holdsSlow && schedule.long.runningCount(of: .slow) == 0 && schedule.relief.begin()
+        var opening: (source: ReaderSource, index: Int)?
+        if let source = threads.source, !threads.isOneOpening, !threads.hasOpeningFailed, schedule.long.lacksThreads {
+            (opening, threads.isOneOpening) = ((source, schedule.long.threadCount), true)
+            threads.livingCount += 1
+        }
+        condition.unlock()
+        // Under the lock, the thread would wake only to wait for the lock.
+        if signals { condition.signal() }
+        if let opening { addThread(opening.index, from: opening.source) }
+        if emptiesLog { emptyLog { [self] isEmptied in change { schedule.relief.end(isEmptied: isEmptied) } } }
+        return value
+    }
+
+    // MARK: Threads
+
+    /// After a failure the lists share the readers that are open.
+    private func addThread(_ index: Int, from source: ReaderSource) {
+        do throws(SystemThread.Refused) {
+            try startThread(index) { [self] in
+                let slot: ReaderSlot? = try? source.open()
+                openingEnded(hasFailed: slot == nil)
+                return slot
+            }
+        } catch {
+            openingEnded(hasFailed: true)
+            threadEnded()
+        }
+    }
+
+    private func openingEnded(hasFailed: Bool) {
+        change {
+            (threads.isOneOpening, threads.hasOpeningFailed) = (false, hasFailed)
+            if !hasFailed { schedule.long.threadCount += 1 }
+        }
+    }
+
+    private func startThread(_ index: Int, open: @escaping @Sendable () -> ReaderSlot?) throws(SystemThread.Refused) {
+        try SystemThread.start("store-reader-\(index)") { [self] in
+            SystemThread.wakeGently()
+            run(index, open)
+            threadEnded()
+        }.detach()
     }
 
     /// The reader, and with it the connection, ends with this function.
     @inline(never)
-    private func run(_ handover: Handover<ReaderSlot>) {
-        let slot = handover.take()
-        while let (jobs, lane) = next() {
-            let reader = slot.reader
-            reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
-            if lane != .short { longJobEnded(isList: lane == .list) }
+    private func run(_ thread: Int, _ open: () -> ReaderSlot?) {
+        guard let slot = open() else { return }
+        while let work = next(for: thread) {
+            let reader: Reader = slot.reader
+            switch work {
+            case .short(let jobs): reader.inOneTransaction(jobs.count) { for job in jobs { job(reader) } }
+            case .long(let job, let kind): run(job, kind, on: reader, thread)
+            }
         }
     }
 
-    /// Takes several waiting short jobs at once, since a transaction for each costs more than its reads. The
-    /// transaction begins after the jobs were taken. So each read sees every write that was
-    /// acknowledged before it was requested.
-    private func next() -> ([Job], Lane)? {
-        condition.lock()
-        defer { condition.unlock() }
-        while true {
-            if !shortJobs.isEmpty {
-                // A long job that waits behind short ones does not wait for the disk.
-                if longJobs.runningCount == 0 { stall.noteProgress() }
-                // The other half is left for the other thread.
-                let count = min(Self.maxJobsTogether, (shortJobs.count + 1) / 2)
-                return ((0..<count).compactMap { _ in shortJobs.popFirst() }, .short)
+    private func next(for thread: Int) -> ReaderSchedule.Work? {
+        change(wakes: \.long.canBegin) {
+            while true {
+                if let work = schedule.next() {
+                    if case .long = work { schedule.stall.noteBegin(on: thread) }
+                    return work
+                }
+                if isClosed.isSet && schedule.long.count == 0 { return nil }
+                threads.idleCount += 1
+                condition.wait()
+                threads.idleCount -= 1
             }
-            if longJobs.runningCount < maxLongJobsRunning, let (job, isList) = longJobs.begin() {
-                return ([job], isList ? .list : .walk)
-            }
-            if isClosed && longJobs.count == 0 { return nil }
-            waitingThreads += 1
-            condition.wait()
-            waitingThreads -= 1
         }
     }
 
-    private func longJobEnded(isList: Bool) {
-        condition.lock()
-        longJobs.end(isList: isList)
-        stall.noteProgress()
-        // This thread takes the next long job itself, unless short ones come first.
-        if isClosed || (!shortJobs.isEmpty && longJobs.count > 0) { condition.broadcast() }
-        condition.unlock()
+    private func run(_ job: LongJob, _ kind: LongJobKind, on reader: Reader, _ thread: Int) {
+        let start: ContinuousClock.Instant = .now
+        let run: QueryRun? = job.budget.map {
+            QueryRun(for: job.caller, $0, isSlow: kind == .slow) { [self] in change { schedule.long.continueAsSlow() } }
+        }
+        if let run {
+            reader.isInterrupted = { [isClosed] in run.isInterrupted() || run.state == .slow && isClosed.isSet }
+        }
+        let answer: (() -> Void)? = job.caller.wantsList(isSlow: kind == .slow) ? job.read(reader) : nil
+        reader.isInterrupted = { false }
+        let isSlow: Bool = run?.state == .slow
+        let runsAgain: Bool = run?.state == .postponed && job.caller.wantsList(isSlow: true)
+        // The job ends before its answer, so a caller's next list needs no further thread. This thread takes the next job
+        // itself, and has its pages in the cache.
+        let refusal: StoreError? = change(wakes: { _ in false }) {
+            schedule.long.end(isSlow ? .slow : kind)
+            schedule.stall.noteEnd(on: thread)
+            if isSlow { schedule.long.charge(.now - start, to: job.caller.id) }
+            if runsAgain { return queue(job, .slow) }
+            if kind != .walk { schedule.untakenCount += 1 }
+            return isSlow && isClosed.isSet ? .closed : nil
+        }
+        if let refusal { return job.fail(refusal) }
+        guard !runsAgain else { return }
+        if let answer { answer() } else { job.fail(.cancelled) }
     }
 
     private func threadEnded() {
-        condition.lock()
-        runningThreads -= 1
-        let isLast = runningThreads == 0
-        condition.unlock()
+        let isLast: Bool = condition.withLock {
+            threads.livingCount -= 1
+            return threads.livingCount == 0
+        }
         if isLast { ended.open() }
+    }
+}
+
+extension Reader {
+    fileprivate func result<Value>(of body: (Reader) throws(StoreError) -> Value) -> Result<Value, StoreError> {
+        do throws(StoreError) { return .success(try body(self)) } catch {
+            // The cache must not keep a bad page after the disk has recovered.
+            if error != .cancelled { connection.dropCache() }
+            return .failure(error)
+        }
     }
 }

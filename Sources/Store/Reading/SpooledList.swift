@@ -39,14 +39,15 @@ extension Store {
     package func list(_ query: RecordQuery, timeLimit: Duration, isWanted: @escaping @Sendable () -> Bool = { true })
         async throws(StoreError) -> SpooledList
     {
-        let list: SpooledList = SpooledList(query, spool, readers)
-        try await read(query) { [readers] (reader, query) throws(StoreError) in
+        try await read(query, QueryBudget(query, rowCount: query.limit)) {
+            [spool, readers] (reader, query) throws(StoreError) in
+            let list: SpooledList = SpooledList(query, spool, readers)
             let directory: String? = reader.connection.temporaryDirectory
             try reader.eachPart(of: query, timeLimit: timeLimit, goesOn: { readers.noteProgress() && isWanted() }) {
                 (part) throws(StoreError) in
                 try list.append(part, in: directory)
             }
+            return list
         }
-        return list
     }
 }

@@ -10,21 +10,18 @@ struct FileRecovery {
 
     private let configuration: StoreConfiguration
     private let lock: any DatabaseLock
-    private var readers: [ReaderSlot.Inbox]
+    private let readers: ReaderSource
     /// The file that an earlier attempt has put in place, and could not open.
     private var placed: FileIdentity?
 
-    init(_ configuration: StoreConfiguration, lock: any DatabaseLock, readers: [ReaderSlot.Inbox]) {
+    init(_ configuration: StoreConfiguration, lock: any DatabaseLock, readers: ReaderSource) {
         self.configuration = configuration
         self.lock = lock
         self.readers = readers
     }
 
     /// Call this when the readers have ended. The writer's connection must be the last one, so that it removes the log.
-    mutating func forgetReaders() {
-        for inbox in readers { inbox.value = nil }
-        readers = []
-    }
+    func forgetReaders() { readers.close() }
 
     /// Returns a connection to the new file; `nil`: all files are in their places. Throws if the database was renamed or
     /// replaced, since the operator may want to keep either file. After an error `old` stays usable, and a retry can help.
@@ -49,8 +46,7 @@ struct FileRecovery {
         let new = try WriterConnection(
             connection, files: WatchedFiles(database: path, in: system), bound: old.clockBound.durable,
             dataVersion: .min, vitals: old.vitals)
-        let opened = try readers.map { (_) throws(StoreError) in Handover(try Reader(new.files)) }
-        for (inbox, reader) in zip(readers, opened) { inbox.value = reader }
+        try readers.move(to: new.files)
         placed = nil
         return (new, table)
     }

@@ -15,12 +15,13 @@ package struct StallWatch: Sendable {
     package init() {}
 
     /// Whether the thread has stood still for `looksThatCount` looks.
-    package var isStalled: Bool { stillLooks >= Self.looksThatCount }
+    package private(set) var isStalled: Bool = false
 
     /// Call this once in each `interval`. `progress`: a count that changes with each step of the thread; `nil`: the
-    /// thread has no work.
-    package mutating func look(progress: Int?) {
-        stillLooks = progress != nil && progress == lastProgress ? min(stillLooks + 1, Self.looksThatCount) : 0
+    /// thread has no work. `extraLooks`: how much longer than usual a call to the disk may take now.
+    package mutating func look(progress: Int?, extraLooks: Int = 0) {
+        stillLooks = progress != nil && progress == lastProgress ? stillLooks + 1 : 0
+        isStalled = stillLooks >= Self.looksThatCount + extraLooks
         lastProgress = progress
     }
 }

@@ -111,9 +111,10 @@ final class WriteQueue: @unchecked Sendable {
     /// at once. The writes of clients and the merges that the writer has taken fail too, though they may still be
     /// committed. Its other requests go on waiting, since their callers must know what they have changed.
     func watch() {
+        vitals.noteActivity()
         condition.lock()
         let wasStalled = stall.isStalled
-        stall.look(progress: taken == nil ? nil : vitals.progress.value)
+        stall.look(progress: taken == nil ? nil : vitals.progress.value, extraLooks: vitals.syncLooks)
         guard stall.isStalled, !wasStalled else { return condition.unlock() }
         let (begun, waiting, waitingMerges) = (taken ?? [], Array(locals) + chores, merges)
         (locals, chores, merges, bytes) = ([], [], [], 0)

@@ -11,6 +11,7 @@ final class Writer: Sendable {
         self.queue = queue
         let ended = ended
         try SystemThread.start("store-writer") {
+            queue.vitals.thread.value = ThreadActivity()
             Self.run(core)
             lock.release()
             ended.open()

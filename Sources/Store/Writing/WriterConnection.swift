@@ -1,6 +1,7 @@
 internal import ACSReplication
 internal import ACSRuntime
 internal import CACSSQLite
+internal import Glibc
 
 /// The only connection that writes, with the statements of a transaction. For the writer's thread.
 final class WriterConnection {
@@ -43,7 +44,7 @@ final class WriterConnection {
     deinit { vitals.letGo(connection) }
 
     /// Outside of a write transaction this is only a hint, since another program may be making a checkpoint.
-    var seemsLogCut: Bool { isLogCut || files.system.size(of: logPath) < connection.committedLogBytes }
+    var seemsLogCut: Bool { isLogCut || measureLog() < connection.committedLogBytes }
 
     /// Throws if another program has truncated the log. SQLite would write behind the gap, and the next start would drop
     /// all of these commits. Call this within a write transaction.
@@ -113,10 +114,33 @@ final class WriterConnection {
     func trimLog() {
         // One large write may fill more than the usual log.
         let limit: Int64 = Self.maxUsualLogBytes * (largeWrites == nil ? 1 : 8)
-        var isOversized: Bool { files.system.size(of: logPath) > limit }
+        var isOversized: Bool { measureLog() > limit }
         guard isOversized else { return vitals.isLogOversized.set(false) }
         checkpoint()
         vitals.isLogOversized.set(isOversized)
+    }
+
+    /// Empties the log, and waits about 50 ms at most for its readers. Nothing is committed meanwhile, so reads that begin
+    /// after the log was copied do not need it. Returns `false` if a longer read is in the way.
+    func emptyLogAfterQuickReads() -> Bool {
+        let deadline: ContinuousClock.Instant = .now + .milliseconds(50)
+        var tryCount: Int = 0
+        // The first tries may use up that time for copying.
+        while tryCount < 4 || ContinuousClock.now < deadline, !seemsLogCut, let isEmptied = try? emptyLog() {
+            if isEmptied {
+                trimLog()
+                return true
+            }
+            tryCount += 1
+            usleep(4_000)
+        }
+        return false
+    }
+
+    private func measureLog() -> Int64 {
+        let bytes: Int64 = files.system.size(of: logPath)
+        vitals.logBytes.value = bytes
+        return bytes
     }
 
     /// Returns `false` if a reader is in the way. SQLite would wait for the reader, and all writes with it.

@@ -8,6 +8,8 @@ final class WriterVitals: Sendable {
     private static let machineSteps: Int32 = 10_000
     /// The wait for a lock of another program: 5 s in all, in pauses of 5 ms.
     private static let lockPauses: (count: Int32, microseconds: UInt32) = (1_000, 5_000)
+    /// A slow disk writes this much between two looks of a `StallWatch`.
+    private static let bytesPerLook: Int64 = 16 << 20
 
     /// Grows while the writer computes or waits for a lock. It stands still within a call to the disk.
     let progress = AtomicCount()
@@ -15,6 +17,16 @@ final class WriterVitals: Sendable {
     let failure = LockedBox<DiskFault?>(nil)
     /// Whether the log was larger than `WriterConnection.maxUsualLogBytes` after the last try to empty it.
     let isLogOversized = AtomicFlag()
+    /// The size of the log when the writer last looked.
+    let logBytes: LockedBox<Int64> = LockedBox(0)
+    /// `nil` without a writer thread, so the simulator does not depend on the processor.
+    let thread: LockedBox<ThreadActivity?> = LockedBox(nil)
+
+    /// The further looks that one sync of an oversized log, or of its checkpoint, may take. A sync shows no progress.
+    var syncLooks: Int { Int(max(0, logBytes.value - WriterConnection.maxUsualLogBytes) / Self.bytesPerLook) }
+
+    /// Counts the processor time of the writer's thread as progress. Call this before each look.
+    func noteActivity() { if thread.update({ $0?.look() == true }) { progress.add() } }
 
     /// Counts the work and the waits of this connection as progress. The caller keeps `self` alive until `letGo`.
     func watch(_ connection: borrowing Connection) {

@@ -52,7 +52,7 @@ struct CollectionListTests {
     func unread(kind: CollectionKind) async throws {
         try await ServedCollection.with(kind) { served in
             try await served.fill(1_000)
-            // The lists are asked for at once, so only their turns keep them from all passing the check.
+            // The lists are asked for at once, so all may pass the check before their reads.
             let responses = try await withThrowingTaskGroup(of: Response.self) { group in
                 for _ in 0..<120 { group.addTask { try await served.open(.get, kind.list + "?limit=1000") } }
                 return try await group.reduce(into: []) { $0.append($1) }

@@ -12,7 +12,8 @@ static void hang(void) {
     if (file < 0) return;
     if (write(file, "x", 1) != 1) abort();
     close(file);
-    while (access(path, F_OK) == 0) usleep(5000);
+    // Shorter pauses could take so much processor time that the thread counts as working.
+    while (access(path, F_OK) == 0) usleep(25000);
 }
 
 int fsync(int descriptor) {
