@@ -55,6 +55,7 @@ extension Node {
     /// are down, or whose data has not come by then. A node that has not met its cluster adds `Wait.unknownMembers`.
     package func catchUp() async throws(NodeError) -> [String] {
         let store: Store = try servingStore
+        try await awaitEdits(of: store)
         guard !standsAlone else { return store.holdupsAlone.map(\.replica.name).sorted() }
         guard let driver else { throw NodeError(notReady: readiness) }
         let end: Wait.End = await driver.wait(.caughtUp)
@@ -62,6 +63,13 @@ extension Node {
             throw NodeError(end.cause == .crowded ? StoreError.overloaded : StoreError.closed)
         }
         return end.notAsked
+    }
+
+    /// Waits up to 5 s until the records have the large writes of other programs.
+    func awaitEdits(of store: Store) async throws(NodeError) {
+        for _ in 0..<100 where store.waitingEditCount > 0 { try? await Task.sleep(for: .milliseconds(50)) }
+        guard case let count = store.waitingEditCount, count > 0 else { return }
+        throw NodeError(.unavailable, "the node is still taking over about \(count) writes by SQL; try again later")
     }
 
     /// The form of a token that `awaited` reads.

@@ -42,6 +42,8 @@ public final class Node: Sendable {
     let backupSchedule: BackupSchedule?
     /// See `noteCrowding`.
     let crowdings: LockedBox<RepeatedLog> = LockedBox(RepeatedLog())
+    /// See `collectionFigures`.
+    let survey: CollectionSurvey = CollectionSurvey()
     private let settings: NodeSettings
     private let clock = HeldClock()
     private let scrubPasses = AtomicCount()

@@ -57,7 +57,8 @@ struct Upkeep: Sendable {
         switch (job, error) {
         case (.collect, _), (.shrink, _): "The room of deleted todos could not be freed"
         // The next pass finds the same buckets. `watchDisk` reports a disk that hangs.
-        case (.scrub, _), (_, .overloaded), (_, .diskHangs), (_, .cancelled): nil
+        case (.scrub, _), (_, .overloaded), (_, .diskHangs), (_, .cancelled), (.advanceTables, .busy): nil
+        case (.advanceTables, _): "Could not take over SQL writes, or build a table or search index: trying on"
         case (.prove, _), (.repair, _), (.checkIndexes, _): "The database has a fault that the node cannot repair"
         }
     }

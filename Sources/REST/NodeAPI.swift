@@ -35,7 +35,9 @@ package struct NodeAPI: Sendable {
         let (logger, kind, wantsToken) = (parts.node.logger, settings.cluster?.transport.kind, tokens.general != nil)
         let status: StatusReporter = StatusReporter(settings: settings, parts: parts)
         let health: HealthEndpoints = HealthEndpoints(
-            readiness: { parts.readiness }, status: { await status.report() }, transport: kind)
+            readiness: { parts.readiness }, status: { await status.report(isForOperator: wantsToken) }, transport: kind)
+        var probedHealth: HealthEndpoints = health
+        probedHealth.status = { await status.report(isForOperator: true) }
         unsent = SharedRoom(maximum: limits.maximumUnsentBytes)
         let (node, lists): (Node, Lists) = (parts.node, Lists(unsent: unsent))
         let feed: EventFeed = EventFeed(nodeName: settings.nodeName, limits: EventLimits(limits))
@@ -53,7 +55,10 @@ package struct NodeAPI: Sendable {
         (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
         let figures: NodeFigures = NodeFigures(http: HTTPMetrics(), commits: CommitMetrics(), transportKind: kind)
         let collector: MetricsCollector = MetricsCollector {
-            await figures.read(parts, feed, certificateEnd: certificateEnd())
+            await figures.read(parts, feed, certificateEnd: certificateEnd(), isForOperator: wantsToken)
+        }
+        let probedCollector: MetricsCollector = MetricsCollector {
+            await figures.read(parts, feed, certificateEnd: certificateEnd(), isForOperator: true)
         }
         describe = { [common] in
             var api: API = common
@@ -78,7 +83,7 @@ package struct NodeAPI: Sendable {
             api.endpoints.append(collector.endpoint)
             return api
         }
-        (api, probes) = (describe(), health.all + [collector.endpoint])
+        (api, probes) = (describe(), probedHealth.all + [probedCollector.endpoint])
         observer = NodeObserver(metrics: figures.http, logger: logger)
         hooks = NodeHooks(feed, figures.commits)
         let own: [(name: String, service: any Service)] = [

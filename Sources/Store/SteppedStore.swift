@@ -202,6 +202,7 @@ package final class SteppedStore {
                 try opened.core.readAfterDamage()
             }
             opened.rows.shared.hasUncheckedIndexes.set(false)
+        case .advanceTables: isDone = try !opened.core.advanceTables()
         case .scrub: try scrub.step(opened.rows.shared, reader)
         case .repair(let isAfterScrub): try opened.core.repair(buckets: isAfterScrub ? scrub.suspects : [])
         case .shrink(let isRepeated): isDone = try opened.core.shrink(isRepeated: isRepeated)

@@ -1,67 +1,29 @@
 internal import ACSReplication
-internal import ACSRuntime
 
 /// Declarations that change while the store is open.
 extension Store {
-    /// Makes the tables those of these collections. A new or changed table is filled in short transactions, and only its
-    /// queries fail meanwhile. Calls must not overlap. Throws only if nothing has changed. `onFailure` learns of the first
-    /// failure of a fill, which is tried again.
-    package func declare(_ layouts: [CollectionLayout], onFailure: (StoreError) -> Void = { _ in })
-        async throws(StoreError)
-    {
-        let (old, new) = (listedFields.value, layouts.fieldsByName)
-        listedFields.value = old.filter { new[$0.key] == $0.value }
+    /// Makes the tables those of these collections. Large ones are prepared in short transactions, and then all change at
+    /// once. Queries by the old declarations work throughout. Calls must not overlap. If this throws, the old tables stay.
+    package func declare(_ layouts: [CollectionLayout]) async throws(StoreError) {
         do throws(StoreError) {
+            try await inParts { (core) throws(StoreError) in try core.prepareTables(for: layouts) }
+            try await takeWaitingEdits()
             try await chore { (core) throws(StoreError) in try core.declare(layouts) }
         } catch {
-            listedFields.value = old
+            try? await chore { $0.abandonBuilds() }
             throw error
         }
-        var hasFailed: Bool = false
-        for layout in layouts {
-            while true {
-                do throws(StoreError) {
-                    let began: ContinuousClock.Instant = .now
-                    guard try await chore({ (core) throws(StoreError) in try core.fill(layout.name) }) else { break }
-                    // Other writes get a third of the writer's time.
-                    try? await Task.sleep(for: (.now - began) / 2)
-                } catch {
-                    if error == .closed { return }
-                    if !hasFailed { onFailure(error) }
-                    hasFailed = true
-                    // A full disk may get room.
-                    try? await Task.sleep(for: .seconds(1))
-                }
-                // The next start fills the table.
-                if Task.isCancelled { return }
+    }
+
+    /// Repeats a chore while it returns `true`. Other writes get a third of the writer's time.
+    func inParts(_ part: @escaping @Sendable (WriterCore) throws(StoreError) -> Bool) async throws(StoreError) {
+        while true {
+            let began: ContinuousClock.Instant = .now
+            // Another program may hold the lock for long, and the parts so far are worth keeping.
+            do throws(StoreError) { guard try await chore(part) else { return } } catch .busy, .overloaded {
+                try? await Task.sleep(for: .milliseconds(100))
             }
+            guard (try? await Task.sleep(for: (.now - began) / 2)) != nil else { throw .cancelled }
         }
-        listedFields.value = new
     }
-
-    /// Runs a query among the lists, without the records that have expired. Throws `tableChanges` if a table was not as the
-    /// query expects it.
-    func read<Value: Sendable>(
-        _ query: RecordQuery, _ body: @escaping @Sendable (Reader, RecordQuery) throws(StoreError) -> Value
-    ) async throws(StoreError) -> Value {
-        func check() throws(StoreError) {
-            let listed: [String: [CollectionLayout.Column]] = listedFields.value
-            guard let changed = query.layout.tables.first(where: { listed[$0.name] != $0.fields }) else { return }
-            throw .tableChanges(name: changed.name)
-        }
-        try check()
-        let result: Result<Value, StoreError>
-        do throws(StoreError) {
-            result = .success(
-                try await readers.read(.list) { [query = hidingExpired(query)] (reader) throws(StoreError) in
-                    try body(reader, query)
-                })
-        } catch { result = .failure(error) }
-        try check()
-        return try result.get()
-    }
-}
-
-extension [CollectionLayout] {
-    var fieldsByName: [String: [CollectionLayout.Column]] { Dictionary(map { ($0.name, $0.fields) }) { $1 } }
 }

@@ -15,6 +15,7 @@ extension Store {
             switch job {
             case .prove: isDone = try await prove()
             case .checkIndexes: try await checkIndexes()
+            case .advanceTables: isDone = try await !chore { (core) throws(StoreError) in try core.advanceTables() }
             case .scrub: return (.success(.done), try await advance(&scrub))
             case .repair(let isAfterScrub): try await repair(after: isAfterScrub ? scrub : nil)
             case .collect(let age): isDone = try await !collectAlone(age: age)
@@ -69,7 +70,8 @@ extension Store {
     /// The database as it is now, with all acknowledged writes. The log cannot be reused while the snapshot lives. Use
     /// one snapshot at a time. `doubt` goes into its label.
     package func snapshot(doubt: String? = nil) async throws(StoreError) -> Snapshot {
-        try await chore { [self] (core) throws(StoreError) in
+        try await takeWaitingEdits()
+        return try await chore { [self] (core) throws(StoreError) in
             try core.takeOutsideChanges()
             let label = BackupLabel(
                 fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds,

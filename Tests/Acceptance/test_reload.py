@@ -165,33 +165,27 @@ def test_a_wrong_file_changes_nothing() -> None:
         same(client.get("/api/prices").ids, ["tea"], "the view of the file of collections")
 
 
-def test_other_collections_serve_while_a_table_is_filled() -> None:
-    count = 60_000
+def test_lists_go_on_while_a_table_changes() -> None:
+    count = 30_000
     with cluster(1, DECLARATIONS) as [node]:
         client, fields = Client(node), node.settings["collections"]["products"]["fields"]
         lines = "".join(f"p{number:05},{'x' * 300},1\n" for number in range(count))
         run(executable(), "import", "--collection", "products", "--url", node.url, text="id,name,price\n" + lines)
 
-        def is_filling() -> bool:
-            return bool(client.send("GET /api/products?limit=1").status == 503)
+        def has_reloaded(times: int) -> bool:
+            nonlocal count
+            is_done = len(results(node)) == times
+            count -= 1
+            client.expect(204, f"DELETE /api/products/p{count:05}")
+            client.expect(200, "PATCH /api/products/p00000", {"price": count})
+            totals = client.get("/api/products?total=count,sum:price").json
+            same(totals, [{"count": count, "sum_price": 2 * count - 1}], "the totals")
+            same(client.get("/api/prices?limit=1").json, [{"id": "p00000", "price": count}], "the view")
+            return is_done
 
-        # On a busy machine this test may miss one fill.
-        for attempt in range(5):
-            fields[f"more{attempt}"] = "string"
+        for times, change in enumerate([{"note": "string"}, {"stock": "counter"}, {"price": "number"}], start=1):
+            fields |= change
             hang_up(node)
-            eventually("the fill begins", lambda done=attempt: is_filling() or len(results(node)) > done)
-            view = client.send("GET /api/prices?limit=1").status
-            client.expect(201, "POST /api/notes", {})
-            same(len(client.get("/api/notes").json), attempt + 1, "the notes")
-            # The fill has passed the first record, and has not reached the last one.
-            for number in [0, count - 1]:
-                client.expect(200, f"PATCH /api/products/p{number:05}", {"price": attempt + 2})
-            client.expect(204, f"DELETE /api/products/p{count - 2 - attempt}")
-            has_served = is_filling()
-            eventually("the fill ends", lambda done=attempt: len(results(node)) > done)
-            totals = client.get(f"/api/products?total=count,sum:price&more{attempt}:null=true").json
-            same(totals, [{"count": count - attempt - 1, "sum_price": count + attempt + 1}], "the filled table")
-            if has_served:
-                same(view, 503, "the status of a view over that table")
-                return
-        require(False, "no requests were answered during five fills")
+            eventually("the reload ends", lambda times=times: has_reloaded(times))
+            require(APPLIED in results(node)[-1], results(node)[-1])
+        same(client.get("/api/products?stock=0&note:null=true&total=count").json, [{"count": count}], "the new fields")

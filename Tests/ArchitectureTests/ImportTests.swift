@@ -92,7 +92,8 @@ struct ImportTests {
             "Runtime", "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
         "Benchmarks": [
-            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "Foundation", "Glibc", "Logging", "Replication",
+            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "CSodium", "Foundation", "Glibc", "Logging",
+            "Replication",
             "Reports", "Runtime", "Store", "Transport",
         ],
         // Uses the C library's logarithm.

@@ -69,6 +69,17 @@ final class Shop {
         try await store.write([product(action, id, values)])[0]
     }
 
+    /// Does all that the upkeep would do for the tables.
+    func finishTables() async throws {
+        try await store.inParts { (core) throws(StoreError) in try core.advanceTables() }
+    }
+
+    func ids(_ query: RecordQuery) async throws -> [String] {
+        try await store.page(query, timeLimit: .seconds(60)).rows.map {
+            if case .string(let id) = $0[0] { id } else { "" }
+        }
+    }
+
     /// Adds to the counter and to the set.
     @discardableResult
     func add(_ amount: Int64, _ tags: [String] = [], to id: String) async throws -> RecordOutcome {

@@ -35,7 +35,7 @@ extension Node {
     ///
     /// - Throws: ``NodeError/Code/refused`` if no node has taken the data. This one stays a member then.
     public func leave() async throws(NodeError) {
-        _ = try servingStore
+        try await awaitEdits(of: servingStore)
         guard let driver else { throw .noHeir }
         switch await driver.retire() {
         case nil: throw interruption

@@ -78,7 +78,7 @@ struct HistoryEndpoints: Sendable {
         if let given = arguments.text("cursor") {
             cursor = try await node.place(of: given, of: key, in: resource.declaration, limit: count)
         }
-        let body: ResponseBody = try await lists.body(for: arguments.client) {
+        let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller) {
             var page: (versions: [RecordVersion], next: Int64?) = try await node.versions(
                 of: key, in: resource.declaration, before: cursor, limit: count)
             // The history of an owner begins where the record became its own.
@@ -147,7 +147,7 @@ struct HistoryEndpoints: Sendable {
             return try await node.row(key)?.record.map(owner.owns) != false
         }
         let limit: Int? = arguments.integer("limit").map(Int.init)
-        let body: ResponseBody = try await lists.body(for: arguments.client) {
+        let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller) {
             let page: [ConflictPages.Found] = try await pages.next(upTo: limit ?? 100, from: node)
             let bytes: Int = page.reduce(0) { $0 + 512 + $1.conflict.lost.bytes.count + $1.conflict.kept.bytes.count }
             return Lists.Part(count: page.count, bytes: bytes, isLast: limit != nil || pages.isAtEnd) {

@@ -39,7 +39,7 @@ struct TodoEndpoints<Service: TodoService>: Sendable {
         if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
         var cursor: TodoCursor? = list.cursor
         // A todo that is created meanwhile is newer than the place in the list, so no todo shows twice.
-        let body: ResponseBody = try await lists.body(for: arguments.client) {
+        let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller) {
             let count: Int = list.limit ?? TodoList.chunkCount
             // One more todo than the part shows tells whether there is a next one.
             let todos: [Todo] = try await service.page(

@@ -12,14 +12,16 @@ extension Connection {
         let tables: CollectionTables = try CollectionTables(on: self)
         let records: RowScanner = try RowScanner(.records, .key, on: self)
         try tables.open(self)
-        try tables.takeEdits { (edit) throws(StoreError) in
+        func revert(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
             let record: UserRecord?
             // The check of the rows reports damage.
             do throws(StoreError) { record = try records.record(key: edit.key)?.encoded.record } catch .rowChanged {
-                return
+                return true
             }
             try tables.tables[edit.key.collection]?.show(record, id: edit.key.id)
+            return true
         }
+        while try tables.takeEdits(revert) {}
     }
 
     /// The same for a backup of 0.4.0, unless somebody has edited the backup itself.

@@ -3,21 +3,54 @@ internal import ACSReplication
 /// The SQL that makes a collection's table. All names in it were checked by `CollectionLayout`.
 extension CollectionLayout {
     /// No constraint but the key, since a merge must never fail. A row that another program inserts may lack `created_at`.
+    /// `ADD COLUMN` turns this text into that of the longer layout.
     var createTable: String {
+        let columns: String = fields.map { ", " + $0.definition }.joined()
+        return "CREATE TABLE \(quoted) (id TEXT PRIMARY KEY NOT NULL, created_at TEXT\(columns))"
+    }
+
+    /// The table of releases 0.3.0 and 0.4.0, in which each row of over 1,000 bytes takes a page of its own.
+    var createTableWithoutRowids: String {
         let columns = fields.map { ",\n  \($0.quoted) \($0.type.sqlType)" }.joined()
         return "CREATE TABLE \(quoted) (\n  id TEXT PRIMARY KEY NOT NULL,\n  created_at TEXT\(columns)\n) WITHOUT ROWID"
     }
 
     /// The beginning of the names of this table's indexes and triggers. No collection's name has a colon.
-    var ownPrefix: String { "acs:\(name):" }
+    var ownPrefix: String { isNext ? tableName + ":" : "acs:\(name):" }
 
-    /// The statements that make the indexes, by name.
+    /// The statements that make the indexes, by name. Each ends with the id, which breaks the ties of every order.
     var createIndexes: [String: String] {
-        let statements = indexes.map { columns in
+        let statements = allIndexes.map { columns in
             let index = ownPrefix + columns.map { $0.name.lowercased() }.joined(separator: ",")
-            return (index, "CREATE INDEX \"\(index)\" ON \(quoted) (\(columns.map(\.quoted).joined(separator: ", ")))")
+            let keys: String = (columns + [.id]).distinct.map(\.quoted).joined(separator: ", ")
+            return (index, "CREATE INDEX \"\(index)\" ON \(quoted) (\(keys))")
         }
         return Dictionary(statements) { first, _ in first }
+    }
+
+    /// Whether a row of `acs_times` is an insert into this table, or an update of a string. The search index lacks those
+    /// texts. The plus sign leaves SQLite only the index of `createEditIndexes`.
+    var isEditOfText: String {
+        let unchanged: String = fields.map { $0.type == .string ? "0" : "?" }.joined()
+        return "+collection = '\(name)' AND what NOT GLOB '\(unchanged)' AND what <> 'delete'"
+    }
+
+    /// As `createIndexes`, for `acs_times`.
+    var createEditIndexes: [String: String] {
+        let index: String = ownPrefix + "edits of \(fields.count) fields"
+        return hasSearchIndex
+            ? [index: "CREATE INDEX \"\(index)\" ON acs_times (record_id) WHERE \(isEditOfText)"] : [:]
+    }
+
+    /// For a table with `expires_at`.
+    func ids(expiredUpTo time: Int64) -> SQLText {
+        SQLText("SELECT id FROM main.\(quoted) WHERE expires_at <= ?", [.timestamp(milliseconds: time)])
+    }
+
+    /// The others.
+    func ids(aliveAt time: Int64) -> SQLText {
+        let select: String = "SELECT id FROM main.\(quoted) WHERE expires_at"
+        return SQLText("\(select) > ? UNION ALL \(select) ISNULL", [.timestamp(milliseconds: time)])
     }
 
     /// The name of the view that `createTriggers` may add.
@@ -43,24 +76,6 @@ extension CollectionLayout {
         ])
         if withView { all[checkView] = createCheckView }
         return all
-    }
-
-    /// The same for the triggers that a table has while it is filled in parts. A record whose row is still missing looks
-    /// absent to other programs, so their `INSERT OR IGNORE` would replace it.
-    var createFillTriggers: [String: String] {
-        let rest: String = """
-             ON \(quoted) BEGIN
-              SELECT RAISE(ABORT, 'the node is filling \(name) and has yet to add this row; try again later')
-                WHERE \(RecordTable.exists("NEW.id", in: self))
-                AND NOT EXISTS (SELECT 1 FROM \(quoted) AS _shown WHERE _shown.id = NEW.id)
-                AND NOT EXISTS (SELECT 1 FROM acs_times WHERE collection = '\(name)' AND record_id = +NEW.id);
-            END
-            """
-        return Dictionary(
-            uniqueKeysWithValues: ["insert", "update of id"].map { write in
-                let trigger: String = "\(ownPrefix)before \(write)"
-                return (trigger, "CREATE TRIGGER \"\(trigger)\" BEFORE \(write)" + rest)
-            })
     }
 
     private func refusal(of column: Column) -> String {
@@ -131,6 +146,8 @@ extension CollectionLayout {
 }
 
 extension CollectionLayout.Column {
+    var definition: String { "\(quoted) \(type.sqlType)" }
+
     /// The column's time in the standard form; NULL for any other value. SQLite would round the digits beyond the
     /// millisecond, so they are cut off first, as in the API.
     var standardized: String {

@@ -51,6 +51,22 @@ package struct CollectionLayout: Hashable, Sendable {
 
         var quoted: String { "\"\(name)\"" }
 
+        /// Name, stored name and tag, and any kind but `plain`.
+        var text: String {
+            "\(name) \(String(decoding: storedName, as: UTF8.self)) \(type.rawValue)"
+                + (kind == .plain ? "" : " \(kind.rawValue)")
+        }
+
+        init?(text: Substring) {
+            let words: [String] = text.split(separator: " ").map(String.init)
+            guard words.count >= 3, let type = UInt8(words[2]).flatMap(FieldType.init),
+                let kind = words.count == 3 ? .plain : Kind(rawValue: words[3]),
+                let column = words[1].utf8.elementsEqual(UserRecord.expiryName)
+                    ? .expiresAt : Column(words[0], type, storedAs: words[1], kind: kind)
+            else { return nil }
+            self = column
+        }
+
         /// What the column shows of a value. A counter and a set are never null.
         package func content(of value: FieldValue) -> FieldValue.Content {
             switch kind {
@@ -81,6 +97,10 @@ package struct CollectionLayout: Hashable, Sendable {
     package var automatic: Set<ArraySlice<UInt8>> = []
     /// The stored name of the field with the record's owner.
     package var owner: ArraySlice<UInt8>?
+    /// Whether each node keeps an index for searches.
+    package var hasSearchIndex: Bool = false
+    /// See `next`.
+    private(set) var isNext: Bool = false
     /// For a view, which has no table. Its `fields` are all of its columns.
     package private(set) var view: ViewQuery?
 
@@ -130,27 +150,32 @@ package struct CollectionLayout: Hashable, Sendable {
     /// See `FieldChanges.sets`.
     package var sets: [ArraySlice<UInt8>] { fields.filter { $0.kind == .set }.map(\.storedName) }
 
-    var quoted: String { "\"\(name)\"" }
-
-    /// The fields as `acs_tables` keeps them: a line of name, stored name and tag for each, and any kind but `plain`.
-    var text: String {
-        fields.map {
-            let kind: String = $0.kind == .plain ? "" : " \($0.kind.rawValue)"
-            return "\($0.name) \(String(decoding: $0.storedName, as: UTF8.self)) \($0.type.rawValue)\(kind)\n"
-        }.joined()
+    /// The declared indexes, and one each for the owner and the expiry unless a declared one begins with that column.
+    var allIndexes: [[Column]] {
+        guard view == nil, owner != nil || hasExpiry else { return indexes }
+        let implied: [Column] = fields.filter { $0.storedName == owner || $0 == .expiresAt }
+        return indexes + implied.filter { column in !indexes.contains { $0.first == column } }.map { [$0] }
     }
+
+    /// The same layout with the names that its table and indexes have during a `TableBuild`.
+    var next: Self {
+        var next: Self = self
+        next.isNext = true
+        return next
+    }
+
+    var tableName: String { isNext ? "acs_next:" + name : name }
+
+    var quoted: String { "\"\(tableName)\"" }
+
+    /// The fields as `acs_tables` keeps them, a line for each.
+    var text: String { fields.map { $0.text + "\n" }.joined() }
 
     /// A layout without indexes, from its `text`.
     init?(_ name: String, text: String) {
-        var fields: [Column] = []
-        for words in text.split(separator: "\n").map({ $0.split(separator: " ").map(String.init) }) {
-            guard words.count >= 3, let type = UInt8(words[2]).flatMap(FieldType.init),
-                let kind = words.count == 3 ? .plain : Column.Kind(rawValue: words[3]),
-                let column = words[1].utf8.elementsEqual(UserRecord.expiryName)
-                    ? .expiresAt : Column(words[0], type, storedAs: words[1], kind: kind)
-            else { return nil }
-            fields.append(column)
-        }
+        let lines: [Substring] = text.split(separator: "\n")
+        let fields: [Column] = lines.compactMap(Column.init(text:))
+        guard fields.count == lines.count else { return nil }
         self.init(name, fields: fields)
     }
 }

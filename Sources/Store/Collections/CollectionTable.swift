@@ -3,12 +3,20 @@ internal import ACSReplication
 /// The ordinary table of one collection: a row for each living record, and a column for each declared field. For the
 /// thread of its connection. Writes run within the caller's transaction.
 final class CollectionTable {
+    /// The result of `fill`.
+    struct Filled {
+        /// The key from which to go on; `nil` at the end.
+        var next: String?
+        var rowCount: Int = 0
+        /// Of all records that were read.
+        var mistypedCount: Int = 0
+    }
+
     /// Further kinds of updates replace their rows.
     private static let maxUpdateCount: Int = 8
 
     let layout: CollectionLayout
-    /// The key from which `fill` goes on; `nil`: the table has all records.
-    var fillPlace: String?
+    var statistics: TableStatistics = .init()
     private let putMany: MultiRowStatement
     private let delete: Statement
     /// These two grow with the columns, and so are prepared at their first use.
@@ -23,7 +31,8 @@ final class CollectionTable {
     init(_ layout: CollectionLayout, on connection: borrowing Connection) throws(StoreError) {
         self.layout = layout
         columns = layout.columns
-        indexed = columns.enumerated().dropFirst().filter { layout.indexes.joined().contains($1) }.map { $0.offset }
+        let keys: Set<CollectionLayout.Column> = Set(layout.allIndexes.joined())
+        indexed = columns.enumerated().dropFirst().filter { keys.contains($1) }.map { $0.offset }
         putMany = MultiRowStatement(columnCount: layout.columns.count) { Self.replace(in: layout, $0) }
         delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
     }
@@ -66,15 +75,16 @@ final class CollectionTable {
     /// Writes the row without the indexes whose columns are the same in both records. Returns whether it has.
     private func update(from old: UserRecord, to new: UserRecord, id: String) throws(StoreError) -> Bool {
         let kept: [Int] = indexed.filter { old.content(of: columns[$0]) == new.content(of: columns[$0]) }
-        guard !kept.isEmpty, let update = try preparedUpdate(keeping: kept) else { return false }
+        guard let update = try preparedUpdate(keeping: kept) else { return false }
         try bind(new, id: id, to: update.statement, at: 1)
         return try update.statement.updatedCount() == 1
     }
 
     /// Makes the row with this id show the record. `nil` and a tombstone remove it. `old`: what the row probably shows.
     func show(_ record: UserRecord?, after old: UserRecord? = nil, id: String) throws(StoreError) {
+        statistics.changeCount += 1
         guard let record, !record.isDeleted else { return _ = try delete.run(id) }
-        if let old, !old.isDeleted, !indexed.isEmpty, try update(from: old, to: record, id: id) { return }
+        if let old, !old.isDeleted, try update(from: old, to: record, id: id) { return }
         let put: PreparedQuery = try preparedPut()
         try bind(record, id: id, to: put.statement, at: 1)
         try put.statement.run()
@@ -82,6 +92,7 @@ final class CollectionTable {
 
     /// Makes the table show these living records.
     func show(_ records: ArraySlice<UserRecord>, _ connection: borrowing Connection) throws(StoreError) {
+        statistics.changeCount += records.count
         try putMany.run(records.indices, on: connection) { (index, put, first) throws(StoreError) in
             try bind(records[index], id: records[index].key.id, to: put, at: first)
         }
@@ -110,27 +121,28 @@ final class CollectionTable {
         return layout.fields.count { $0.hides(record[$0.storedName]) }
     }
 
-    /// Whether `fill` has passed this key.
-    func isFilled(at key: RowKey) -> Bool { fillPlace.map { key.text.utf8.lexicographicallyPrecedes($0.utf8) } ?? true }
-
-    /// Adds records of about `maxBytes` from `fillPlace` on, and returns the sum of their `mistypedCount`. Damaged ones are
-    /// left out; their repair fills the table again.
-    func fill(upTo maxBytes: Int, _ connection: borrowing Connection) throws(StoreError) -> Int {
-        var (mistyped, bytes): (Int, Int) = (0, 0)
+    /// Reads records of about `maxBytes` from the key `start` on, and adds the wanted ones. Damaged ones are left out; their
+    /// repair fills the table again.
+    func fill(
+        from start: String? = nil, upTo maxBytes: Int = .max, where isWanted: (UserRecord) -> Bool = { _ in true },
+        _ connection: borrowing Connection
+    ) throws(StoreError) -> Filled {
+        var (filled, bytes): (Filled, Int) = (Filled(), 0)
         let records = try RowScanner(.records, .fromKey, on: connection)
         let prefix = layout.name + "/"
-        try records.statement.bind(fillPlace ?? prefix, at: 1)
+        try records.statement.bind(start ?? prefix, at: 1)
         while try records.next(), records.statement.withRawBytes(1, { $0.starts(with: prefix.utf8) }) {
             guard let row = records.verifiedRow(), let record = row.record else { continue }
             guard bytes < maxBytes else {
-                fillPlace = record.key.text.string
-                return mistyped
+                filled.next = record.key.text.string
+                break
             }
-            try show(record, id: record.key.id)
-            mistyped += mistypedCount(in: record)
+            filled.mistypedCount += mistypedCount(in: record)
             bytes += row.bytes.count + 256
+            guard isWanted(record) else { continue }
+            try show(record, id: record.key.id)
+            filled.rowCount += 1
         }
-        fillPlace = nil
-        return mistyped
+        return filled
     }
 }

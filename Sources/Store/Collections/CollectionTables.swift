@@ -16,8 +16,6 @@ final class CollectionTables {
         let name: String
         let text: String
         let isStale: Bool
-        /// Whether the table lacks records that `fillPart` would add. It is stale too.
-        let isPartial: Bool
         /// Whether the triggers that note writes are there, and those that note their times.
         var hasTriggers: (edits: Bool, times: Bool) = (false, false)
         /// See `CollectionLayout.createTriggers`.
@@ -28,30 +26,22 @@ final class CollectionTables {
         var altered: TableReader?
     }
 
-    /// The value of `is_stale` while a table is filled in parts.
-    static let partial: Int64 = 2
-
     /// The tables that follow the records, by name.
     private(set) var tables: [String: CollectionTable] = [:]
-    /// Whether `tables` may be those of a transaction that was rolled back. Reset this after each commit.
-    var isInDoubt = false
+    /// Whether `tables` may be those of a transaction that was rolled back.
+    private(set) var isInDoubt = false
     /// Whether the transaction may have changed `Connection.mistypedCounts` or `undeclaredCollections`. Reset this at its
     /// end.
     var haveFiguresChanged: Bool = false
     private var made: [Made] = []
-    private let edits: Statement
-    private let clearEdits: Statement
-    private let editTimes: EditTimes
-    private let clearTimes: Statement
+    /// The tables that follow the records and are not stale, each with whether it has rowids.
+    private var sound: [String: Bool] = [:]
+    private var builds: (present: [String: TableBuild], committed: [String: TableBuild]) = ([:], [:])
+    let log: EditLog
     private let addMistyped: Statement
 
     init(on connection: borrowing Connection) throws(StoreError) {
-        edits = try Statement("SELECT DISTINCT collection, record_id FROM acs_edits", on: connection)
-        // Without a condition SQLite would write a page even if the table is empty.
-        clearEdits = try Statement("DELETE FROM acs_edits WHERE rowid = rowid", on: connection)
-        editTimes = try EditTimes(on: connection)
-        clearTimes = try Statement(
-            "DELETE FROM acs_times WHERE collection IN (SELECT name FROM acs_tables)", on: connection)
+        log = try EditLog(on: connection)
         addMistyped = try Statement("UPDATE acs_tables SET mistyped = mistyped + ?2 WHERE name = ?1", on: connection)
     }
 
@@ -59,16 +49,14 @@ final class CollectionTables {
     /// or its triggers. Only the rows that triggers have noted count then, with the columns that are `declared` too.
     func open(_ connection: borrowing Connection, declared: [CollectionLayout] = []) throws(StoreError) {
         let select = try Statement("SELECT name, layout, is_stale FROM acs_tables", on: connection)
-        (made, isInDoubt) = ([], true)
+        (made, sound, isInDoubt) = ([], [:], true)
         while try select.step() {
-            made.append(
-                Made(
-                    name: select.text(0), text: select.text(1), isStale: select.isTrue(2),
-                    isPartial: select.integer(2) == Self.partial))
+            made.append(Made(name: select.text(0), text: select.text(1), isStale: select.isTrue(2)))
         }
-        guard !made.isEmpty else { return tables = [:] }
+        guard !made.isEmpty || !builds.present.isEmpty else { return tables = [:] }
         let found = Set(try connection.texts("SELECT sql FROM sqlite_schema WHERE type = 'table' OR name GLOB 'acs:*'"))
         let views: Set<String> = Set(try connection.texts("SELECT name FROM sqlite_schema WHERE type = 'view'"))
+        builds.present = builds.present.filter { found.contains($1.layout.next.createTable) }
         var intact: [String: CollectionTable] = [:]
         for (index, each) in made.enumerated() {
             guard let layout = CollectionLayout(each.name, text: each.text) else { continue }
@@ -80,13 +68,14 @@ final class CollectionTables {
             )
             // The times are older than the writes that followed without them.
             if made[index].hasTriggers == (true, false) { try EditTimes.clear(each.name, connection) }
-            guard found.contains(layout.createTable), made[index].hasTriggers.edits else {
+            let hasRowids: Bool = found.contains(layout.createTable)
+            guard hasRowids || found.contains(layout.createTableWithoutRowids), made[index].hasTriggers.edits else {
                 let next: [CollectionLayout.Column] = declared.first { $0.name == each.name }?.fields ?? []
                 made[index].altered = try reader(ofAltered: layout, declared: next, connection)
                 continue
             }
             let known = tables[each.name].flatMap { $0.layout.fields == layout.fields ? $0 : nil }
-            if !each.isPartial { known?.fillPlace = nil }
+            if !each.isStale { sound[each.name] = hasRowids }
             if let known { intact[each.name] = known } else { intact[each.name] = try .init(layout, on: connection) }
         }
         tables = intact
@@ -98,20 +87,44 @@ final class CollectionTables {
         let columns: String = "SELECT lower(name) FROM pragma_table_info('\(layout.name)')"
         do throws(StoreError) {
             guard try connection.text(columns + " WHERE pk = 1") == "id" else { return nil }
-            return try TableReader(layout, present: try connection.texts(columns), declared: declared, beside: edits)
+            return try TableReader(
+                layout, present: try connection.texts(columns), declared: declared, beside: addMistyped)
         } catch .failed {
             return nil
         }
     }
 
+    func endTransaction(isCommitted: Bool) {
+        if isCommitted {
+            (builds.committed, isInDoubt) = (builds.present, false)
+        } else {
+            builds.present = builds.committed
+        }
+    }
+
+    /// Whether the table is sound, and has the form of this release.
+    func isCurrent(_ name: String) -> Bool { sound[name] == true }
+
+    func lacksRowids(_ name: String) -> Bool { sound[name] == false }
+
+    /// Whether `reconcile` will leave all tables and triggers alone. Only then can edits wait in them.
+    func stay(under declared: [CollectionLayout]) -> Bool {
+        made.allSatisfy { each in each.notesCounters && declared.contains { $0.name == each.name && fits($0) } }
+    }
+
+    /// Whether a sound table has the layout's columns.
+    func fits(_ layout: CollectionLayout) -> Bool {
+        sound[layout.name] != nil && tables[layout.name]?.layout.fields == layout.fields
+    }
+
     /// Makes the collection's table follow a change of a record.
     func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
+        if !builds.present.isEmpty { try builds.present[key.collection]?.show(new, after: old, key: key) }
         guard let table = tables[key.collection] else {
             if (new?.isDeleted ?? true) != (old?.isDeleted ?? true) { haveFiguresChanged = true }
             return
         }
         try table.show(new, after: old, id: key.id)
-        guard table.isFilled(at: key) else { return }
         try countMistyped(table.mistypedCount(in: new) - table.mistypedCount(in: old), in: table)
     }
 
@@ -122,27 +135,50 @@ final class CollectionTables {
             let prefix: String = name + "/"
             let part: ArraySlice<UserRecord> = rest.prefix { $0.key.text.utf8.starts(with: prefix.utf8) }
             rest.removeFirst(part.count)
+            if builds.present[name] != nil {
+                for record in part { try builds.present[name]?.show(record, after: nil, key: record.key) }
+            }
             guard let table = tables[name] else {
                 haveFiguresChanged = true
                 continue
             }
             try table.show(part, connection)
             try countMistyped(
-                part.reduce(0) { $0 + (table.isFilled(at: $1.key) ? table.mistypedCount(in: $1) : 0) }, in: table)
+                part.reduce(0) { $0 + table.mistypedCount(in: $1) }, in: table)
         }
     }
 
-    /// Adds the next records to a table that `reconcile` has left empty.
-    func fillPart(of name: String, _ connection: borrowing Connection) throws(StoreError) {
-        guard let table = tables[name], table.fillPlace != nil else { return }
-        try countMistyped(try table.fill(upTo: 1 << 20, connection), in: table)
-        guard table.fillPlace == nil else { return }
-        for trigger in table.layout.createFillTriggers.keys.sorted() {
-            try connection.execute("DROP TRIGGER IF EXISTS \"\(trigger)\"")
+    /// Does a part of the work that lets `reconcile` give these layouts new tables in a short time. Returns `false` if
+    /// none was left. `isUrgent`: it may take the last room on the disk.
+    func buildPart(of layouts: [CollectionLayout], isUrgent: Bool = false, _ connection: borrowing Connection)
+        throws(StoreError) -> Bool
+    {
+        for layout in layouts where try !isPrepared(layout, connection) {
+            if !isUrgent { try connection.checkRoomForBuild() }
+            if builds.present[layout.name]?.layout != layout {
+                builds.present[layout.name] = try TableBuild(layout, adding: addedColumns(of: layout), on: connection)
+            }
+            try builds.present[layout.name]?.fillPart(connection)
+            return true
         }
-        try Statement("UPDATE acs_tables SET is_stale = 0 WHERE name = ?1 AND is_stale = ?2", on: connection)
-            .run(name, Self.partial)
+        return false
     }
+
+    private func isPrepared(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) -> Bool {
+        if let build = builds.present[layout.name], build.layout == layout { return build.isComplete }
+        return try connection.isSmall(layout.name)
+    }
+
+    /// The layout's fields behind those of its present table, if the two differ in nothing else.
+    private func addedColumns(of layout: CollectionLayout) -> [CollectionLayout.Column] {
+        guard isCurrent(layout.name), let present = tables[layout.name]?.layout.fields,
+            layout.fields.starts(with: present)
+        else { return [] }
+        return Array(layout.fields.dropFirst(present.count))
+    }
+
+    /// The next `reconcile` drops their tables.
+    func abandonBuilds() { builds = ([:], [:]) }
 
     private func countMistyped(_ change: Int, in table: CollectionTable) throws(StoreError) {
         guard change != 0 else { return }
@@ -150,73 +186,105 @@ final class CollectionTables {
         haveFiguresChanged = true
     }
 
-    /// Whether other programs have written rows that were not taken over.
-    func hasEdits() throws(StoreError) -> Bool { try edits.run() }
+    /// Analyses the tables that have changed much. Returns whether that has changed the version of the schema.
+    func gatherStatistics(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        var hasChanged: Bool = false
+        for table in tables.values.filter(\.statistics.isDue).sorted(by: { $0.layout.name < $1.layout.name }) {
+            if try table.statistics.gather(for: table.layout, connection) { hasChanged = true }
+        }
+        if hasChanged { try connection.noteSchemaChange() }
+        return hasChanged
+    }
 
     /// Sets the written rows aside that no record can stand for, and returns their number. Call this after `open`.
-    func setInvalidRowsAside(_ connection: borrowing Connection) throws(StoreError) -> Int {
-        let isEdited: Bool = try hasEdits()
+    /// `inPart`: only among those of the next `takeEdits`.
+    func setInvalidRowsAside(inPart: Bool, _ connection: borrowing Connection) throws(StoreError) -> Int {
+        let isEdited: Bool = try !log.isEmpty()
+        let edits: String = inPart ? "(\(EditLog.nextPart))" : "acs_edits"
         var count: Int = 0
         for each in made where tables[each.name] != nil && (isEdited || !each.hasTriggers.times) {
             // Release 0.3.0, which noted no times, left such rows in the table.
             let ids: String =
                 each.hasTriggers.times
-                ? "SELECT DISTINCT record_id FROM acs_edits WHERE collection = '\(each.name)'"
+                ? "SELECT DISTINCT record_id FROM \(edits) WHERE collection = '\(each.name)'"
                 : "SELECT id FROM \"\(each.name)\""
             count += try AsideTables.moveInvalidRows(of: each.name, among: ids, connection)
         }
         return count
     }
 
-    /// Hands over each row that other programs have written, once. A row that an altered table lacks was deleted only if a
-    /// trigger says so.
-    func takeEdits(_ take: (Edit) throws(StoreError) -> Void) throws(StoreError) {
-        defer { edits.reset() }
-        while try edits.step() {
-            let name: String = edits.text(0)
-            guard let table = made.first(where: { $0.name == name }), let id = edits.validText(1),
-                let key = RowKey(collection: name, id: id)
+    /// Hands over the rows of the oldest edits, until `take` returns `false`. Returns whether further edits wait.
+    func takeEdits(_ take: (Edit) throws(StoreError) -> Bool) throws(StoreError) -> Bool {
+        var (last, seen): (EditLog.Entry?, Set<RowKey>) = (nil, [])
+        for entry in try log.oldest() {
+            last = entry
+            guard let key = entry.id.flatMap({ RowKey(collection: entry.collection, id: $0) }),
+                seen.insert(key).inserted, let edit = try takeEdit(of: key)
             else { continue }
-            let reader: TableReader? = try tables[name]?.reader() ?? table.altered
-            let edit: Edit = Edit(key: key, row: try reader?.row(id: id), times: try editTimes.times(in: name, key: id))
-            if edit.row != nil || edit.times.isGone || reader != nil && table.hasTriggers.edits { try take(edit) }
+            guard try take(edit) else { break }
         }
-        try clearEdits.run()
-        try clearTimes.run()
+        try log.remove(through: last)
+        return try !log.isEmpty()
+    }
+
+    /// A row that an altered table lacks was deleted only if a trigger says so.
+    func takeEdit(of key: RowKey) throws(StoreError) -> Edit? {
+        let (name, id): (String, String) = (key.collection, key.id)
+        guard let table = made.first(where: { $0.name == name }) else { return nil }
+        let reader: TableReader? = try tables[name]?.reader() ?? table.altered
+        let edit: Edit = .init(key: key, row: try reader?.row(id: id), times: try log.takeTimes(of: id, in: name))
+        return edit.row != nil || edit.times.isGone || reader != nil && table.hasTriggers.edits ? edit : nil
     }
 
     /// Call this after `open`. A collection whose name another table or a view has gets no table. Returns the tables that
-    /// were not as this node had made them, and what could not be put on the new ones. Without `fills`, these are left to
-    /// `fillPart`. `withViews`: see `CollectionLayout.createTriggers`.
+    /// were not as this node had made them, and what could not be put on the new ones. `renewing`: these get a new table if
+    /// that takes only a short time. `withViews`: see `CollectionLayout.createTriggers`.
     @discardableResult
     func reconcile(
-        with declared: [CollectionLayout], fills: Bool = true, withViews: Bool = false,
+        with declared: [CollectionLayout], renewing: [CollectionLayout] = [], withViews: Bool = false,
         _ connection: borrowing Connection
     ) throws(StoreError) -> OutsideChanges {
         var changes: OutsideChanges = OutsideChanges()
         changes.alteredTables = made.count { tables[$0.name] == nil }
         var (theirs, creates): ([ForeignSchema.Object], [String]) = ([], [])
+        try TableBuild.dropTables(besides: builds.present.values, connection)
+        for layout in renewing where try isPrepared(layout, connection) { sound[layout.name] = nil }
         for each in made {
             let layout = declared.first { $0.name == each.name }
-            let isBeingFilled: Bool = each.isPartial && tables[each.name]?.fillPlace != nil
-            if let layout, !each.isStale || isBeingFilled, tables[each.name] != nil, layout.text == each.text {
-                guard !each.notesCounters || each.hasCheckView != withViews else { continue }
-                creates += try dropTriggers(of: layout, withView: withViews, connection)
+            if let layout, fits(layout), each.notesCounters, each.hasCheckView == withViews { continue }
+            if let layout, !fits(layout) { try addColumns(of: layout, connection) }
+            if let layout, fits(layout) {
+                creates += try connection.dropTriggers(of: layout, withView: withViews)
             } else {
                 theirs += try retire(each.name, connection)
             }
         }
         for layout in declared where tables[layout.name] == nil {
-            try make(layout, fills: fills, connection)
-            if tables[layout.name] != nil { creates += try dropTriggers(of: layout, withView: withViews, connection) }
+            try make(layout, connection)
+            if tables[layout.name] != nil { creates += try connection.dropTriggers(of: layout, withView: withViews) }
         }
-        if try !BulkLoad.isUnderWay(connection) {
-            creates += try dropOtherIndexes(of: declared.filter { tables[$0.name] != nil }, connection)
-        }
+        let served: [CollectionLayout] = declared.filter { tables[$0.name] != nil }
+        if try !BulkLoad.isUnderWay(connection) { creates += try connection.dropOtherIndexes(of: served) }
+        if !served.isEmpty { try connection.execute(RecordTable.createExpiringKeys) }
         try connection.create(creates)
+        // The statements and the statistics of a table depend on its indexes.
+        for layout in served where !creates.isEmpty || tables[layout.name]?.layout != layout {
+            tables[layout.name] = try CollectionTable(layout, on: connection)
+        }
         // Indexes and triggers of other programs stay if their table and columns do.
         changes.dropped = try ForeignSchema.restore(theirs, connection)
         return changes
+    }
+
+    /// Adds the layout's last fields to its table, if the table is large and few records have a value for them.
+    private func addColumns(of layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
+        guard !addedColumns(of: layout).isEmpty else { return }
+        // A start has prepared nothing.
+        while builds.present[layout.name]?.added != [], try buildPart(of: [layout], isUrgent: true, connection) {}
+        guard let build = builds.present[layout.name], build.layout == layout, !build.added.isEmpty else { return }
+        try build.addColumns(connection)
+        builds.present[layout.name] = nil
+        try note(layout, mistypedCount: build.mistypedCount, connection)
     }
 
     /// Drops a table, and keeps a copy if it may have values that no record has. Returns the indexes and triggers that
@@ -224,6 +292,7 @@ final class CollectionTables {
     private func retire(_ name: String, _ connection: borrowing Connection) throws(StoreError)
         -> [ForeignSchema.Object]
     {
+        sound[name] = nil
         let isIntact = tables.removeValue(forKey: name) != nil
         try Statement("DELETE FROM acs_tables WHERE name = ?1", on: connection).run(name)
         guard RowKey.isCollectionName(name.utf8) else { return [] }
@@ -232,7 +301,7 @@ final class CollectionTables {
         let isEdited = try connection.integer("SELECT 1 FROM acs_edits WHERE collection = '\(name)'") == 1
         try connection.execute("DELETE FROM acs_edits WHERE collection = '\(name)'")
         try EditTimes.clear(name, connection)
-        guard try kind(of: name, connection) == "table" else { return [] }
+        guard try connection.kind(of: name) == "table" else { return [] }
         if !isIntact || isEdited, try connection.integer("SELECT 1 FROM \"\(name)\"") == 1 {
             try AsideTables.keepRows(of: name, connection)
         }
@@ -242,75 +311,25 @@ final class CollectionTables {
         return theirs
     }
 
-    /// Drops the node's triggers of a table, and returns the statements that make them anew.
-    private func dropTriggers(of layout: CollectionLayout, withView: Bool, _ connection: borrowing Connection)
-        throws(StoreError) -> [String]
-    {
-        let all: [(key: String, value: String)] =
-            layout.createTriggers(withView: withView).sorted(by: <) + layout.createTimeTriggers().sorted(by: <)
-        try connection.execute("DROP VIEW IF EXISTS \"\(layout.checkView)\"")
-        for (name, _) in all { try connection.execute("DROP TRIGGER IF EXISTS \"\(name)\"") }
-        return all.map(\.value)
-    }
-
-    private func make(_ layout: CollectionLayout, fills: Bool, _ connection: borrowing Connection) throws(StoreError) {
-        guard try kind(of: layout.name, connection).isEmpty, !CollectionLayout.isReserved(layout.name) else { return }
+    private func make(_ layout: CollectionLayout, _ connection: borrowing Connection) throws(StoreError) {
+        guard try connection.kind(of: layout.name).isEmpty, !CollectionLayout.isReserved(layout.name) else { return }
+        if let build = builds.present.removeValue(forKey: layout.name) {
+            if build.layout.fields == layout.fields, build.isComplete, build.added.isEmpty {
+                try build.rename(connection)
+                return try note(layout, mistypedCount: build.mistypedCount, connection)
+            }
+            try connection.execute("DROP TABLE \(layout.next.quoted)")
+        }
         try connection.execute(layout.createTable)
-        let table = try CollectionTable(layout, on: connection)
-        table.fillPlace = layout.name + "/"
-        let mistypedCount = fills ? Int64(try table.fill(upTo: .max, connection)) : 0
-        try Statement("INSERT INTO acs_tables VALUES (?1, ?2, ?3, ?4)", on: connection)
-            .run(layout.name, layout.text, fills ? 0 : Self.partial, mistypedCount)
-        tables[layout.name] = table
-        guard !fills, try Statement(RecordTable.anyOfCollection, on: connection).run(layout.name) else { return }
-        try connection.create(layout.createFillTriggers.values.sorted())
+        let filled: CollectionTable.Filled = try CollectionTable(layout, on: connection).fill(connection)
+        try note(layout, mistypedCount: filled.mistypedCount, connection)
     }
 
-    /// Drops the node's indexes that these layouts lack, and returns the statements that make the missing ones.
-    private func dropOtherIndexes(of layouts: [CollectionLayout], _ connection: borrowing Connection)
-        throws(StoreError) -> [String]
+    private func note(_ layout: CollectionLayout, mistypedCount: Int, _ connection: borrowing Connection)
+        throws(StoreError)
     {
-        let all: [String] = try connection.texts(
-            "SELECT name FROM sqlite_schema WHERE type = 'index' AND name GLOB 'acs:*:*'")
-        let byTable: [Substring: [String]] = Dictionary(grouping: all) { $0.dropFirst(4).prefix { $0 != ":" } }
-        var creates: [String] = []
-        for layout in layouts {
-            let (wanted, found): ([String: String], [String]) = (layout.createIndexes, byTable[layout.name[...]] ?? [])
-            for name in found where wanted[name] == nil { try connection.execute("DROP INDEX \(name.quotedForSQL)") }
-            creates += wanted.sorted(by: <).filter { !found.contains($0.key) }.map(\.value)
-        }
-        return creates
-    }
-
-    /// What has this name, without regard to case: `table`, `view` or `index`; empty if nothing has.
-    private func kind(of name: String, _ connection: borrowing Connection) throws(StoreError) -> String {
-        try connection.text("SELECT type FROM sqlite_schema WHERE lower(name) = '\(name)' AND type <> 'trigger'")
-    }
-}
-
-extension Connection {
-    /// The layout of a collection's table, without indexes; `nil`: the collection has no table.
-    func layout(of collection: String, ifFilled: Bool = false) throws(StoreError) -> CollectionLayout? {
-        let filled: String = ifFilled ? " AND is_stale <> \(CollectionTables.partial)" : ""
-        let select = try Statement("SELECT layout FROM acs_tables WHERE name = ?1" + filled, on: self)
-        try select.bind(collection, at: 1)
-        return try select.step() ? CollectionLayout(collection, text: select.text(0)) : nil
-    }
-
-    /// See `Store.undeclaredCollections`.
-    func undeclaredCollections(besides declared: [CollectionLayout]) throws(StoreError) -> [String] {
-        let held: [String] = try texts(RecordTable.collectionNames)
-        let known: Set<String> = Set(declared.map(\.name))
-        return held.filter {
-            RowKey.isCollectionName($0.utf8) && !CollectionLayout.isReserved($0) && !known.contains($0)
-        }
-    }
-
-    /// See `Store.mistypedCounts`.
-    func mistypedCounts() throws(StoreError) -> [String: Int] {
-        let select = try Statement("SELECT name, mistyped FROM acs_tables", on: self)
-        var counts: [String: Int] = [:]
-        while try select.step() { counts[select.text(0)] = Int(clamping: max(0, select.integer(1))) }
-        return counts
+        try Statement("REPLACE INTO acs_tables VALUES (?1, ?2, 0, ?3)", on: connection)
+            .run(layout.name, layout.text, Int64(mistypedCount))
+        (tables[layout.name], sound[layout.name]) = (try CollectionTable(layout, on: connection), true)
     }
 }

@@ -13,6 +13,20 @@ extension FieldValue.Content: SQLValue {
         case .timestamp(let milliseconds): Timestamp.format(milliseconds).bind(to: statement, at: index)
         }
     }
+
+    /// Makes this the result of an SQL function.
+    func setResult(of context: OpaquePointer?) {
+        switch self {
+        case .null: sqlite3_result_null(context)
+        case .boolean(let value): sqlite3_result_int(context, value ? 1 : 0)
+        case .integer(let value): sqlite3_result_int64(context, value)
+        case .number(let value): sqlite3_result_double(context, value)
+        case .string(let text), .json(let text):
+            sqlite3_result_text(
+                context, text, Int32(text.utf8.count), unsafeBitCast(-1, to: sqlite3_destructor_type.self))
+        case .timestamp(let milliseconds): Self.string(Timestamp.format(milliseconds)).setResult(of: context)
+        }
+    }
 }
 
 extension Statement {

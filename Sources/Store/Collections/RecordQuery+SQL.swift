@@ -16,9 +16,9 @@ struct SQLText {
 
 /// The statements of a query.
 extension RecordQuery {
-    /// The rows in the query's order that lie in one of the `ranges`; all for a negative `limit`. Of a table, SQLite sorts
-    /// only keys and ids, and then fetches each row in its turn: whole rows may have megabytes. `CROSS JOIN` keeps the
-    /// sorted ids in the outer loop.
+    /// The rows in the query's order that lie in one of the `ranges`; all for a negative `limit`. Unless an index has
+    /// the order or all columns, SQLite sorts only keys and ids, and then fetches each row in its turn: whole rows may have
+    /// megabytes. `CROSS JOIN` keeps the sorted ids in the outer loop.
     func select(_ columns: [Column], in ranges: [[Condition]], limit: Int) -> SQLText {
         let keys: [SortKey] = sortKeys
         let select: String = "SELECT " + columns.map(term).joined(separator: ", ")
@@ -27,19 +27,34 @@ extension RecordQuery {
             SQLText(" ORDER BY ", order, ", "),
             SQLText(" LIMIT ? OFFSET ?", [.integer(Int64(limit)), .integer(Int64(offset))]),
         ]
-        let isInTableOrder: Bool = keys.count == 1 && conditions.isEmpty && ranges.count == 1
-        guard !isComputed, !isInTableOrder, !columns.allSatisfy(keys.map(\.column).contains) else {
+        let isDirect: Bool =
+            isComputed || isInIndexOrder && ranges.count == 1 && candidates == nil || isCovered(reading: columns)
+        guard !isDirect, !columns.allSatisfy(keys.map(\.column).contains) else {
             return statement(select, in: ranges, end)
         }
+        let key: String = sources[layout.name]?.hasRowids == true && !isChanged(layout) ? "_rowid_" : "id"
         return statement(
-            select + " FROM (SELECT id AS _id", in: ranges, end + [SQLText(") CROSS JOIN \(layout.quoted) ON id = _id")]
-        )
+            select + " FROM (SELECT \(key) AS _id", in: ranges,
+            end + [SQLText(") CROSS JOIN \(layout.quoted) ON \(layout.quoted).\(key) = _id")])
     }
 
     /// The number of rows without cursor and offset.
     var count: SQLText {
-        guard totals != nil else { return statement("SELECT count(*)", in: [[]]) }
-        return SQLText("SELECT count(*) FROM (", [statement("SELECT count(*)", in: [[]])], "", ")")
+        let select: String = "SELECT count(*)"
+        guard totals == nil else { return SQLText("SELECT count(*) FROM (", [statement(select, in: [[]])], "", ")") }
+        guard let time = expiredUpTo, let expired = sources[layout.name]?.expired, words.isEmpty, candidates == nil,
+            expired == .few || expired == .many && conditions.isEmpty
+        else { return statement(select, in: [[]]) }
+        // All rows less the expired ones, since a test of each row would have to read the table.
+        var all: RecordQuery = self
+        all.expiredUpTo = nil
+        var gone: RecordQuery = all
+        if conditions.isEmpty {
+            gone.conditions = [(.expiresAt, .compare(.lessOrEqual, .timestamp(milliseconds: time)))]
+        } else {
+            gone.candidates = layout.ids(expiredUpTo: time)
+        }
+        return SQLText("SELECT (", [all, gone].map { $0.statement(select, in: [[]]) }, ") - (", ")")
     }
 
     /// `select`, the source with the conditions and groups of the query, and `end`.
@@ -55,26 +70,42 @@ extension RecordQuery {
             later = [each.isEmpty ? SQLText("0") : SQLText("(", each, " OR ", ")")]
         }
         if totals == nil { filter += later }
-        var (shown, source): ([SQLText], String) = ([], layout.quoted)
-        if let view = layout.view {
-            source = "(\(view.sql)\n) AS \(layout.quoted)"
-            shown = view.tables.compactMap { table in
-                let (filter, isCopied): (SQLText?, Bool) = (unexpired(in: table), view.copied.contains(table.name))
-                guard filter != nil || isCopied else { return nil }
-                let start: String =
-                    "\(table.quoted) AS \(isCopied ? "" : "NOT ")MATERIALIZED (SELECT * FROM main.\(table.quoted)"
-                return SQLText(start + " WHERE ", [filter ?? SQLText("1")], "", ")")
-            }
-        } else if let unexpired = unexpired(in: layout) {
-            filter.append(unexpired)
-        }
+        if let candidates { filter.insert(SQLText("\(qualified(.id)) IN (", [candidates], "", ")"), at: 0) }
+        if layout.view == nil, let unexpired = unexpired(in: layout) { filter.append(unexpired) }
+        let source: String = layout.view.map { "(\($0.sql)\n) AS \(layout.quoted)" } ?? layout.quoted
         let parts: [SQLText] = [
-            SQLText("WITH ", shown, ", ", " "), SQLText("\(select) FROM \(source)"),
+            SQLText("WITH ", layout.tables.compactMap(standIn), ", ", " "), SQLText("\(select) FROM \(source)"),
             SQLText(" WHERE ", filter, " AND "),
-            SQLText(" GROUP BY ", totals?.groups.map { SQLText($0.sql) } ?? [], ", "),
+            SQLText(" GROUP BY ", groups, ", "),
             SQLText(" HAVING ", totals == nil ? [] : later),
         ]
         return SQLText("", parts + end)
+    }
+
+    private func isChanged(_ table: CollectionLayout) -> Bool {
+        sources[table.name].map { $0.stored.fields != table.fields } ?? false
+    }
+
+    /// A `WITH` table that takes the place of a collection's; `nil`: the query can read that itself.
+    private func standIn(for table: CollectionLayout) -> SQLText? {
+        let (source, filter): (TableSource?, SQLText?) = (
+            sources[table.name], layout.view == nil ? nil : unexpired(in: table)
+        )
+        let isCopied: Bool = layout.view?.copied.contains(table.name) == true && source?.hasRowids != true
+        guard filter != nil || isCopied || isChanged(table) else { return nil }
+        let columns: String = (isChanged(table) ? source?.columns(as: table) : nil) ?? "*"
+        return SQLText(
+            "\(table.quoted) AS \(isCopied ? "" : "NOT ")MATERIALIZED (SELECT \(columns) FROM main.\(table.quoted) WHERE ",
+            [filter ?? SQLText("1")], "", ")")
+    }
+
+    /// SQLite prefers any index that has the groups in order. If all groups are needed and the index lacks a column, a scan
+    /// and a sort are several times faster. The plus sign hides the index.
+    private var groups: [SQLText] {
+        guard let totals else { return [] }
+        let needsAll: Bool = totals.aggregates.contains { $0.column == order.first?.column }
+        let sign: String = needsAll && layout.view == nil && !isCovered(reading: []) ? "+" : ""
+        return totals.groups.map { SQLText(sign + $0.sql) }
     }
 
     private func qualified(_ column: Column) -> String { "\(layout.quoted).\(column.quoted)" }
@@ -93,12 +124,16 @@ extension RecordQuery {
         }
     }
 
-    /// The condition for rows that have not expired. Nodes with other declarations may have given records a time to live.
+    /// The condition for rows that have not expired; `nil`: none has.
     private func unexpired(in table: CollectionLayout) -> SQLText? {
-        expiredUpTo.map { time in
-            table.hasExpiry
-                ? SQLText("coalesce(\(Column.expiresAt.quoted) > ?, 1)", [.timestamp(milliseconds: time)])
-                : SQLText("NOT " + RecordTable.hasExpired(in: table), [.integer(time)])
+        guard let time = expiredUpTo, let source = sources[table.name] else { return nil }
+        switch source.expired {
+        case .none: return nil
+        case .few where isCovered(reading: columns):
+            return SQLText("\(qualified(.id)) NOT IN (", [table.ids(expiredUpTo: time)], "", ")")
+        case .few, .many:
+            return SQLText("coalesce(\(Column.expiresAt.quoted) > ?, 1)", [.timestamp(milliseconds: time)])
+        case .unmarked: return SQLText("NOT " + RecordTable.hasExpired(in: table), [.integer(time)])
         }
     }
 }

@@ -32,6 +32,10 @@ package struct RecordQuery: Sendable {
     package var maxBytes = Int.max
     /// Records that expired up to this wall time are left out; `nil`: none are.
     var expiredUpTo: Int64?
+    /// The tables that the query reads, by name. A reader fills this in.
+    var sources: [String: TableSource] = [:]
+    /// A `SELECT` of ids. Other records are left out.
+    var candidates: SQLText?
 
     /// All records, by id.
     package init(_ layout: CollectionLayout) { (self.layout, columns) = (layout, layout.columns) }
@@ -49,44 +53,6 @@ package struct RecordQuery: Sendable {
         }
         let key: Column = layout.key
         return order.firstIndex { $0.column == key }.map { Array(order[...$0]) } ?? order + [(key, false)]
-    }
-
-    /// The columns of an index that serves the query: those with equal values, and then the order or one range.
-    package var helpfulIndex: [Column] {
-        var (equal, ranges) = ([Column](), [Column]())
-        for (column, test) in conditions {
-            switch test {
-            case .compare(.equal, _), .isNull(true): equal.append(column)
-            case .compare(.notEqual, _), .contains, .json, .has, .either: break
-            case .compare, .oneOf, .startsWith, .isNull: ranges.append(column)
-            }
-        }
-        let sorted: [Column] = totals?.groups.compactMap(\.source) ?? order.map(\.column)
-        let all = equal + (sorted.isEmpty ? Array(ranges.prefix(1)) : sorted)
-        return all.indices.filter { all[$0] != .id && !all[..<$0].contains(all[$0]) }.map { all[$0] }
-    }
-
-    /// An order in which the best declared index has the matching records, so that no page has to sort them all. Empty
-    /// if no index serves a condition.
-    package var cheapestOrder: [SortKey] {
-        let equal = conditions.filter(\.test.isEquality).map(\.column)
-        var narrowing = RecordQuery(layout)
-        narrowing.conditions = conditions
-        let ranged = narrowing.helpfulIndex
-        var best: (score: Int, rest: ArraySlice<Column>) = (0, [])
-        for index in layout.indexes {
-            let rest = index.drop(while: equal.contains)
-            let score = 2 * (index.count - rest.count) + (rest.first.map(ranged.contains) == true ? 1 : 0)
-            if score > best.score { best = (score, rest) }
-        }
-        return best.rest.map { ($0, false) }
-    }
-
-    /// The only key before `id`, if it descends and an index has it after the columns with equal values.
-    var descendingIndexKey: Column? {
-        guard let (key, isDescending) = order.first, isDescending, sortKeys.count == 2 else { return nil }
-        let equal = helpfulIndex.filter { $0 != key }
-        return layout.indexes.contains { $0.last == key && $0.dropLast().allSatisfy(equal.contains) } ? key : nil
     }
 
     /// The conditions that together select what follows the cursor, in the order of their rows. Each has equal values

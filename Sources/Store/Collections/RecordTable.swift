@@ -36,6 +36,7 @@ final class RecordTable: RowStorage {
         into: "acs_records", columns: ["extern_id", "bytes", "checksum", "presence_time"])
     let oldTombstones: RowScanner
     let collections: CollectionTables
+    let search: SearchIndexes = .init()
     let history: HistoryTables
     private let countKeys: Statement
     /// For each collection, the conflicts that still find room, and when they were counted.
@@ -74,6 +75,8 @@ final class RecordTable: RowStorage {
     func store(_ row: EncodedRow, replacing old: StoredRow?) throws(StoreError) -> RowReference {
         let reference: RowReference = try store(row, at: old?.reference)
         try collections.show(row.record, after: old?.encoded.record, key: row.key)
+        let living: RowReference = reference.space == .records ? reference : old?.reference ?? reference
+        try search.show(row.record, after: old?.encoded.record, id: living.id)
         return reference
     }
 
@@ -107,6 +110,7 @@ final class RecordTable: RowStorage {
         }
         let firstID: Int64 = connection.firstInsertedID(of: rows.count)
         try collections.show(new: rows.compactMap(\.record), connection)
+        for (row, id) in zip(rows, firstID...) { try search.show(row.record, after: nil, id: id) }
         return firstID
     }
 
@@ -148,10 +152,18 @@ final class RecordTable: RowStorage {
 
     func remove(_ row: StoredRow) throws(StoreError) {
         try remove(row.reference)
-        if let record = row.item?.record { try collections.show(nil, after: record, key: record.key) }
+        guard let record = row.item?.record else { return }
+        try collections.show(nil, after: record, key: record.key)
+        try search.show(nil, after: record, id: row.reference.id)
     }
 
     func rescue(_ row: RowReference) throws(StoreError) { try putRescued.run(row.id) }
+
+    /// Call this after each commit and each rollback.
+    func endTransaction(isCommitted: Bool) {
+        collections.endTransaction(isCommitted: isCommitted)
+        search.endTransaction(isCommitted: isCommitted)
+    }
 
     /// A repair has changed records without their tables. `CollectionTables` then fills these anew.
     func noteRepair() throws(StoreError) {
@@ -181,18 +193,40 @@ extension RecordTable {
     /// Whether the record of the table's present row has expired by the time in the next parameter.
     static func hasExpired(in layout: CollectionLayout) -> String {
         let key = "'\(layout.name)/' || \(layout.quoted).id"
-        return "EXISTS (SELECT 1 FROM acs_records _r WHERE _r.extern_id = \(key) AND +_r.presence_time <= ?)"
+        return "EXISTS (SELECT 1 FROM acs_records _r INDEXED BY acs_expiring_keys WHERE _r.presence_time NOTNULL"
+            + " AND _r.extern_id = \(key) AND +_r.presence_time <= ?)"
     }
 
-    /// Whether the collection has a living record whose id is this expression.
-    static func exists(_ id: String, in layout: CollectionLayout) -> String {
-        "EXISTS (SELECT 1 FROM acs_records WHERE extern_id = '\(layout.name)/' || \(id))"
+    static let afterID: String = RowTable.select(.all, in: .records) + " WHERE id > ?1 ORDER BY id"
+
+    /// The encoded record of the table's present row.
+    static func encoding(in layout: CollectionLayout) -> String {
+        "(SELECT bytes FROM acs_records _r WHERE _r.extern_id = '\(layout.name)/' || \(layout.quoted).id)"
+    }
+
+    /// The ids in their collection of the records that `select` names in its column `_id`. `substr` would end a text at a
+    /// NUL.
+    static func ids(of select: String, in collection: String) -> String {
+        "SELECT CAST(substr(CAST(extern_id AS BLOB), \(collection.utf8.count + 2)) AS TEXT) FROM (\(select))"
+            + " CROSS JOIN acs_records _r ON _r.id = _id"
     }
 
     /// The records of the collection with this name. The digit follows the slash.
     private static let ofCollection: String = "FROM acs_records WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0'"
     static let countOfCollection: String = "SELECT count(*) " + ofCollection
     static let anyOfCollection: String = "SELECT 1 " + ofCollection
+
+    /// Has a row if the collection's records take more than ?2 bytes, by the measure of `CollectionTable.fill`.
+    static let exceedsBytes: String =
+        "SELECT 1 WHERE ?2 < (SELECT total(_n + 256) FROM (SELECT length(bytes) AS _n \(ofCollection) LIMIT ?2 / 256))"
+
+    static let createExpiringKeys: String =
+        "CREATE INDEX IF NOT EXISTS acs_expiring_keys ON acs_records (extern_id) WHERE presence_time NOTNULL"
+    /// Has a row if a record of the collection has a time to live.
+    static let anyExpiring: String = """
+        SELECT 1 FROM acs_records INDEXED BY acs_expiring_keys
+          WHERE extern_id > ?1 || '/' AND extern_id < ?1 || '0' AND presence_time NOTNULL
+        """
 
     /// The first 1,000 collections that have records. Reads one key of each.
     static var collectionNames: String {

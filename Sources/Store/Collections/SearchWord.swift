@@ -36,6 +36,28 @@ package struct SearchWord: Hashable, Sendable {
         return word.withUTF8 { word in other.withUTF8 { Self.occurs(word, in: $0) } }
     }
 
+    /// What the search index gets for these strings. FTS5 would end at a NUL, so that becomes a blank.
+    static func indexedText(of strings: [ArraySlice<UInt8>]) -> String {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(strings.reduce(0) { $0 + $1.count + 1 })
+        for string in strings {
+            if !bytes.isEmpty { bytes.append(0) }
+            bytes += string.reduce(0, |) < 0x80 ? string : fold(String(decoding: string, as: UTF8.self))[...]
+        }
+        return String(decoding: bytes.map { $0 == 0 ? UInt8(ascii: " ") : small($0) }, as: UTF8.self)
+    }
+
+    /// An FTS5 query that each text with these words meets; `nil`: all words are too short. Each trigram costs a look-up,
+    /// so long words give only some of theirs.
+    static func indexQuery(for words: [SearchWord]) -> String? {
+        let trigrams: [String] = words.flatMap { word in
+            let scalars: [Unicode.Scalar] = Array(word.text.unicodeScalars)
+            return stride(from: scalars.count - 3, through: 0, by: -1 - scalars.count / 12).map { scalars[$0..<$0 + 3] }
+                .filter { !$0.contains("\0") }.map { String(String.UnicodeScalarView($0)).quotedForSQL }
+        }
+        return trigrams.isEmpty ? nil : trigrams.joined(separator: " ")
+    }
+
     /// Gives the connection the function `acs_occurs(word, text)`.
     static func register(on connection: borrowing Connection) {
         sqlite3_create_function_v2(

@@ -48,7 +48,7 @@ final class HistoryTables {
     static let install: String =
         "CREATE TABLE IF NOT EXISTS acs_histories (name TEXT PRIMARY KEY, complete_since INTEGER) WITHOUT ROWID;"
     /// What a row takes in the table and its index, besides its id and its version.
-    private static let rowOverheadBytes: Int = 64
+    static let rowOverheadBytes: Int = 64
     /// The most that one `trim` removes for its age.
     private static let maxAgedBytes: Int64 = 8 << 20
 

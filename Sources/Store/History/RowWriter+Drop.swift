@@ -71,6 +71,7 @@ extension RowWriter {
     }
 
     private func delete(_ key: RowKey) throws(StoreError) {
+        try takeEdit(of: key)
         guard let old = try row(key), let record = old.encoded.record else { return }
         let stamp: Stamp = try stamp(after: record.latestStamp.time)
         try writeLocal(EncodedRow(record.deleted(at: stamp, terms(for: key))), over: old)

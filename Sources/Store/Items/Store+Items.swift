@@ -7,7 +7,8 @@ extension Store {
 
     /// About `maxBytes` of the items after this key. Empty at the end.
     package func items(of source: ItemSource, after last: RowKey?, maxBytes: Int) async throws(StoreError) -> [Item] {
-        try await readers.read(.list) { [time = wallMilliseconds] (reader) throws(StoreError) in
+        if case .collection = source, last == nil, waitingEditCount > 0 { try await takeWaitingEdits() }
+        return try await readers.read(.list) { [time = wallMilliseconds] (reader) throws(StoreError) in
             try reader.connection.items(of: source, after: last, maxBytes: maxBytes, at: time)
         }
     }

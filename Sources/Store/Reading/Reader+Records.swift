@@ -11,17 +11,22 @@ extension Reader {
 
     /// Call this in each snapshot before `tableShows`, since a reload may have replaced tables.
     func forgetReplacedTables() throws(StoreError) {
-        let version: Int64 = try connection.integer("PRAGMA schema_version")
-        if version != tablesVersion { (tables, tablesVersion) = ([:], version) }
+        let version: Int64 = Int64(try integer(SQLText("PRAGMA schema_version")))
+        if version != tablesVersion { (tables, sources, tablesVersion) = ([:], [:], version) }
     }
 
-    /// Whether the collection's table, if there is one, shows the living record.
+    /// Whether the collection's table, if there is one, shows the living record or an edit of it.
     func tableShows(_ record: UserRecord) throws(StoreError) -> Bool {
         let name = record.key.collection
-        if tables[name] == nil, let layout = try connection.layout(of: name, ifFilled: true) {
+        if tables[name] == nil, let layout = try connection.layout(of: name) {
             tables[name] = try CollectionTable(layout, on: connection)
         }
-        return try tables[name]?.shows(record) ?? true
+        return try tables[name]?.shows(record) == false ? try hasWaitingEdit(of: record.key) : true
+    }
+
+    /// Whether another program has written the row, and its record does not have that yet.
+    func hasWaitingEdit(of key: RowKey) throws(StoreError) -> Bool {
+        try prepared(EditLog.ofRow).statement.run(key.collection, key.id)
     }
 
     /// Throws `cancelled` when SQLite has worked for longer than `timeLimit`.
@@ -36,7 +41,7 @@ extension Reader {
             return values
         }
         let isOneStatement: Bool = query.isComputed || query.offset > 0
-        return try limited(query, to: timeLimit) { () throws(StoreError) in
+        return try limited(query, to: timeLimit) { (query) throws(StoreError) in
             var (page, last) = (RecordQuery.Page(query), [FieldValue.Content]())
             var statements: ArraySlice<[[RecordQuery.Condition]]> =
                 isOneStatement ? [query.ranges] : query.ranges.map { [$0] }[...]
@@ -80,7 +85,7 @@ extension Reader {
         let isOver: @Sendable () -> Bool = {
             ContinuousClock.now > min(deadline.value, end ?? deadline.value) || !goesOn()
         }
-        try limited(query, until: isOver) { () throws(StoreError) in
+        try limited(query, until: isOver, mayRepeat: false) { (query) throws(StoreError) in
             let rows: PreparedQuery = try prepare(query.select(query.columns, in: query.ranges, limit: -1))
             defer { rows.statement.reset() }
             var part: RecordQuery.Page = RecordQuery.Page(query)
@@ -101,7 +106,8 @@ extension Reader {
     private func split(_ range: [RecordQuery.Condition], of query: RecordQuery) throws(StoreError)
         -> ([RecordQuery.Condition], [RecordQuery.Condition])?
     {
-        guard let key = query.descendingIndexKey, !range.contains(where: { $0.column == key && $0.test.isEquality })
+        guard query.candidates == nil, let key = query.descendingIndexKey,
+            !range.contains(where: { $0.column == key && $0.test.isEquality })
         else { return nil }
         let end = SQLText(" ORDER BY \(key.quoted) DESC LIMIT 1 OFFSET ?", [.integer(Int64(query.limit))])
         let last = try prepare(query.statement("SELECT \(key.quoted)", in: [range], [end]))
@@ -115,14 +121,14 @@ extension Reader {
 
     /// The number of all records that meet the query's conditions. Throws like `page`.
     func count(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> Int {
-        try limited(query, to: timeLimit) { () throws(StoreError) in
-            let count = try prepare(query.count)
-            defer { count.statement.reset() }
-            return try count.statement.step() ? Int(count.statement.integer(0)) : 0
+        try limited(query, to: timeLimit) { (query) throws(StoreError) in
+            try integer(query.count)
         }
     }
 
-    private func limited<Value>(_ query: RecordQuery, to limit: Duration, _ body: () throws(StoreError) -> Value)
+    private func limited<Value>(
+        _ query: RecordQuery, to limit: Duration, _ body: (RecordQuery) throws(StoreError) -> Value
+    )
         throws(StoreError) -> Value
     {
         let deadline = ContinuousClock.now + limit
@@ -130,10 +136,15 @@ extension Reader {
     }
 
     private func limited<Value>(
-        _ query: RecordQuery, until isOver: @escaping @Sendable () -> Bool, _ body: () throws(StoreError) -> Value
+        _ query: RecordQuery, until isOver: @escaping @Sendable () -> Bool, mayRepeat: Bool = true,
+        _ body: (RecordQuery) throws(StoreError) -> Value
     ) throws(StoreError) -> Value {
         // One step of a search or of a view may work on a long text.
-        let cancellation: Cancellation = Cancellation(everySteps: query.layout.view == nil ? 2_000 : 250, isOver)
+        let interval: Int = query.layout.view == nil ? 2_000 : 250
+        let cancellation: Cancellation = Cancellation(everySteps: Int32(interval)) { [stepBudget, isInterrupted] in
+            stepBudget.value -= interval
+            return stepBudget.value % 2_000 < interval && isInterrupted() || stepBudget.value < 0 || isOver()
+        }
         let maxBytes: Int32 = query.layout.view == nil ? -1 : ViewQuery.maxValueBytes
         return try snapshot { () throws(StoreError) in
             cancellation.watch(connection)
@@ -142,13 +153,21 @@ extension Reader {
                 cancellation.letGo(connection)
                 sqlite3_limit(connection.handle, SQLITE_LIMIT_LENGTH, usualBytes)
             }
-            return try body()
+            return try narrowing(try resolved(query), mayRepeat: mayRepeat, body)
         }
+    }
+
+    /// The first column of the first row; 0 without a row.
+    func integer(_ sql: SQLText) throws(StoreError) -> Int {
+        let query: PreparedQuery = try prepare(sql)
+        defer { query.statement.reset() }
+        return try query.statement.step() ? Int(query.statement.integer(0)) : 0
     }
 
     /// A statement with its values. Reset it after use.
     private func prepare(_ sql: SQLText) throws(StoreError) -> PreparedQuery {
         let query: PreparedQuery = try prepared(sql.text)
+        lastSQL = sql.text
         try query.statement.bind(sql.values)
         return query
     }
@@ -163,7 +182,7 @@ extension Reader {
 
 /// A statement that a reader keeps, since clients repeat the forms of their queries.
 final class PreparedQuery {
-    static let keptCount = 16
+    static let keptCount = 32
 
     let sql: String
     let statement: Statement

@@ -1,5 +1,6 @@
 internal import ACSMembership
 internal import ACSReplication
+internal import ACSRuntime
 internal import Transport
 
 /// The state of one reader thread: a connection that cannot write, and its statements.
@@ -16,10 +17,18 @@ final class Reader {
     let recordByKey: RowScanner
     /// The tables of collections that the scrub has met.
     var tables: [String: CollectionTable] = [:]
-    /// The version of the schema that `tables` are of.
+    /// The tables that queries have read.
+    var sources: [String: TableSource] = [:]
+    /// The version of the schema that `tables` and `sources` are of.
     var tablesVersion: Int64 = 0
     /// The last queries of lists.
     var queries: [PreparedQuery] = []
+    /// See `lastPlan`.
+    var lastSQL: String = ""
+    /// A query asks this every 2,000 steps of SQLite, and ends if it is true.
+    var isInterrupted: @Sendable () -> Bool = { false }
+    /// A query also ends when it has used up these steps.
+    let stepBudget: LockedBox<Int> = LockedBox(.max)
     private let begin: Statement
     private let commit: Statement
 
@@ -33,6 +42,8 @@ final class Reader {
         connection = try Connection(path: path, mode: .readOnly, vfsName: vfsName)
         connection.keepLogOnClose()
         JSONText.register(on: connection)
+        ComputedTime.register(on: connection)
+        TableSource.register(on: connection)
         SearchWord.register(on: connection)
         // A sort that outgrows the cache goes on in a file.
         let sorts: String = vfsName == nil && connection.temporaryDirectory != nil ? "FILE" : "MEMORY"

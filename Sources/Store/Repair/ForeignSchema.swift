@@ -87,7 +87,7 @@ enum ForeignSchema {
         -> [Object]
     {
         func list(_ names: [String]) -> String { names.map { "'\($0)'" }.joined(separator: ", ") }
-        let own: [String] = Schema.listIndexConditions.keys.sorted() + ["acs_expiries"]
+        let own: [String] = Schema.listIndexConditions.keys.sorted() + ["acs_expiries", "acs_expiring_keys"]
         return try objects(
             where: """
                 s.type = 'index' AND s.name NOT GLOB 'acs:*' AND s.name NOT GLOB 'acs_history:*'

@@ -5,17 +5,17 @@ package import Transport
 /// Decides when the store is proved, scrubbed, repaired and shrunk, and when a node that stands alone collects.
 ///
 /// A value without I/O. Its driver runs each job of `nextJob`, reports it to `note`, and sleeps until `nextDeadline` when
-/// no job is due. All jobs but the proof are due at whole seconds, so an idle node wakes once a second.
+/// no job is due. Jobs that are not done in parts are due at whole seconds, so an idle node wakes once a second.
 package struct UpkeepSchedule: Sendable {
     /// Each job is a function of `Store`.
     package enum Job: Equatable, Sendable {
-        case prove, scrub, checkIndexes
+        case prove, scrub, checkIndexes, advanceTables
         case repair(isAfterScrub: Bool)
         case collect(age: Duration)
         case shrink(isRepeated: Bool)
     }
 
-    /// `unfinished`: rows are left to prove, tombstones are left to collect, or a reader has kept the file from shrinking.
+    /// `unfinished`: a further part of the job follows, or a reader has kept the file from shrinking.
     package enum Outcome: Sendable { case done, unfinished, failed }
 
     /// What the schedule has to know of the store.
@@ -24,6 +24,7 @@ package struct UpkeepSchedule: Sendable {
         let tombstoneCount: Int
         let rescuedCount: Int
         var hasUncheckedIndexes: Bool = false
+        var hasTableWork: Bool = false
     }
 
     /// `nil`: the job is not planned. The proof is the first pass of the scrub, so the scrub begins after it.
@@ -32,6 +33,7 @@ package struct UpkeepSchedule: Sendable {
         var scrub: EngineInstant?
         var repair = EngineInstant.zero
         var checkIndexes: EngineInstant = .zero
+        var advanceTables: EngineInstant?
         var collect = EngineInstant.zero
         var shrink: EngineInstant? = .zero
     }
@@ -55,7 +57,9 @@ package struct UpkeepSchedule: Sendable {
     package var isProving: Bool { due.prove != nil }
 
     /// When to call `nextJob` again after it has returned `nil`.
-    package var nextDeadline: EngineInstant { min(due.repair, due.prove ?? due.repair) }
+    package var nextDeadline: EngineInstant {
+        min(due.repair, due.prove ?? due.repair, due.advanceTables ?? due.repair)
+    }
 
     /// The job to run now.
     package mutating func nextJob(_ store: Status, at now: EngineInstant) -> Job? {
@@ -63,11 +67,13 @@ package struct UpkeepSchedule: Sendable {
             // A busy garbage collection frees more pages first.
             (last, due.shrink) = ((store.floor, store.rescuedCount), Self.tick(now, after: .seconds(1)))
         }
+        due.advanceTables = store.hasTableWork ? due.advanceTables ?? now : nil
         func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
         if isDue(due.repair) { return isDue(due.scrub) ? .scrub : .repair(isAfterScrub: isAfterScrub) }
         if store.hasUncheckedIndexes, isDue(due.checkIndexes) { return .checkIndexes }
         if let age = gcInterval, store.tombstoneCount > 0, isDue(due.collect) { return .collect(age: age) }
         if isDue(due.shrink) { return .shrink(isRepeated: isShrinkRepeated) }
+        if isDue(due.advanceTables) { return .advanceTables }
         return isDue(due.prove) ? .prove : nil
     }
 
@@ -79,6 +85,9 @@ package struct UpkeepSchedule: Sendable {
         case (.prove, .unfinished): due.prove = now + min(duration * 2, .milliseconds(100))
         // Repairs that repeat hold up writes for at most a tenth of the time.
         case (.prove, .failed): due.prove = Self.tick(now, after: duration * 9)
+        // Other writes get a third of the writer's time.
+        case (.advanceTables, .unfinished): due.advanceTables = now + min(duration / 2, .milliseconds(100))
+        case (.advanceTables, _): due.advanceTables = Self.tick(now, after: .seconds(1))
         case (.checkIndexes, _): due.checkIndexes = Self.tick(now, after: duration * 9)
         case (.repair, _): (due.repair, isAfterScrub) = (Self.tick(now, after: duration * 9), false)
         // A step that fails is made again. The repair reports a cause that lasts.
@@ -106,6 +115,6 @@ extension SharedIndex {
         let (state, tombstoneCount) = gc
         return UpkeepSchedule.Status(
             floor: state.floor, tombstoneCount: tombstoneCount, rescuedCount: rescuedCount,
-            hasUncheckedIndexes: hasUncheckedIndexes.isSet)
+            hasUncheckedIndexes: hasUncheckedIndexes.isSet, hasTableWork: tableWork.value != TableWork())
     }
 }

@@ -3,6 +3,11 @@ extension Connection {
     private static let fewCreates: Int = 256
     private static let createsPerRound: Int = 32
 
+    /// Makes all connections read the schema and the statistics again. Call this within a transaction.
+    func noteSchemaChange() throws(StoreError) {
+        try execute("PRAGMA schema_version = \(try integer("PRAGMA schema_version") + 1)")
+    }
+
     /// Runs statements that create indexes, triggers and views, in linear time. Call this within a transaction, and roll
     /// that back if this throws.
     ///

@@ -32,6 +32,8 @@ final class SharedIndex: @unchecked Sendable {
     let conflicts: AtomicCount = AtomicCount()
     /// See `Store.undeclaredCollections`.
     let undeclared: LockedBox<[String]> = LockedBox([])
+    /// As of the last commit.
+    let tableWork: LockedBox<TableWork> = LockedBox(TableWork())
     /// The wall time until which an undo may need the history.
     let historyHeldUntil: LockedBox<Int64> = LockedBox(.min)
 

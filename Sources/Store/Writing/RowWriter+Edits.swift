@@ -1,58 +1,45 @@
 internal import ACSReplication
 internal import Transport
 
-/// The tables of collections, and what other programs have written to them.
+/// Turns what other programs have written to the tables of collections into writes of this node.
 extension RowWriter {
-    /// The edits of other programs beyond this size are not broadcast. Walks bring them to the peers.
-    private static let maxBroadcastEditBytes = 8 << 20
-    /// Checks within the triggers take about 40 MiB for so many columns, in all connections together.
-    private static let manyColumns: Int = 1_000
+    /// A part of the edits ends at this size. Records beyond twice as much are not broadcast: walks bring them to the peers.
+    private static let editPartBytes: Int = 4 << 20
 
-    var hasManyColumns: Bool { collections.reduce(0) { $0 + $1.fields.count + 2 } > Self.manyColumns }
-
-    /// A file whose records are all of release 0.3.0 may go back to it, and so keeps the triggers of that release.
-    var wantsCheckViews: Bool {
-        hasManyColumns && max(recordVersion, changes.recordVersion) != ReplicationMessage.recordsVersion
-    }
-
-    /// Takes over what other programs have written to the tables of collections, and then makes these tables those of the
-    /// declarations. Call this before any other work on records, so that no merge overwrites an edit unseen.
-    /// `isStart`: a taken name throws `nameTaken`. Later it must not stop the node's writes. `waitingSince`: as in
-    /// `takeLoggedWrites`. `fills`: as in `CollectionTables.reconcile`.
-    func reconcileCollections(_ connection: borrowing Connection, isStart: Bool, fills: Bool, waitingSince: Int64?)
-        throws(StoreError)
-    {
-        try table.records.history.reconcile(with: collections, at: wallReading.milliseconds, connection)
-        try table.collections.open(connection, declared: collections)
-        changes.outside.invalidIDs += try table.collections.setInvalidRowsAside(connection)
-        if admitsRecords { try takeEdits(waitingSince: waitingSince) }
-        changes.outside += try table.collections.reconcile(
-            with: collections, fills: fills, withViews: wantsCheckViews, connection)
-        if isStart, let taken = collections.first(where: { table.collections.tables[$0.name] == nil }) {
-            throw .nameTaken(path: try connection.text("SELECT file FROM pragma_database_list"), name: taken.name)
+    /// Takes over all edits, or only the oldest ones.
+    func takeEdits(inPart: Bool = false) throws(StoreError) {
+        let wall: WallReading = wallReading.forWrite(arrivedAt: oldestArrival())
+        var bytes: Int = 0
+        func takeOne(_ edit: CollectionTables.Edit) throws(StoreError) -> Bool {
+            bytes += try take(edit, at: wall, broadcasts: bytes <= 2 * Self.editPartBytes)
+            return !inPart || bytes < Self.editPartBytes
         }
-        (hasWaitingEdits, table.collections.haveFiguresChanged) = (try table.collections.hasEdits(), true)
-        changes.asideTables = try AsideTables.names(connection)
-    }
-
-    func takeEdits(waitingSince: Int64? = nil) throws(StoreError) {
-        let wall: WallReading = wallReading.forWrite(arrivedAt: waitingSince)
-        var bytes = 0
-        try table.collections.takeEdits { (edit) throws(StoreError) in
-            let stored: StoredRow? = try row(edit.key)
-            let old: UserRecord? = stored?.encoded.record
-            guard let new = try record(after: edit, over: old, at: wall).map({ EncodedRow($0) }) else {
-                // The row may differ from the record in its form alone.
-                try table.collections.tables[edit.key.collection]?.show(old, id: edit.key.id)
-                return
-            }
-            bytes += new.bytes.count
-            try writeLocal(new, over: stored, broadcasts: bytes <= Self.maxBroadcastEditBytes)
-            let count: WritableKeyPath<OutsideChanges, Int> =
-                new.header.isDeleted ? \.removed : old?.isDeleted == false ? \.edited : \.takenOver
-            changes.outside[keyPath: count] += 1
-        }
+        while try table.collections.takeEdits(takeOne), !inPart {}
         hasWaitingEdits = false
+    }
+
+    /// Takes over a waiting edit of one row. Call this before reading a record in order to change it.
+    func takeEdit(of key: RowKey) throws(StoreError) {
+        guard tableWork.editCount > 0, key.kind == .record, try table.collections.log.has(key.id, in: key.collection),
+            let edit = try table.collections.takeEdit(of: key)
+        else { return }
+        _ = try take(edit, at: wallReading.forWrite(arrivedAt: oldestArrival()), broadcasts: true)
+    }
+
+    /// Returns the size of the record.
+    private func take(_ edit: CollectionTables.Edit, at wall: WallReading, broadcasts: Bool) throws(StoreError) -> Int {
+        let stored: StoredRow? = try row(edit.key)
+        let old: UserRecord? = stored?.encoded.record
+        guard let new = try record(after: edit, over: old, at: wall).map({ EncodedRow($0) }) else {
+            // The row may differ from the record in its form alone.
+            try table.collections.tables[edit.key.collection]?.show(old, after: old, id: edit.key.id)
+            return stored?.encoded.bytes.count ?? 0
+        }
+        try writeLocal(new, over: stored, broadcasts: broadcasts)
+        let count: WritableKeyPath<OutsideChanges, Int> =
+            new.header.isDeleted ? \.removed : old?.isDeleted == false ? \.edited : \.takenOver
+        changes.outside[keyPath: count] += 1
+        return max(new.bytes.count, stored?.encoded.bytes.count ?? 0)
     }
 
     /// The record that shows what its row has; `nil`: `old` does. Only changed columns count, so a value that the table

@@ -11,6 +11,7 @@ extension RowWriter: RecordWriter {
         -> [RecordOutcome]
     {
         guard admits(writes.wireVersion) else { throw .recordsNotAdmitted }
+        for write in writes { try takeEdit(of: write.key) }
         var outcomes: [RecordOutcome] = []
         let limit: Int = changes.touchedBytes + RecordWrite.maxTouchedBytes
         for run in mode == .separate ? MultiRowStatement.runs(of: writes) : [writes[...]] {

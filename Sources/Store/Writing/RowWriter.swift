@@ -50,6 +50,10 @@ final class RowWriter {
     var shareWriter: ShareWriter
     /// Other programs have written to the tables of collections while records were not admitted.
     var hasWaitingEdits = false
+    /// As of the transaction under way.
+    var tableWork: TableWork = .init()
+    /// See `WriteQueue.oldestArrival`, and `takeLoggedWrites` for its use.
+    var oldestArrival: () -> Int64? = { nil }
     /// Readers of changes know of all expiries up to here.
     var reportedExpiry: ExpiryPlace
     private let commonVersion: @Sendable () -> UInt8
@@ -120,6 +124,8 @@ final class RowWriter {
         let loader = Loader(
             path: path, nodeID: nodeID, hasher: hasher, wall: wallClock().forWrite(arrivedAt: waitingSince),
             skipsSpoiltRows: true, checksIndexes: checksIndexes)
+        // The loader may repair records behind the back of their tables.
+        table.collections.abandonBuilds()
         let loaded = try loader.load(connection, &clock)
         fence.noteReload(buried: loaded.buried)
         return loaded
@@ -136,8 +142,9 @@ final class RowWriter {
     }
 
     /// Discards all that a failed transaction has changed, except for the clock.
-    func rollBack(to cluster: ClusterIdentity, _ fence: Fence) {
-        (hasher, self.fence) = (cluster.hasher, fence)
+    func rollBack(to cluster: ClusterIdentity, _ fence: Fence, _ work: TableWork) {
+        (hasher, self.fence, tableWork) = (cluster.hasher, fence, work)
+        table.records.endTransaction(isCommitted: false)
         _ = takeChanges()
         // The transaction may have taken the edits that waited.
         hasWaitingEdits = recordVersion == 0 && !collections.isEmpty
@@ -168,6 +175,7 @@ final class RowWriter {
             changes.recordVersion = max(changes.recordVersion, record.wireVersion)
             try takeEdits()
         }
+        try takeEdit(of: encoded.key)
         let (header, storage): (RowHeader, any RowStorage) = (encoded.header, table.storage(of: encoded.key.kind))
         guard storage.canHold(encoded),
             let old = try ignoringInvalidRow({ () throws(StoreError) in isNew ? nil : try storage.load(header.key) })
@@ -197,7 +205,8 @@ final class RowWriter {
     /// The stored keys within the range of these rows, so that the other rows need no look-up. `nil` unless the rows are of
     /// one kind and in ascending order, and the file has at most as many keys in their range.
     func storedKeys(among rows: ArraySlice<EncodedRow>) throws(StoreError) -> Set<ByteString>? {
-        guard !hasWaitingEdits, let first = rows.first?.key, let last = rows.last?.key, first.kind == last.kind,
+        guard !hasWaitingEdits, tableWork.editCount == 0, let first = rows.first?.key, let last = rows.last?.key,
+            first.kind == last.kind,
             rows.indices.dropFirst().allSatisfy({ rows[$0 - 1].key < rows[$0].key })
         else { return nil }
         return try table.keys(of: first.kind, in: first.text...last.text, limit: rows.count)
@@ -224,6 +233,7 @@ final class RowWriter {
 
     /// See `FencedRows`.
     func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) throws(StoreError) -> RowHeader? {
+        try takeEdit(of: key)
         guard case let stored?? = try ignoringInvalidRow({ () throws(StoreError) in try row(key) }),
             condition(stored.encoded)
         else { return nil }

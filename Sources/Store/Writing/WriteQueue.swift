@@ -62,6 +62,8 @@ final class WriteQueue: @unchecked Sendable {
     private var localCount = 0
     /// Their callers make one at a time: the scrub, and a backup.
     private var chores = Deque<any LocalRequest>()
+    /// Chores and writes take turns, since several long jobs may each submit one chore after another.
+    private var wasChore: Bool = false
     private var bytes = 0
     private var isClosed = false
     private var isWriterWaiting = false
@@ -173,7 +175,8 @@ final class WriteQueue: @unchecked Sendable {
     }
 
     private func take(_ maxLocalRequests: Int, _ maxMergeRows: Int) -> [Work] {
-        if let chore = chores.popFirst() { return [.chore(chore)] }
+        wasChore = !chores.isEmpty && (!wasChore || locals.isEmpty && merges.isEmpty)
+        if wasChore { return [.chore(chores.removeFirst())] }
         var work: [Work] = []
         while work.count < maxLocalRequests, let request = locals.popFirst() {
             bytes -= request.bytes

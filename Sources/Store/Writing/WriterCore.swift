@@ -8,10 +8,13 @@ final class WriterCore {
     /// What a transaction without requests does.
     private enum Upkeep: Equatable {
         case readAll, saveTree, forgetTree, reconcile, endBulkLoad, trimHistory
-        /// As `reconcile`, but new tables stay empty.
-        case redeclare
-        case fill(String)
+        /// A part of `RowWriter.tableWork`.
+        case advanceTables
+        /// A part of the tables for the next declarations.
+        case prepare([CollectionLayout])
     }
+
+    private enum Preparation { case underWay, complete }
 
     /// The rows that each `repair` reads for the audit: about 2 ms.
     private static let auditRowCount = 1_024
@@ -35,6 +38,8 @@ final class WriterCore {
     /// Whether a collection whose name is taken is an error.
     private var isStarting = false
     private var isReconcileDue: Bool = false
+    /// That of the tables for the next declarations.
+    private var preparation: Preparation?
     /// Whether SQLite's temporary data goes to files now.
     private var hasTemporaryFiles = false
     /// What the transaction under way does without, since it has failed before.
@@ -55,6 +60,7 @@ final class WriterCore {
         (self.keeper, self.hasAudit) = (keeper, hasAudit)
         self.recovery = recovery
         self.news = news
+        rows.oldestArrival = { queue.oldestArrival }
     }
 
     private var path: String { database.files.path }
@@ -89,22 +95,38 @@ final class WriterCore {
     func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
         try takeOutsideChanges()
         let old: [CollectionLayout] = rows.collections
-        (rows.collections, isStarting) = (layouts, true)
+        (rows.collections, isStarting, preparation) = (layouts, true, nil)
         defer { isStarting = false }
-        do { news.publish(try transactionWithTemporaryFiles([], .redeclare)) } catch {
+        do { news.publish(try transactionWithTemporaryFiles([], .reconcile)) } catch {
             // The next transaction reconciles, since the statements of the histories are those of `layouts`.
             (rows.collections, isReconcileDue) = (old, true)
             throw error
         }
     }
 
-    /// Adds some records to a table that `declare` has left empty. Returns whether more follow. Runs between transactions.
-    func fill(_ name: String) throws(StoreError) -> Bool {
-        guard let table = rows.table.collections.tables[name], let place = table.fillPlace else { return false }
-        do { news.publish(try transaction([], .fill(name))) } catch {
-            table.fillPlace = place
+    /// Does a part of the work that `declare` would do at once. Returns whether more follows. Runs between transactions.
+    func prepareTables(for layouts: [CollectionLayout]) throws(StoreError) -> Bool {
+        if preparation == nil { abandonBuilds() }
+        preparation = .underWay
+        news.publish(try transactionWithRoom([], .prepare(layouts)))
+        return preparation == .underWay
+    }
+
+    /// Undoes `prepareTables`. The next transaction drops the tables.
+    func abandonBuilds() {
+        rows.table.collections.abandonBuilds()
+        (preparation, isReconcileDue) = (nil, true)
+    }
+
+    /// Does a part of `RowWriter.tableWork`. Returns `false` if there is none to do now. Runs between transactions.
+    @discardableResult
+    func advanceTables() throws(StoreError) -> Bool {
+        guard rows.tableWork.editCount > 0 || rows.tableWork.hasBuilds && preparation == nil else { return false }
+        do { news.publish(try transactionWithRoom([], .advanceTables)) } catch {
+            if case .diskFull = error, preparation == nil { abandonBuilds() }
             throw error
         }
+        saveTreeIfDue()
         return true
     }
 
@@ -302,15 +324,17 @@ final class WriterCore {
 
     /// On a full disk, the log itself may take the room. So it is moved into the database and
     /// truncated, and the work is tried again.
-    private func transactionWithRoom(_ work: [WriteQueue.Work]) throws(StoreError) -> CommitNews.Item {
+    private func transactionWithRoom(_ work: [WriteQueue.Work], _ upkeep: Upkeep? = nil) throws(StoreError)
+        -> CommitNews.Item
+    {
         do throws(StoreError) {
-            return try transaction(work)
+            return try transaction(work, upkeep)
         } catch {
             switch error {
             case .diskFull:
                 database.checkpoint()
-                return try transaction(work)
-            case .corrupt, .rowChanged: return try transactionReadingAnew(work, after: error)
+                return try transaction(work, upkeep)
+            case .corrupt, .rowChanged: return try transactionReadingAnew(work, upkeep, after: error)
             default: throw error
             }
         }
@@ -319,14 +343,14 @@ final class WriterCore {
     /// The work has met damage, perhaps only that of an index. Reading all rows repairs it,
     /// unless the file has other damage.
     private func transactionReadingAnew(
-        _ work: [WriteQueue.Work], after damage: StoreError
+        _ work: [WriteQueue.Work], _ upkeep: Upkeep?, after damage: StoreError
     ) throws(StoreError) -> CommitNews.Item {
         var damage = damage
         if !isUnreadable, damageReadings.isDue() {
             do throws(StoreError) {
                 // The repairs of this reading stay, even if the work fails again.
                 try readAfterDamage()
-                let item = try transaction(work)
+                let item = try transaction(work, upkeep)
                 damageReadings.noteSuccess()
                 return item
             } catch { damage = error }
@@ -404,6 +428,23 @@ final class WriterCore {
         return (suspended.indexes, dropped + suspended.dropped)
     }
 
+    /// The last work of a transaction on the tables of collections. Returns whether the schema may have changed.
+    private func finishTables(_ upkeep: Upkeep?) throws(StoreError) -> Bool {
+        let tables: CollectionTables = rows.table.collections
+        var hasBuilt: Bool = false
+        if case .prepare(let layouts) = upkeep {
+            hasBuilt = try tables.buildPart(of: layouts.filter { !tables.fits($0) }, database.connection)
+            preparation = hasBuilt ? .underWay : .complete
+        } else if upkeep == .advanceTables, rows.tableWork.editCount > 0 || preparation == nil {
+            hasBuilt = rows.tableWork.editCount == 0
+            try rows.advanceTables(database.connection)
+        }
+        try rows.table.records.search.flush()
+        // That transaction comes before the repair of a damaged index.
+        guard upkeep != .forgetTree else { return false }
+        return try tables.gatherStatistics(database.connection) || hasBuilt
+    }
+
     private func attempt(_ work: [WriteQueue.Work], _ upkeep: Upkeep?) throws(StoreError) -> CommitNews.Item {
         if let fault = database.files.fault {
             // The log alone may hold acknowledged writes.
@@ -431,16 +472,14 @@ final class WriterCore {
             var reloaded = readsAll ? try readAll() : nil
             if upkeep == .endBulkLoad { try BulkLoad.end(database.connection) }
             if isUnreadable || readsAll || isReconcileDue || hasDueEdits
-                || [.reconcile, .redeclare, .endBulkLoad].contains(upkeep)
+                || [.reconcile, .endBulkLoad].contains(upkeep)
             {
                 do throws(StoreError) {
-                    try rows.reconcileCollections(
-                        database.connection, isStart: isStarting, fills: upkeep != .redeclare,
-                        waitingSince: queue.oldestArrival)
+                    try rows.reconcileCollections(database.connection, isStart: isStarting)
                 } catch .rowChanged where !readsAll {
                     // Another program has edited the row of a damaged record.
                     database.connection.rollBack()
-                    rows.rollBack(to: cluster, fence)
+                    rows.rollBack(to: cluster, fence, news.shared.tableWork.value)
                     return try transaction(work, .readAll)
                 }
                 // The header names the version of the schema.
@@ -451,11 +490,8 @@ final class WriterCore {
             isUnreadable = false
             for piece in work { try piece.run(self) }
             try rows.finishDrops(database.connection)
-            if case .fill(let name) = upkeep {
-                try rows.table.collections.fillPart(of: name, database.connection)
-                // The last part drops triggers.
-                if !readsAll { try keeper.renewHeader(cluster, database.connection) }
-            }
+            // The header names the version of the schema.
+            if try finishTables(upkeep), !readsAll { try keeper.renewHeader(cluster, database.connection) }
             rows.changes.outside.dropped +=
                 foreign.dropped + (try ForeignSchema.restore(foreign.indexes, database.connection))
             if suspects != nil { try keeper.renewHeader(cluster, database.connection) }
@@ -498,7 +534,8 @@ final class WriterCore {
             try database.commit.run()
             database.clockBound.durable = bound
             database.dataVersion.known = version
-            (self.keeper, rows.table.collections.isInDoubt, isReconcileDue) = (keeper, false, false)
+            (self.keeper, isReconcileDue, news.shared.tableWork.value) = (keeper, false, rows.tableWork)
+            rows.table.records.endTransaction(isCommitted: true)
             rows.recordVersion = max(rows.recordVersion, rows.changes.recordVersion)
             cluster = adoption?.cluster ?? cluster
             adoption = nil
@@ -510,7 +547,7 @@ final class WriterCore {
             database.connection.rollBack()
             // The cache must not keep a bad page after the disk has recovered.
             if error.isDamage { database.connection.dropCache() }
-            rows.rollBack(to: cluster, fence)
+            rows.rollBack(to: cluster, fence, news.shared.tableWork.value)
             adoption = nil
             throw error
         }

@@ -12,7 +12,7 @@ struct CompactCommand: AsyncParsableCommand {
         """
         A counter keeps an entry for each node that has ever changed it, and a set one for each removed element. This command \
         writes the records that have many entries anew, with the values that they show. The node first fetches the writes of all \
-        members. Writes to these records that it still lacks are lost, so run it while all nodes are up and the records are \
+        members. Writes to these records that it still lacks are lost, so run it while all nodes are up, none lags, and the records are \
         at rest. A warning names the members that the node cannot ask. At a terminal, the command then asks before it writes.
         """, failure: "some records may be left")
 

@@ -1,0 +1,50 @@
+internal import ACSReplication
+internal import CACSSQLite
+internal import Transport
+
+/// A collection's table as one snapshot has it.
+struct TableSource: Sendable {
+    /// The expired records that the table still has.
+    enum Expired {
+        case none, few, many
+        /// The table does not show when they expire. Another declaration has given them a time to live.
+        case unmarked
+    }
+
+    /// Without indexes.
+    let stored: CollectionLayout
+    /// `false` for a table of release 0.4.0 or before.
+    let hasRowids: Bool
+    var expired: Expired = .none
+
+    /// The columns of a `SELECT` that shows the table as another declaration has it. A request may have begun before the
+    /// table was changed. A column that is gone is read from the encoded record.
+    func columns(as layout: CollectionLayout) -> String {
+        layout.columns.map { column in
+            let same: CollectionLayout.Column? = stored.columns.first {
+                ($0.storedName, $0.type, $0.kind) == (column.storedName, column.type, column.kind)
+            }
+            let decoded: String = "acs_field(\(RecordTable.encoding(in: layout)), '\(column.text)')"
+            return "\(same?.quoted ?? decoded) AS \(column.quoted)"
+        }
+        .joined(separator: ", ")
+    }
+
+    /// Gives the connection the function `acs_field(encoding, column)`.
+    static func register(on connection: borrowing Connection) {
+        sqlite3_create_function_v2(
+            connection.handle, "acs_field", 2, SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY, nil,
+            { context, _, values in
+                func bytes(_ value: OpaquePointer?) -> [UInt8] {
+                    Array(
+                        UnsafeRawBufferPointer(start: sqlite3_value_blob(value), count: Int(sqlite3_value_bytes(value)))
+                    )
+                }
+                var reader: ByteReader = .init(bytes(values?[0]))
+                guard let record = (try? RowCodec.decode(from: &reader))?.record,
+                    let column = CollectionLayout.Column(text: Substring(decoding: bytes(values?[1]), as: UTF8.self))
+                else { return }
+                record.content(of: column).setResult(of: context)
+            }, nil, nil, nil)
+    }
+}

@@ -1,0 +1,98 @@
+internal import ACSReplication
+internal import ACSRuntime
+
+/// The choices for a query that SQLite's planner cannot make. All functions run within the query's snapshot.
+extension Reader {
+    /// Records that include all which a query can find.
+    private struct Candidates {
+        let ids: SQLText
+        /// Has as many rows, and is cheaper.
+        let rows: SQLText
+    }
+
+    /// Looking up so many rows takes about a millisecond.
+    private static let fewRows: Int = 256
+    /// A look-up by id costs about as much as so many steps of a scan.
+    private static let stepsPerLookup: Int = 40
+
+    /// The query with the sources of its tables. Throws `tableChanges` if a collection has no table.
+    func resolved(_ query: RecordQuery) throws(StoreError) -> RecordQuery {
+        try forgetReplacedTables()
+        var query: RecordQuery = query
+        for table in query.layout.tables {
+            if sources[table.name] == nil, let stored = try connection.layout(of: table.name) {
+                let kind: String = "SELECT 1 FROM pragma_index_xinfo('\(table.name)')"
+                sources[table.name] = TableSource(stored: stored, hasRowids: try connection.integer(kind) == 0)
+            }
+            guard var source = sources[table.name] else { throw .tableChanges(name: table.name) }
+            if let time = query.expiredUpTo {
+                if table.hasExpiry, source.stored.hasExpiry {
+                    let count: Int = try rowCount(of: table.ids(expiredUpTo: time), upTo: Self.fewRows)
+                    source.expired = count == 0 ? .none : count < Self.fewRows ? .few : .many
+                } else if try integer(SQLText(RecordTable.anyExpiring, [.string(table.name)])) == 1 {
+                    source.expired = .unmarked
+                }
+            }
+            query.sources[table.name] = source
+        }
+        return query
+    }
+
+    /// Runs `body` on the query, or on the query limited to its candidates. Those win for a rare word, and the plain query
+    /// for a common word or a narrow condition. No statistics tell which, so both get growing budgets in turn. Without
+    /// `mayRepeat`, `body` runs once.
+    func narrowing<Value>(
+        _ query: RecordQuery, mayRepeat: Bool = true, _ body: (RecordQuery) throws(StoreError) -> Value
+    ) throws(StoreError) -> Value {
+        guard let candidates = try searchCandidates(of: query) ?? livingCandidates(of: query) else {
+            return try body(query)
+        }
+        var narrowed: RecordQuery = query
+        narrowed.candidates = candidates.ids
+        for bound in mayRepeat ? [Self.fewRows, 16 * Self.fewRows] : [] {
+            if try rowCount(of: candidates.rows, upTo: bound) < bound { return try body(narrowed) }
+            stepBudget.value = bound * Self.stepsPerLookup
+            defer { stepBudget.value = .max }
+            do throws(StoreError) { return try body(query) } catch {
+                guard error == .cancelled, stepBudget.value < 0 else { throw error }
+            }
+        }
+        let bound: Int = try integer(SQLText("SELECT max(_rowid_) FROM \(query.layout.quoted)")) / 8
+        return try body(try rowCount(of: candidates.rows, upTo: bound) < bound ? narrowed : query)
+    }
+
+    /// The records with all trigrams of the words, and the rows whose texts another program has just written.
+    private func searchCandidates(of query: RecordQuery) throws(StoreError) -> Candidates? {
+        let name: String = query.layout.name
+        guard query.layout.hasSearchIndex, let match = SearchWord.indexQuery(for: query.words),
+            let source = query.sources[name], source.hasRowids,
+            try integer(SQLText("SELECT last_id FROM acs_searches WHERE name = ?", [.string(name)])) == .max
+        else { return nil }
+        let found: String = "SELECT rowid AS _id FROM \(SearchIndexes.table(of: name))(?)"
+        let edited: String = " UNION ALL SELECT record_id FROM acs_times WHERE \(source.stored.isEditOfText)"
+        return Candidates(
+            ids: SQLText(RecordTable.ids(of: found, in: name) + edited, [.string(match)]),
+            rows: SQLText(found + edited, [.string(match)]))
+    }
+
+    /// While a replica is down, expired records may come to outnumber the others by far.
+    private func livingCandidates(of query: RecordQuery) -> Candidates? {
+        guard let source = query.sources[query.layout.name], source.expired == .many, source.hasRowids,
+            let time = query.expiredUpTo
+        else { return nil }
+        let ids: SQLText = query.layout.ids(aliveAt: time)
+        return Candidates(ids: ids, rows: ids)
+    }
+
+    private func rowCount(of select: SQLText, upTo bound: Int) throws(StoreError) -> Int {
+        try integer(SQLText("SELECT count(*) FROM (\(select.text) LIMIT ?)", select.values + [.integer(Int64(bound))]))
+    }
+
+    /// SQLite's plan for the last statement of a query. It has no values.
+    func lastPlan() -> [String] {
+        guard let steps = try? Statement("EXPLAIN QUERY PLAN " + lastSQL, on: connection) else { return [] }
+        var lines: [String] = []
+        while lines.count < 50, (try? steps.step()) == true { lines.append(steps.text(3)) }
+        return lines
+    }
+}

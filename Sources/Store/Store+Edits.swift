@@ -1,0 +1,31 @@
+internal import ACSReplication
+internal import ACSRuntime
+
+/// Large writes of other programs to collections, which the store takes over in parts.
+extension Store {
+    /// About the number of such writes that the store has noticed, and no record has yet. Read from memory.
+    package var waitingEditCount: Int { rows.shared.tableWork.value.editCount }
+
+    /// Returns when the records have the writes that other programs have committed before this call.
+    package func takeWaitingEdits() async throws(StoreError) {
+        let last: Int64 = try await chore { (core) throws(StoreError) in
+            try core.takeOutsideChanges()
+            return try core.database.connection.integer("SELECT max(rowid) FROM acs_edits")
+        }
+        guard waitingEditCount > 0 else { return }
+        try await inParts { (core) throws(StoreError) in
+            guard core.rows.tableWork.editCount > 0 else { return false }
+            try core.advanceTables()
+            return try core.database.connection.integer("SELECT min(rowid) <= \(last) FROM acs_edits") == 1
+        }
+    }
+
+    /// Makes one record agree with its row, so that a read by id shows what lists show. If the store cannot write, the read
+    /// gets the record as it is.
+    func takeWaitingEdit(of key: RowKey) async throws(StoreError) {
+        guard waitingEditCount > 0,
+            try await readers.read(.short, { (reader) throws(StoreError) in try reader.hasWaitingEdit(of: key) })
+        else { return }
+        try? await write { (core) throws(StoreError) in try core.rows.takeEdit(of: key) }
+    }
+}

@@ -1,0 +1,54 @@
+import ACSReplication
+@testable import ACSStore
+import Testing
+import Transport
+
+@Suite("The search index")
+struct SearchIndexTests {
+    @Test("finds what a scan finds, through writes, edits, rollbacks, damage and restarts", arguments: UInt64(1)...4)
+    func sameResults(seed: UInt64) async throws {
+        var random = SeededGenerator(seed: seed)
+        let parts = ["ab", "C", "É", "e\u{301}", "ß", "ss", "日本", "\"", " ", "\0", "Ж", "*"]
+        func number(_ count: Int) -> Int { Int(random.next() % UInt64(count)) }
+        func text(_ count: Int) -> String { (0..<count).map { _ in parts[number(parts.count)] }.joined() }
+        let shop = try Shop()
+        let plain = shop.layout
+        var (indexed, foundCount) = (plain, 0)
+        indexed.hasSearchIndex = true
+        for step in 0..<150 {
+            let (id, value) = ("r\(number(25))", text(30))
+            if step == 20 { try await shop.restart([indexed]) }
+            switch number(12) {
+            case 0: try await shop.write(.delete, id)
+            case 1: try await shop.write(.patch, id, ["name": .integer(1), "other": .string(value)])
+            case 2, 3:
+                try await shop.store.chore { _ in }
+                _ = try shop.rows("REPLACE INTO products (id, name) VALUES ('\(id)', '\(value.filter { $0 != "\0" })')")
+            case 4:
+                _ = await failure {
+                    try await shop.store.write { (core) throws(StoreError) in
+                        _ = try core.rows.write([product(.delete, id)], mode: .atomic, core.database.connection)
+                        throw .stampsUsedUp
+                    }
+                }
+            case 5 where step % 4 == 0:
+                try await shop.store.chore { (core) throws(StoreError) in try core.readAfterDamage() }
+            case 5 where step % 4 == 1: try await shop.restart()
+            case 5, 6: try await shop.finishTables()
+            default:
+                _ = try await shop.store.write([
+                    product(.put, id + (step % 7 == 0 ? "\0é" : ""), ["name": .string(value)])
+                ])
+            }
+            var (fast, slow) = (RecordQuery(indexed), RecordQuery(plain))
+            fast.words = SearchWord.words(in: step % 2 == 0 ? text(3) : String(value.suffix(1 + number(20))))
+            slow.words = fast.words
+            let expected = try await shop.ids(slow)
+            #expect(try await shop.ids(fast) == expected, "step \(step)")
+            foundCount += expected.count
+        }
+        #expect(foundCount > 100)
+        try await shop.restart([plain])
+        #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name GLOB 'acs_search:*'") == [])
+    }
+}
