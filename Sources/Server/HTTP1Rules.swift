@@ -18,8 +18,8 @@ internal import NIOHTTPTypesHTTP1
 /// A client that sent `Expect: 100-continue` is told to send the body when the responder is about to read it (RFC 9110
 /// §10.1.1).
 ///
-/// A client that has gone looks like one that has closed only its sending side. So a read that is still unanswered soon
-/// after that gets `100 Continue`. A waiting client skips it (RFC 9110 §15.2). The system of one that has gone resets the
+/// A client that has gone looks like one that has closed only its sending side. So a list of records that is unanswered
+/// soon after that gets `100 Continue`. A waiting client skips it (RFC 9110 §15.2). The system of one that has gone resets the
 /// connection, which ends the work for it.
 ///
 /// A request is refused if it names no host, several hosts or an invalid host, or has a transfer coding besides
@@ -39,7 +39,7 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
         var isOld: Bool
         var isHead: Bool
         var awaitsContinue: Bool
-        /// Whether this is a read that can still get an interim answer.
+        /// Whether this is a list of records that can still get an interim answer.
         var mayBeProbed: Bool
     }
 
@@ -76,8 +76,16 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
         pending.append(
             Pending(
                 isOld: isOld, isHead: isHead, awaitsContinue: !isOld && fields.awaitContinue,
-                mayBeProbed: !isOld && (isHead || head.method == .GET)))
+                mayBeProbed: !isOld && (isHead || head.method == .GET) && Self.isRecordList(request.path ?? "")))
         context.fireChannelRead(wrapInboundOut(.head(request)))
+    }
+
+    /// Whether the target is `/api/NAME`. Simple health probes take the first status line for the answer.
+    static func isRecordList(_ target: String) -> Bool {
+        let start: String.UTF8View = "/api/".utf8
+        guard target.utf8.starts(with: start) else { return false }
+        let name: Substring.UTF8View = target.utf8.dropFirst(start.count).prefix { $0 != UInt8(ascii: "?") }
+        return !name.isEmpty && name.first != UInt8(ascii: "_") && !name.contains(UInt8(ascii: "/"))
     }
 
     /// The library parses each target as a URL, in case it names a host. A target that begins with a slash names none.

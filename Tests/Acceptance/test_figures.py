@@ -42,7 +42,7 @@ def test_status_tells_when_the_size_cuts_a_history_short():
         assert node.total("acs_collection_history_cut_short") == 1
 
 
-def test_a_stranger_learns_no_size_of_a_collection_with_access():
+def test_a_stranger_sees_no_figures_of_a_collection_with_access():
     products = {"fields": {"name": "string"}, "access": {"write": ["public"]}}
     port = free_port()
     with cluster(1, {"collections": {"products": products}}, lambda _: {"admin": f"127.0.0.1:{port}"}) as [node]:
@@ -50,8 +50,8 @@ def test_a_stranger_learns_no_size_of_a_collection_with_access():
         probes = Endpoint(port, "probes")
         eventually("the operator sees it", lambda: figures(probes).get("records") == 1)
         assert b'acs_collection_records{collection="products"} 1' in probes.request("GET", "/metrics")[1]
-        assert not {"records", "bytes"} & set(figures(node))
-        assert "acs_collection_records{" not in node.metrics()
+        assert "collections" not in node.ask("GET", "/health/info")
+        assert 'collection="products"' not in node.metrics()
 
 
 def test_init_keeps_few_backups_for_days(tmp_path):

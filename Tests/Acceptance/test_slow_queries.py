@@ -2,6 +2,7 @@
 
 import contextlib
 import pathlib
+import select
 import socket
 import tempfile
 from collections.abc import Iterator
@@ -39,10 +40,23 @@ def test_pages_pass_slow_queries_which_end_with_their_clients() -> None:
         same(client.get("/api/long").json, [{"id": 1_000_000}], "the next slow query")
 
 
-def test_a_client_that_has_closed_only_its_sending_side_gets_its_answer() -> None:
-    with started("1h") as node, contextlib.closing(Client(node).begin("GET /api/long")) as connection:
+def test_a_client_that_has_closed_only_its_sending_side_is_probed_and_gets_its_answer() -> None:
+    with started("2s") as node, contextlib.closing(Client(node).begin("GET /api/endless")) as connection:
         connection.sock.shutdown(socket.SHUT_WR)
-        same(connection.getresponse().read(), b'[{"id":1000000}]\n', "the answer")
+        probe = b"HTTP/1.1 100 Continue\r\n\r\n"
+        same(connection.sock.recv(len(probe), socket.MSG_PEEK), probe, "the first bytes")
+        require(b"took too long" in connection.getresponse().read(), "the query has not run to its limit")
+
+
+def test_a_query_that_finds_no_slot_is_told_to_retry() -> None:
+    with started("1h") as node, contextlib.ExitStack() as stack:
+        # A node has at most four slots for slow queries.
+        slow = [stack.enter_context(contextlib.closing(Client(node).begin("GET /api/endless"))) for _ in range(5)]
+        by_socket = {connection.sock: connection for connection in slow}
+        answered, _, _ = select.select(list(by_socket), [], [], 60)
+        require(bool(answered), "the wait has no end")
+        with by_socket[answered[0]].getresponse() as answer:
+            same((answer.status, "Retry-After" in answer.headers), (503, True), "the answer")
 
 
 def test_a_slow_query_is_logged_with_its_plan_and_without_values() -> None:

@@ -10,12 +10,15 @@ from harness.clients import Client, cluster, same
 
 TIMES = {
     "latest": "max(at)", "plain": "datetime(at)", "unix": "unixepoch(at)", "julian": "julianday(at)",
+    "seconds": "strftime('%s', at)", "minutes": "strftime('%Y-%m-%d %H:%M', at)",
     "zoned": "strftime('%Y-%m-%dT%H:%M:%S-12:00', at, '-12 hours')",
 }
 VIEWS = {
     "times": f"SELECT id, date(at) AS day, {', '.join(f'{sql} AS {name}' for name, sql in TIMES.items())} "
     "FROM visits GROUP BY id",
     "mixed": "SELECT id, ok AS v FROM visits UNION ALL SELECT 'n-' || id, n FROM visits",
+    "flags": "SELECT id, ok FROM visits UNION ALL SELECT 'one', 1 UNION ALL SELECT 'less', 2 < 1",
+    "days": "SELECT '2026-03-01' AS id, 20260301 AS day UNION ALL SELECT '2026-03-01 00:00:00', 202603",
     "due": "SELECT id, at, julianday(at) - julianday('now') AS days FROM tasks",
     "texts": "SELECT id, text FROM tasks",
 }
@@ -75,6 +78,20 @@ def test_computed_times_have_periods(client: Client) -> None:
 def test_a_union_shows_no_integer_as_a_boolean(client: Client) -> None:
     same(client.get("/api/mixed/n-bob").text.strip(), '{"id":"n-bob","v":1}', "the row")
     same(client.get("/api/mixed?v=1").ids, ["ann", "n-bob"], "the rows")
+
+
+def test_a_union_may_compute_its_booleans(client: Client) -> None:
+    same(json.dumps([row["ok"] for row in client.get("/api/flags").json]), "[true, false, false, true]", "the values")
+
+
+def test_ids_that_spell_the_same_time_differ(client: Client) -> None:
+    same(client.get("/api/days/2026-03-01%2000:00:00").json["day"], 202603, "the row")
+    same(client.get("/api/days?id:ne=2026-03-01%2000:00:00").ids, ["2026-03-01"], "the others")
+    same(client.get("/api/days?id:in=2026-03-01T00:00:00Z,a").ids, [], "another spelling")
+
+
+def test_a_date_as_an_integer_has_its_year(client: Client) -> None:
+    same(client.get("/api/days?group=day:year").json, [{"day": "2026", "count": 2}], "the years")
 
 
 def test_pages_by_a_value_of_the_clock_have_each_row_once(client: Client) -> None:

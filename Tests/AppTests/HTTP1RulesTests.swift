@@ -11,6 +11,14 @@ import Testing
 struct HTTP1RulesTests {
     private static let path = "GET /health/ready HTTP/1.1\r\nHost: x\r\n"
 
+    @Test("only a list of records is probed for a client that has gone")
+    func probedTargets() {
+        for target in ["/api/notes", "/api/notes?q=a/b"] { #expect(HTTP1Rules.isRecordList(target)) }
+        for target in ["/metrics", "/health/info", "/todos", "/api", "/api/notes/a", "/api/_batch"] {
+            #expect(HTTP1Rules.isRecordList(target) == false)
+        }
+    }
+
     @Test(
         "A connection that does not go on is closed after the answer, which says so",
         arguments: [

@@ -9,12 +9,20 @@ import Testing
 struct FairReadingTests {
     private typealias Query = Task<StoreError?, Never>
 
+    private static func compute(for time: Duration) {
+        let clock = ThreadClock()
+        let end = clock.time + time
+        while clock.time < end {}
+    }
+
     /// A query that holds a snapshot until it is interrupted.
     private func endless(_ shop: Shop, for caller: ListCaller = ListCaller()) -> Query {
         let (store, query) = (shop.store, RecordQuery(shop.layout))
         let body: @Sendable (Reader, RecordQuery) throws(StoreError) -> Void = { (reader, _) throws(StoreError) in
             try reader.snapshot { () throws(StoreError) in
                 _ = try reader.connection.integer("SELECT count(*) FROM products")
+                _ = reader.isInterrupted()
+                Self.compute(for: QueryBudget.maxExtendedTime)
                 while !reader.isInterrupted() { usleep(1_000) }
                 throw .cancelled
             }
@@ -54,6 +62,61 @@ struct FairReadingTests {
         for query in slow { #expect(await query.value == .closed) }
     }
 
+    @Test("A query a little beyond its budget passes slow lists")
+    func extended() async throws {
+        let shop = try Shop()
+        _ = try await occupy(shop)
+        for _ in 0..<3 {
+            let result: Result<Bool, StoreError> = await shop.store.readers.list(
+                for: ListCaller(), budget: QueryBudget(checkCount: 1)
+            ) { reader in (0..<10).contains { _ in reader.isInterrupted() } }
+            #expect(try result.get() == false)
+        }
+        await shop.store.close()
+    }
+
+    @Test("Extended lists leave a quick slot free")
+    func oneExtension() {
+        var jobs = LongJobs<Int>(threadCount: 6, maxQuickCount: 2, maxSlowCount: 2)
+        jobs.holdsSlow = true
+        let states = [QueryRun.State.quick, .quick, .extended, .quick].map { jobs.advance(from: $0) }
+        #expect(states == [.extended, .postponed, .postponed, .extended])
+    }
+
+    @Test("A list without an end holds others back for a few looks, and no other program is blamed")
+    func outlasted() {
+        var relief = LogRelief()
+        let period = LogRelief.maxDrainingLooks + LogRelief.backOffLooks
+        for look in 0..<100 {
+            relief.look(isOversized: true)
+            let holds = look % period < LogRelief.maxDrainingLooks
+            #expect(relief.holdsSlowLists == holds && !relief.isPinnedByOthers)
+        }
+    }
+
+    @Test("Long spooled lists leave a slow slot free")
+    func longLists() {
+        let spool = ListSpool()
+        let (last, others) = (spool.begin(), (1..<ReaderPool.slowCount).map { _ in spool.begin() })
+        for list in others + others { #expect(spool.admitAsLong(list)) }
+        #expect(spool.admitAsLong(last) == false)
+        spool.endWriting(others[0])
+        #expect(spool.admitAsLong(last))
+    }
+
+    @Test("A spooled list is removed in steps")
+    func tidying() throws {
+        let spool = ListSpool()
+        let (ended, living) = (spool.begin(), spool.begin())
+        for number in 0..<40 { try spool.append([1], number: number, to: ended, in: nil) }
+        try spool.append([2], number: 0, to: living, in: nil)
+        spool.end(ended)
+        var stepCount = 0
+        while spool.tidy() { stepCount += 1 }
+        #expect(stepCount == 4)
+        #expect(try spool.part(0, of: living) == [2])
+    }
+
     @Test("A wait ends when the caller has gone, and at its bound unless the caller is patient")
     func waiting() async throws {
         let (shop, hasGone) = (try Shop(), AtomicFlag())
@@ -84,7 +147,12 @@ struct FairReadingTests {
         let running = try await occupy(shop)
         var query = RecordQuery(shop.layout)
         query.limit = 100
-        let list = Task { [store = shop.store, query] in try await store.list(query, timeLimit: .seconds(60)) }
+        let list = Task { [store = shop.store, query] in
+            try await store.list(query, timeLimit: .seconds(60)) {
+                Self.compute(for: .milliseconds(2))
+                return true
+            }
+        }
         try await awaitSlow(shop.store, waiting: 1)
         running[0].cancel()
         #expect(try await list.value.partCount == 120)

@@ -78,7 +78,7 @@ struct RecordQueryTests {
             try spool.append([1], number: 0, to: second, in: nil)
         }
         spool.end(first)
-        spool.tidy()
+        while spool.tidy() {}
         try spool.append(part, number: 0, to: second, in: nil)
         #expect(try spool.part(0, of: second).count == part.count)
     }

@@ -87,6 +87,9 @@ struct ViewQueryTests {
         arguments: [
             ("julianday('NOW')", true), ("unixepoch( )", true), ("strftime('%s')", true), ("current_time", true),
             ("random()", true), ("date(created_at)", false), ("strftime('%s', created_at)", false), ("'now'", false),
+            ("(SELECT 1 WHERE 1 IN (SELECT max(1, date('now'))))", false), ("(SELECT 1 WHERE 1) + unixepoch()", true),
+            ("(SELECT count(*) FROM products a JOIN products b ON date() GROUP BY a.id HAVING date())", false),
+            ("(SELECT 1 WHERE 0 UNION SELECT unixepoch())", true),
         ])
     func movingOrders(value: String, moves: Bool) throws {
         let layout = try view("SELECT id, name, \(value) AS v FROM products")

@@ -177,18 +177,21 @@ package struct RecordSelection: Sendable {
             }
             test = value(text, of: column, at: name).map { .compare(comparison, $0) }
         }
-        if let test { query.conditions.append((column, column.isTyped ? test.byValue : Self.untyped(test))) }
+        guard let test else { return }
+        // Two ids may spell the same time.
+        let isExact: Bool = column == query.layout.key && ["eq", "ne", "in"].contains(operation)
+        query.conditions.append((column, column.isTyped ? test.byValue : Self.untyped(test, readsTimes: !isExact)))
     }
 
     /// A text of the query may mean a text, a number or a time in a computed column.
-    private static func untyped(_ test: RecordQuery.Test) -> RecordQuery.Test {
+    private static func untyped(_ test: RecordQuery.Test, readsTimes: Bool) -> RecordQuery.Test {
         func number(_ value: FieldValue.Content) -> FieldValue.Content? {
             guard case .string(let text) = value, case let json = FieldType.number.json(ofText: text), json != .null
             else { return nil }
             return [FieldType.integer, .number, .boolean].lazy.compactMap { $0.content(of: json) }.first
         }
         func time(_ value: FieldValue.Content) -> FieldValue.Content? {
-            guard case .string(let text) = value else { return nil }
+            guard readsTimes, case .string(let text) = value else { return nil }
             return timestamp(text)
         }
         switch test {
@@ -229,19 +232,19 @@ package struct RecordSelection: Sendable {
         guard faults.list.isEmpty else { throw NodeError(faults: faults.list) }
     }
 
-    /// The parameters `cursor` and `offset` of the page after this one; `nil` at the end. The cursor alone names the place.
+    /// The cursor of the page after this one; `nil` at the end.
     ///
     /// A long cursor names a record, and a view or a group has none. Values that move with the clock mark no place. In both
     /// cases the cursor has the values of the present one, and the number of rows to skip behind them.
-    package func next(after page: RecordQuery.Page) -> (cursor: String?, offset: Int)? {
+    package func next(after page: RecordQuery.Page) -> String? {
         guard let next = page.next else { return nil }
         guard query.isComputed, query.hasMovingOrder || Self.text(of: next).readableBytes > Self.maximumCursorBytes
-        else { return (Self.text(ofCursor: next), 0) }
+        else { return Self.text(ofCursor: next) }
         let after: JSONValue = query.cursor.map { Self.json(of: $0) } ?? JSONValue.null
         let place: JSONValue = ["after": after, "skip": .integer(query.offset + page.rowCount)]
         var text: ByteBuffer = ByteBuffer()
         text.writeJSON(place)
-        return (Data(text.readableBytesView).base64EncodedString(), 0)
+        return Data(text.readableBytesView).base64EncodedString()
     }
 
     /// A cursor for clients. Long values would not fit into a header, so such a cursor has only the record's id and a

@@ -29,21 +29,19 @@ struct CollectionStatus: Sendable, Equatable {
         ])
 
     let figures: CollectionFigures
-    /// Whether the answer may tell how much data the collection has.
-    let showsSize: Bool
 
-    var recordCount: Int? { showsSize ? figures.size?.recordCount : nil }
-    var bytes: Int? { showsSize ? figures.size?.bytes : nil }
-    var historyBytes: Int? { showsSize ? figures.history?.bytes : nil }
+    var recordCount: Int? { figures.size?.recordCount }
+    var bytes: Int? { figures.size?.bytes }
+    var historyBytes: Int? { figures.history?.bytes }
     var ageSeconds: Int? { figures.size == nil ? nil : figures.ageSeconds }
 
-    /// `isForOperator`: the request has a token of the node, or has come to the listener for probes. Other callers get no
-    /// size of a collection whose `access` refuses strangers.
+    /// `isForOperator`: the request has a token of the node, or has come to the listener for probes. Other callers see no
+    /// collection whose `access` refuses strangers.
     static func all(of node: Node, isForOperator: Bool) async -> [CollectionStatus] {
         let readable: Set<String> = Set(
             node.declarations.collections.filter { $0.readers.isPublic || $0.readers.followsServer }.map(\.name))
         let found: [CollectionFigures] = await node.collectionFigures()
-        return found.map { CollectionStatus(figures: $0, showsSize: isForOperator || readable.contains($0.name)) }
+        return found.filter { isForOperator || readable.contains($0.name) }.map { CollectionStatus(figures: $0) }
     }
 
     var json: JSONValue {

@@ -113,7 +113,7 @@ extension Schema {
                 .optional(
                     "collections",
                     array(of: CollectionStatus.schema).noted(
-                        "The declared collections. Those with `access` have sizes only if the node has tokens, or at `node.http.admin`."
+                        "The declared collections. Those that `access` closes appear only if the node has tokens, or at `node.http.admin`."
                     )),
                 .optional(
                     "waiting_edits",

@@ -126,7 +126,7 @@ struct RecordEndpoints: Sendable {
         }
         query.maxBytes = list.isPaged ? RecordSelection.maximumPageBytes : 256 << 10
         var parts: RecordParts = RecordParts(query)
-        var next: (cursor: String?, offset: Int)?
+        var next: String?
         let form: RecordForm = RecordForm(query.columns.map(\.name))
         let table: CSVForm? = list.wantsCSV ? CSVForm(query.columns.map { ($0.name, $0.type == .json) }) : nil
         if table != nil {

@@ -127,10 +127,8 @@ struct RecordList: Sendable {
     }
 
     /// The query of the page that begins at this place, percent-encoded.
-    func queryText(behind place: (cursor: String?, offset: Int)) -> String {
-        let own: [(name: String, value: String)] =
-            (place.offset > 0 ? [("_offset", String(place.offset))] : [])
-            + (place.cursor.map { [("cursor", $0)] } ?? [])
+    func queryText(behind cursor: String) -> String {
+        let own: [(name: String, value: String)] = [("cursor", cursor)]
         return (items + own).map { name, value in
             "\(PercentEncoding.encode(name, keeping: "_:"))=\(PercentEncoding.encode(value, keeping: "-._~,"))"
         }.joined(separator: "&")

@@ -6,14 +6,19 @@ enum ComputedTime {
     /// The years 1 to 9999. As Unix times, these numbers would lie in early 1970.
     private static let julianDays: Range<Double> = 1_721_425.5..<5_373_484.5
     private static let julianDayOfEpoch: Double = 2_440_587.5
-    private static let dateByteCount: Int = 10
+    /// What a date, and a time without seconds, lack. The key is their length.
+    private static let endings: [Int: String] = [10: " 00:00:00", 16: ":00"]
+    /// Texts of `strftime('%s')` have 9 to 11 digits. Others are rather dates, such as `20260301` or `202603011200`.
+    private static let secondsInTexts: Range<Int64> = 100_000_000..<100_000_000_000
 
     /// Milliseconds since 1970; `nil`: the value is no time. A date stands for its midnight in UTC. A number is a Julian
     /// day, or else seconds since 1970.
     static func milliseconds(of value: FieldValue.Content) -> Int64? {
         switch value {
         case .timestamp(let time): return time
-        case .string(let text): return Timestamp.parse(text.utf8.count == dateByteCount ? text + " 00:00:00" : text)
+        case .string(let text):
+            if let seconds = Int64(text), secondsInTexts.contains(seconds) { return seconds * 1_000 }
+            return Timestamp.parse(text + endings[text.utf8.count, default: ""])
         case .integer(let number): return milliseconds(of: .number(Double(number)))
         case .number(let number):
             let seconds: Double = julianDays.contains(number) ? (number - julianDayOfEpoch) * 86_400 : number

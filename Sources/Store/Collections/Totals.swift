@@ -25,9 +25,10 @@ package struct Totals: Sendable {
         package init(group source: CollectionLayout.Column, by period: Period?) {
             column = period == nil ? source : CollectionLayout.Column(result: source.name, .string)
             let name: String = source.quoted
-            // A computed text such as `2026-03` is no time, but begins with its year.
-            let time: String =
-                source.isTyped ? name : "coalesce(acs_time(\(name)), iif(typeof(\(name)) = 'text', \(name), NULL))"
+            // Computed values such as `2026-03`, 2026, 202603 and 20260301 are no times, but begin with their year.
+            let ranges: [String] = ["1900 AND 2199", "190001 AND 219912", "19000101 AND 21991231"]
+            let isDate: String = ranges.map { "+\(name) BETWEEN \($0)" }.joined(separator: " OR ")
+            let time: String = source.isTyped ? name : "iif(\(isDate), \(name), coalesce(acs_time(\(name)), \(name)))"
             (self.source, sql) = (source, period.map { "substr(\(time), 1, \($0.length))" } ?? name)
         }
 

@@ -76,8 +76,9 @@ final class ViewCompiler {
             guard code == SQLITE_OK else { continue }
             for (index, column) in columns.enumerated() {
                 let type: Substring? = Self.declaredType(statement, Int32(index)).last
-                // Without its type, a column would show JSON as texts. So an arm may compute its JSON.
-                if type == "constant" || type == nil && column.type == .json { continue }
+                // Without its type, a column would show JSON as texts and booleans as numbers. So an arm may compute those.
+                let mayBeComputed: Bool = column.type == .json || column.type == .boolean
+                if type == "constant" || type == nil && mayBeComputed { continue }
                 if type != "\(column.type)" { mixed.insert(index) }
             }
         }

@@ -19,7 +19,7 @@ package struct ViewQuery: Hashable, Sendable {
     package let tables: [CollectionLayout]
     /// Whether its rows can change without a write, since it may ask for the time or a random number.
     package let isVolatile: Bool
-    /// Whether a computed column may differ in each query: the SQL names the present time or a random number.
+    /// Whether a computed column may differ in each query: a value depends on the present time or a random number.
     let hasMovingValues: Bool
     /// The names of the tables that each query copies first. SQLite can then make an index for a join, which it does for no
     /// table without rowids.

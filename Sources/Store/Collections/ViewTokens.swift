@@ -11,6 +11,8 @@ struct ViewTokens {
     private static let movingWords: Set<String> = [
         "'now'", "'subsec'", "'subsecond'", "current_date", "current_time", "current_timestamp", "random", "randomblob",
     ]
+    private static let conditionStarts: Set<String> = ["where", "on", "having"]
+    private static let conditionEnds: Set<String> = ["select", "values", "join", ",", "group", "window", "order"]
     /// A doubled quote reads as two tokens without a gap.
     private static let delimiters: [(start: String, end: String)] = [
         ("'", "'"), ("\"", "\""), ("`", "`"), ("[", "]"), ("--", "\n"), ("/*", "*/"),
@@ -35,12 +37,28 @@ struct ViewTokens {
 
     /// See `ViewQuery`. The authorizer cannot tell `date('now')` from `date(due)`.
     var hasMovingValues: Bool {
-        tokens.indices.contains { index in
+        placesOutsideConditions.contains { index in
             let word: String = tokens[index].word
             let next: [String] = tokens[index...].dropFirst().prefix(3).map { $0.word }
             if word == "strftime" { return next.last == ")" }
             return Self.timeFunctions.contains(word) ? next.starts(with: ["(", ")"]) : Self.movingWords.contains(word)
         }
+    }
+
+    /// A condition chooses rows, and gives them no values.
+    private var placesOutsideConditions: [Int] {
+        var places: [Int] = []
+        var isInCondition: Bool = false
+        // The same, at each open parenthesis.
+        var outer: [Bool] = []
+        for (index, token) in tokens.enumerated() {
+            if token.word == "(" { outer.append(isInCondition) }
+            if token.word == ")" { isInCondition = outer.popLast() ?? false }
+            if Self.conditionStarts.contains(token.word) { isInCondition = true }
+            if Self.conditionEnds.contains(token.word) { isInCondition = outer.last ?? false }
+            if !isInCondition { places.append(index) }
+        }
+        return places
     }
 
     /// The SQL with its compound SELECTs cut off behind one of their arms, in each combination. `constant` replaces each

@@ -4,11 +4,14 @@ package import ACSReplication
 extension Store {
     /// The records that a drop would delete, also those that have expired.
     package func recordCount(of collection: String) async throws(StoreError) -> Int {
-        try await readers.read(.list) { (reader) throws(StoreError) in
+        let caller: ListCaller = ListCaller.current ?? ListCaller(isPatient: true)
+        let result: Result<Int, StoreError> = await readers.list(for: caller, budget: QueryBudget.nothing) {
+            (reader) throws(StoreError) in
             let count: Statement = try Statement(RecordTable.countOfCollection, on: reader.connection)
             try count.bind(collection, at: 1)
             return try count.step() ? Int(count.integer(0)) : 0
         }
+        return try result.get()
     }
 
     /// Deletes some records after `last`, and returns their keys; none at the end. Each call also makes every node remove

@@ -10,6 +10,7 @@ final class ListSpool: @unchecked Sendable {
     private static let cachedBytes: Int64 = 1 << 20
     /// The lists leave this much of the disk free, and as much again as they take.
     private static let spareBytes: Int64 = 32 << 20
+    private static let partsPerTidy: Int = 16
 
     private final class File {
         let connection: Connection
@@ -30,6 +31,7 @@ final class ListSpool: @unchecked Sendable {
     private var file: File?
     private let numbersLock: NSLock = NSLock()
     private var numbers: (last: Int64, living: Set<Int64>) = (0, [])
+    private var longNumbers: Set<Int64> = []
 
     /// The number of a new list without parts. Give it to `end`.
     func begin() -> Int64 {
@@ -40,7 +42,17 @@ final class ListSpool: @unchecked Sendable {
         }
     }
 
-    /// Does not wait for the disk. The next `tidy` frees the room.
+    /// Whether this list may be written for a long time, until `endWriting`. Such lists leave one slow slot to others.
+    func admitAsLong(_ list: Int64) -> Bool {
+        numbersLock.withLock {
+            if longNumbers.count + 1 < ReaderPool.slowCount { longNumbers.insert(list) }
+            return longNumbers.contains(list)
+        }
+    }
+
+    func endWriting(_ list: Int64) { numbersLock.withLock { _ = longNumbers.remove(list) } }
+
+    /// Does not wait for the disk. `tidy` frees the room.
     func end(_ list: Int64) { numbersLock.withLock { _ = numbers.living.remove(list) } }
 
     /// Throws `diskFull` if the lists would take too much of `directory`, that of temporary files.
@@ -68,16 +80,23 @@ final class ListSpool: @unchecked Sendable {
         return select.withRawBytes(0) { Array($0) }
     }
 
-    /// Removes the lists that have ended. After a failure the next call tries again.
-    func tidy() {
+    /// Removes a few parts of the lists that have ended. Returns whether there may be more; `false` after a failure.
+    func tidy() -> Bool {
         fileLock.lock()
-        defer { fileLock.unlock() }
+        let opened: File? = file
+        // Closing a large file takes time, and needs no lock.
+        defer { withExtendedLifetime(opened) { fileLock.unlock() } }
         let living: Set<Int64> = numbersLock.withLock { numbers.living }
-        guard let file, file.byteCounts.keys.contains(where: living.contains) else { return file = nil }
-        for list in file.byteCounts.keys where !living.contains(list) {
-            guard (try? file.connection.execute("DELETE FROM parts WHERE list = \(list)")) != nil else { return }
-            file.byteCounts[list] = nil
+        guard let file, file.byteCounts.keys.contains(where: living.contains) else {
+            self.file = nil
+            return false
         }
+        guard let list = file.byteCounts.keys.first(where: { !living.contains($0) }) else { return false }
+        let before: Int32 = file.connection.changeCount
+        let rows: String = "SELECT rowid FROM parts WHERE list = \(list) LIMIT \(Self.partsPerTidy)"
+        guard (try? file.connection.execute("DELETE FROM parts WHERE rowid IN (\(rows))")) != nil else { return false }
+        if file.connection.changeCount == before { file.byteCounts[list] = nil }
+        return true
     }
 
     private static func freeBytes(in directory: String?) -> Double {

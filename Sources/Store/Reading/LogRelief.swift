@@ -4,10 +4,15 @@ struct LogRelief {
     private enum State: Equatable {
         case resting(lookCount: Int)
         /// The slow lists that run have yet to end.
-        case draining
+        case draining(lookCount: Int)
         /// The writer was asked so many looks ago.
         case emptying(lookCount: Int)
     }
+
+    /// Longer than a query may take by default, and shorter than `ReaderSchedule.maxWaitingLooks`.
+    static let maxDrainingLooks: Int = 5
+    /// The rest after a list has outlasted the draining. That is no failure, since the reader is the node's own.
+    static let backOffLooks: Int = 20
 
     private var state: State = .resting(lookCount: 0)
     private var failureCount: Int = 0
@@ -29,14 +34,17 @@ struct LogRelief {
         switch state {
         case .emptying(let lookCount): state = .emptying(lookCount: lookCount + 1)
         case _ where !isOversized: self = LogRelief()
-        case .resting(let lookCount): state = lookCount > 1 ? .resting(lookCount: lookCount - 1) : .draining
-        case .draining: break
+        case .resting(let lookCount):
+            state = lookCount > 1 ? .resting(lookCount: lookCount - 1) : .draining(lookCount: 1)
+        case .draining(let lookCount) where lookCount < Self.maxDrainingLooks:
+            state = .draining(lookCount: lookCount + 1)
+        case .draining: state = .resting(lookCount: Self.backOffLooks)
         }
     }
 
     /// Call this while no slow list runs. If it returns `true`, let the writer empty the log, and call `end`.
     mutating func begin() -> Bool {
-        guard state == .draining else { return false }
+        guard case .draining = state else { return false }
         state = .emptying(lookCount: 0)
         return true
     }

@@ -19,6 +19,8 @@ struct LongJobs<Job> {
 
     /// For each kind, by its raw value.
     private var lanes: [(waiting: FairQueue<Job>, runningCount: Int, maxCount: Int)]
+    /// The running quick lists that are beyond their budget.
+    private var extendedCount: Int = 0
     private var lastKind: LongJobKind = .slow
     /// The recent time of each caller's slow lists. A caller with little goes first.
     private var usage: [Int: Duration] = [:]
@@ -53,13 +55,20 @@ struct LongJobs<Job> {
         return (job, kind)
     }
 
-    /// Turns a running quick list into a slow one. Returns `false` if the list has to queue for that.
-    mutating func continueAsSlow() -> Bool {
-        guard count(of: .slow) == 0, hasSlot(for: .slow, threadCount: threadCount) else { return false }
-        end(.quick)
-        lanes[LongJobKind.slow.rawValue].runningCount += 1
-        return true
+    /// The next state of a list in a quick slot that has used up its present one. Extended lists leave one quick slot free.
+    mutating func advance(from state: QueryRun.State) -> QueryRun.State {
+        if state == .extended { endExtension() }
+        if count(of: .slow) == 0, hasSlot(for: .slow, threadCount: threadCount) {
+            end(.quick)
+            lanes[LongJobKind.slow.rawValue].runningCount += 1
+            return .slow
+        }
+        guard state == .quick, extendedCount + 1 < lanes[LongJobKind.quick.rawValue].maxCount else { return .postponed }
+        extendedCount += 1
+        return .extended
     }
+
+    mutating func endExtension() { extendedCount -= 1 }
 
     mutating func end(_ kind: LongJobKind) { lanes[kind.rawValue].runningCount -= 1 }
 

@@ -2,6 +2,8 @@
 struct QueryBudget: Sendable {
     /// Steps over long texts take far longer than others, so the processor time has a limit too.
     static let maxTime: Duration = .milliseconds(10)
+    /// The processor time up to which a query may stay in its quick slot, if no slow one is free.
+    static let maxExtendedTime: Duration = .milliseconds(20)
     /// For a query that is known to be slow.
     static let nothing: QueryBudget = QueryBudget(checkCount: 0)
 

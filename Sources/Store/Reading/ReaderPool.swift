@@ -115,9 +115,14 @@ final class ReaderPool: @unchecked Sendable {
         }
     }
 
-    /// Runs `body` among the lists, unless the pool is closed or full.
-    func runLater(_ body: @escaping @Sendable () -> Void) {
-        Task { _ = await list(for: ListCaller(isPatient: true), budget: nil) { _ in body() } }
+    /// Runs `step` among the lists until it returns `false`, or the pool is closed or full.
+    func repeatLater(_ step: @escaping @Sendable () -> Bool) {
+        Task {
+            var result: Result<Bool, StoreError> = .success(true)
+            while case .success(true) = result {
+                result = await list(for: ListCaller(isPatient: true), budget: nil) { _ in step() }
+            }
+        }
     }
 
     /// For a long job that has done a step. Returns `false` if the pool is closed, and waits for the job.
@@ -270,7 +275,9 @@ final class ReaderPool: @unchecked Sendable {
     private func run(_ job: LongJob, _ kind: LongJobKind, on reader: Reader, _ thread: Int) {
         let start: ContinuousClock.Instant = .now
         let run: QueryRun? = job.budget.map {
-            QueryRun(for: job.caller, $0, isSlow: kind == .slow) { [self] in change { schedule.long.continueAsSlow() } }
+            QueryRun(for: job.caller, $0, isSlow: kind == .slow) { [self] state in
+                change { schedule.long.advance(from: state) }
+            }
         }
         if let run {
             reader.isInterrupted = { [isClosed] in run.isInterrupted() || run.state == .slow && isClosed.isSet }
@@ -283,6 +290,7 @@ final class ReaderPool: @unchecked Sendable {
         // itself, and has its pages in the cache.
         let refusal: StoreError? = change(wakes: { _ in false }) {
             schedule.long.end(isSlow ? .slow : kind)
+            if run?.state == .extended { schedule.long.endExtension() }
             schedule.stall.noteEnd(on: thread)
             if isSlow { schedule.long.charge(.now - start, to: job.caller.id) }
             if runsAgain { return queue(job, .slow) }

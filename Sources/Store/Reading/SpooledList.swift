@@ -2,10 +2,13 @@ internal import ACSRuntime
 
 /// All records of a query as they were at one moment, in parts. Its room in the `ListSpool` is freed after it ends.
 package final class SpooledList: Sendable {
+    /// A list that is written for longer needs `ListSpool.admitAsLong`. Other lists can wait that long for its slot.
+    fileprivate static let longTime: Duration = .seconds(5)
+
     private let spool: ListSpool
     private let readers: ReaderPool
     private let query: RecordQuery
-    private let number: Int64
+    fileprivate let number: Int64
     private let count: LockedBox<Int> = LockedBox(0)
 
     fileprivate init(_ query: RecordQuery, _ spool: ListSpool, _ readers: ReaderPool) {
@@ -14,7 +17,7 @@ package final class SpooledList: Sendable {
 
     deinit {
         spool.end(number)
-        readers.runLater { [spool] in spool.tidy() }
+        readers.repeatLater { [spool] in spool.tidy() }
     }
 
     /// At least 1.
@@ -36,6 +39,7 @@ package final class SpooledList: Sendable {
 extension Store {
     /// Reads all records of the query, in parts of its `limit` and `maxBytes`. The snapshot ends before this returns.
     /// Throws `diskFull` without room for them, and `cancelled` if a part takes over `timeLimit` or `isWanted` is false.
+    /// Throws `overloaded` if long lists would hold all slow slots.
     package func list(_ query: RecordQuery, timeLimit: Duration, isWanted: @escaping @Sendable () -> Bool = { true })
         async throws(StoreError) -> SpooledList
     {
@@ -43,8 +47,15 @@ extension Store {
             [spool, readers] (reader, query) throws(StoreError) in
             let list: SpooledList = SpooledList(query, spool, readers)
             let directory: String? = reader.connection.temporaryDirectory
+            var firstPartAt: ContinuousClock.Instant?
+            defer { spool.endWriting(list.number) }
             try reader.eachPart(of: query, timeLimit: timeLimit, goesOn: { readers.noteProgress() && isWanted() }) {
                 (part) throws(StoreError) in
+                let start: ContinuousClock.Instant = firstPartAt ?? .now
+                firstPartAt = start
+                if ContinuousClock.now - start > SpooledList.longTime, !spool.admitAsLong(list.number) {
+                    throw StoreError.overloaded
+                }
                 try list.append(part, in: directory)
             }
             return list
