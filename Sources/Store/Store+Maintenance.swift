@@ -70,9 +70,12 @@ extension Store {
     /// The database as it is now, with all acknowledged writes. The log cannot be reused while the snapshot lives. Use
     /// one snapshot at a time. `doubt` goes into its label.
     package func snapshot(doubt: String? = nil) async throws(StoreError) -> Snapshot {
-        try await takeWaitingEdits()
+        // Further edits may be committed during each round.
+        for _ in 0..<3 { try await takeWaitingEdits() }
         return try await chore { [self] (core) throws(StoreError) in
             try core.takeOutsideChanges()
+            // Otherwise the backup would have a part of another program's transaction.
+            try core.takeAllEdits()
             let label = BackupLabel(
                 fingerprint: summary.fingerprint, madeAtMilliseconds: core.rows.wallReading.shownMilliseconds,
                 doubt: doubt)

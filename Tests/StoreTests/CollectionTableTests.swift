@@ -25,7 +25,7 @@ struct CollectionTableTests {
         #expect(
             try shop.rows("SELECT id, title, \"order\", hidden FROM products") == ["a|A|no integer|7", "b|B|NULL|NULL"])
         let indexes = "SELECT name FROM sqlite_schema WHERE type = 'index' AND tbl_name = 'products' ORDER BY name"
-        #expect(try shop.rows(indexes) == ["acs:products:title,hidden", "mine"])
+        #expect(try shop.rows(indexes) == ["acs:products:title,hidden", "mine", "sqlite_autoindex_products_1"])
         try await shop.restart([])
         #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name LIKE '%products%'") == [])
         try await shop.restart([Shop.layout()])
@@ -162,14 +162,14 @@ struct CollectionTableTests {
         var random = RandomRecords(seed: 3)
         random.names = ["name", "order"]
         _ = try await shop.store.merge((0..<100).map { EncodedRow(random.record("r\($0)", in: "products")) })
-        let (summary, rows) = (shop.store.summary, try shop.rows("SELECT * FROM products"))
+        let (summary, rows) = (shop.store.summary, try shop.rows("SELECT * FROM products ORDER BY id"))
         try await shop.edit(damage + "; DELETE FROM acs_edits")
         var scrub = Scrub()
         while scrub.passCount == 0 {
             _ = try await shop.store.advance(&scrub)
             try await shop.store.repair(after: scrub)
         }
-        #expect(try shop.rows("SELECT * FROM products") == rows && shop.store.summary == summary)
+        #expect(try shop.rows("SELECT * FROM products ORDER BY id") == rows && shop.store.summary == summary)
         #expect(shop.store.outsideChanges.mismatchedBuckets == (damage.isEmpty ? 0 : 1))
     }
 

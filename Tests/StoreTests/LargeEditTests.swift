@@ -34,6 +34,20 @@ struct LargeEditTests {
         #expect(shop.store.waitingEditCount == 0)
     }
 
+    @Test("a copy of the file says that edits wait, and gets no second node; a backup has all of them")
+    func copies() async throws {
+        let shop = try Shop()
+        _ = try await shop.store.write(ids.map { product(.create, $0) })
+        try await shop.edit("UPDATE products SET name = 'new'")
+        try shop.directory.copyDatabase(to: "copy.db")
+        #expect(try FileCheck(shop.directory.file("copy.db")).isTakingEdits)
+        #expect(throws: StoreError.self) { try IdentityChange.adopt.apply(to: shop.directory.file("copy.db")) }
+        let saved = try await shop.store.snapshot().withBackup(isCancelled: { false }) {
+            try OtherProgram($0).rows("SELECT count(name) FROM products")
+        }
+        #expect(saved == ["2000"])
+    }
+
     @Test("a changed declaration loses no waiting edit", arguments: [false, true])
     func redeclared(byRestart: Bool) async throws {
         let shop = try Shop()

@@ -5,6 +5,27 @@ import Transport
 
 @Suite("The search index")
 struct SearchIndexTests {
+    @Test(
+        "its damage stops no start, search or write",
+        arguments: [
+            "UPDATE \"acs_search:products:index_data\" SET block = x'ffffffffffffffffff' WHERE id = 10",
+            "DELETE FROM \"acs_search:products:index_data\" WHERE id > 10",
+            "DELETE FROM \"acs_search:products:index_config\"",
+        ])
+    func damage(sql: String) async throws {
+        var layout = try Shop.layout()
+        layout.hasSearchIndex = true
+        let shop = try Shop(layout)
+        var query = RecordQuery(layout)
+        query.words = SearchWord.words(in: "tea")
+        try await shop.write(.create, "a", ["name": .string("Tea")])
+        try await shop.restart(sql: sql)
+        #expect(try await shop.ids(query) == ["a"])
+        for id in 0..<70 { try await shop.write(.create, "\(id)", ["name": .string("Tea")]) }
+        try await shop.finishTables()
+        #expect(try await shop.ids(query).count == 71)
+    }
+
     @Test("finds what a scan finds, through writes, edits, rollbacks, damage and restarts", arguments: UInt64(1)...4)
     func sameResults(seed: UInt64) async throws {
         var random = SeededGenerator(seed: seed)

@@ -154,7 +154,9 @@ final class CollectionTables {
         throws(StoreError) -> Bool
     {
         for layout in layouts where try !isPrepared(layout, connection) {
-            if !isUrgent { try connection.checkRoomForBuild() }
+            // Nobody has asked for a table with the same fields, so it begins only if it is likely to fit.
+            let share: Double = builds.present[layout.name] == nil && fits(layout) ? 0.5 : 0
+            if !isUrgent { try connection.checkRoomForBuild(share: share) }
             if builds.present[layout.name]?.layout != layout {
                 builds.present[layout.name] = try TableBuild(layout, adding: addedColumns(of: layout), on: connection)
             }

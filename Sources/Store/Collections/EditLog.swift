@@ -34,6 +34,11 @@ final class EditLog {
             "SELECT (SELECT max(rowid) FROM acs_times) - (SELECT min(rowid) FROM acs_times)", on: connection)
     }
 
+    /// Whether a node has stopped in the middle of the edits. The numbers begin again whenever the table is empty.
+    static func isPartlyTaken(_ connection: borrowing Connection) -> Bool {
+        (try? connection.integer("SELECT min(rowid) > 1 FROM acs_edits")) == 1
+    }
+
     func isEmpty() throws(StoreError) -> Bool { try !part.run() }
 
     /// About the number of writes that wait. It is 0 only if none does.

@@ -12,6 +12,8 @@ final class SearchIndexes {
     private typealias Change = (write: PreparedQuery, id: Int64, text: String, isRemoval: Bool)
 
     private static let maxPendingBytes: Int = 4 << 20
+    private static let createProgress: String =
+        "CREATE TABLE IF NOT EXISTS acs_searches (name TEXT PRIMARY KEY, last_id INTEGER NOT NULL) WITHOUT ROWID"
 
     private var indexes: [String: Index] = [:]
     private var committed: [String: Index] = [:]
@@ -24,10 +26,8 @@ final class SearchIndexes {
 
     var areComplete: Bool { indexes.values.allSatisfy { $0.lastID == .max } }
 
-    /// Finds the indexes of these collections, and drops all others.
+    /// Finds the indexes of these collections. Drops all others, and those that FTS5 cannot open.
     func open(keeping names: [String], _ connection: borrowing Connection) throws(StoreError) {
-        try connection.execute(
-            "CREATE TABLE IF NOT EXISTS acs_searches (name TEXT PRIMARY KEY, last_id INTEGER NOT NULL) WITHOUT ROWID")
         let found: [String] = try connection.texts(
             """
             SELECT substr(name, 12, length(name) - 17) FROM sqlite_schema
@@ -35,15 +35,25 @@ final class SearchIndexes {
             """)
         indexes = [:]
         for name in found {
-            let progress: Statement = try Statement("SELECT last_id FROM acs_searches WHERE name = ?1", on: connection)
-            try progress.bind(name, at: 1)
-            if names.contains(name), try progress.step() {
-                try add(name, lastID: progress.integer(0), connection)
-            } else {
-                try connection.execute("DROP TABLE \(Self.table(of: name))")
-                try Statement("DELETE FROM acs_searches WHERE name = ?1", on: connection).run(name)
-            }
+            try connection.execute(Self.createProgress)
+            let lastID: Int64 =
+                names.contains(name)
+                ? try connection.integer("SELECT last_id FROM acs_searches WHERE name = '\(name)'") : 0
+            do throws(StoreError) { if lastID > 0 { try add(name, lastID: lastID, connection) } } catch .corrupt,
+                .failed
+            {}
+            if indexes[name] == nil { try drop(name, connection) }
         }
+    }
+
+    /// `DROP TABLE` fails for a damaged index, since it opens the index first.
+    private func drop(_ name: String, _ connection: borrowing Connection) throws(StoreError) {
+        let table: String = "acs_search:\(name):index"
+        try connection.editSchema("DELETE FROM sqlite_schema WHERE name = ?1", table)
+        for suffix in ["_data", "_idx", "_config"] {
+            try connection.execute("DROP TABLE IF EXISTS \((table + suffix).quotedForSQL)")
+        }
+        try Statement("DELETE FROM acs_searches WHERE name = ?1", on: connection).run(name)
     }
 
     /// Makes those of these collections that are missing. `fillPart` adds their records.
@@ -51,6 +61,7 @@ final class SearchIndexes {
         for name in names where indexes[name] == nil {
             try connection.execute(
                 """
+                \(Self.createProgress);
                 CREATE VIRTUAL TABLE \(Self.table(of: name)) USING fts5(text, content = '', columnsize = 0,
                   detail = none, tokenize = 'trigram case_sensitive 1')
                 """)

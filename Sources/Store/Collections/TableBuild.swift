@@ -65,21 +65,17 @@ struct TableBuild {
 
     /// Ends a full build: the table and its indexes get their final names, which must be free.
     ///
-    /// `ALTER TABLE` renames no index, and fails on views and collations of other programs. No page depends on a name, so
-    /// this follows the second procedure of https://sqlite.org/lang_altertable.html#otheralter.
+    /// `ALTER TABLE` renames no index, and fails on views and collations of other programs.
     func rename(_ connection: borrowing Connection) throws(StoreError) {
         let next: CollectionLayout = layout.next
         func renamed(_ column: String) -> String {
             "replace(replace(\(column), '\(next.ownPrefix)', '\(layout.ownPrefix)'), '\(next.tableName)', '\(layout.name)')"
         }
-        defer { try? connection.execute("PRAGMA writable_schema = RESET") }
-        try connection.execute(
+        try connection.editSchema(
             """
-            PRAGMA writable_schema = ON;
             UPDATE sqlite_schema SET name = \(renamed("name")), sql = \(renamed("sql")), tbl_name = '\(layout.name)'
-              WHERE tbl_name = '\(next.tableName)'
-            """)
-        try connection.noteSchemaChange()
+              WHERE tbl_name = ?1
+            """, next.tableName)
     }
 
     /// Drops the tables of builds that were given up, or that a crash has ended.

@@ -15,6 +15,8 @@ struct TableSource: Sendable {
     let stored: CollectionLayout
     /// `false` for a table of release 0.4.0 or before.
     let hasRowids: Bool
+    /// Complete or not.
+    let hasSearchIndex: Bool
     var expired: Expired = .none
 
     /// The columns of a `SELECT` that shows the table as another declaration has it. A request may have begun before the

@@ -40,6 +40,8 @@ package struct FileCheck: Sendable {
     package private(set) var label: BackupLabel?
     /// The node has not finished its first sync, so the file lacks rows and the indexes for lists.
     package let isBulkLoading: Bool
+    /// The records have only a part of a large write by SQL.
+    package let isTakingEdits: Bool
 
     /// Reads the whole file: some seconds for a million rows. Throws if the file is missing, is not a node's, or has no
     /// readable schema.
@@ -49,6 +51,7 @@ package struct FileCheck: Sendable {
         let connection = try Self.open(path)
         schema = (Int(try Schema.version(of: connection, path: path) ?? 0), [])
         isBulkLoading = try BulkLoad.isUnderWay(connection)
+        isTakingEdits = EditLog.isPartlyTaken(connection)
         if schema.version >= Schema.version { schema.missing = try Self.missingObjects(connection) }
         do throws(StoreError) {
             integrityFaults = try connection.integrityFaults()

@@ -32,7 +32,12 @@ package enum IdentityChange: Sendable {
             try BackupLabel.remove(connection)
             try Statement("UPDATE node SET node_id = ?1", on: connection).run(nodeID.rawValue)
             switch self {
-            case .adopt: break
+            case .adopt:
+                guard EditLog.isPartlyTaken(connection) else { break }
+                throw .cannotOpen(
+                    path: path,
+                    reason: "its node was still taking over writes by SQL, whose increments a second node would count "
+                        + "again; let that node finish, and copy the file then")
             case .detach:
                 try GCRecord.forgetMembers(connection)
                 _ = try connection.rewriteRecords { $0.detached == $0 ? nil : $0.detached }

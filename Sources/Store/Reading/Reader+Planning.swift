@@ -22,7 +22,10 @@ extension Reader {
         for table in query.layout.tables {
             if sources[table.name] == nil, let stored = try connection.layout(of: table.name) {
                 let kind: String = "SELECT 1 FROM pragma_index_xinfo('\(table.name)')"
-                sources[table.name] = TableSource(stored: stored, hasRowids: try connection.integer(kind) == 0)
+                let index: String = "SELECT 1 FROM sqlite_schema WHERE name = 'acs_search:\(table.name):index'"
+                sources[table.name] = TableSource(
+                    stored: stored, hasRowids: try connection.integer(kind) == 0,
+                    hasSearchIndex: try connection.integer(index) == 1)
             }
             guard var source = sources[table.name] else { throw .tableChanges(name: table.name) }
             if let time = query.expiredUpTo {
@@ -47,10 +50,18 @@ extension Reader {
         guard let candidates = try searchCandidates(of: query) ?? livingCandidates(of: query) else {
             return try body(query)
         }
+        /// A damaged index must not fail a query that can do without it.
+        func areFewer(than bound: Int) throws(StoreError) -> Bool {
+            do throws(StoreError) { return try rowCount(of: candidates.rows, upTo: bound) < bound } catch .corrupt,
+                .failed
+            {
+                return false
+            }
+        }
         var narrowed: RecordQuery = query
         narrowed.candidates = candidates.ids
         for bound in mayRepeat ? [Self.fewRows, 16 * Self.fewRows] : [] {
-            if try rowCount(of: candidates.rows, upTo: bound) < bound { return try body(narrowed) }
+            if try areFewer(than: bound) { return try body(narrowed) }
             stepBudget.value = bound * Self.stepsPerLookup
             defer { stepBudget.value = .max }
             do throws(StoreError) { return try body(query) } catch {
@@ -58,14 +69,14 @@ extension Reader {
             }
         }
         let bound: Int = try integer(SQLText("SELECT max(_rowid_) FROM \(query.layout.quoted)")) / 8
-        return try body(try rowCount(of: candidates.rows, upTo: bound) < bound ? narrowed : query)
+        return try body(try areFewer(than: bound) ? narrowed : query)
     }
 
     /// The records with all trigrams of the words, and the rows whose texts another program has just written.
     private func searchCandidates(of query: RecordQuery) throws(StoreError) -> Candidates? {
         let name: String = query.layout.name
         guard query.layout.hasSearchIndex, let match = SearchWord.indexQuery(for: query.words),
-            let source = query.sources[name], source.hasRowids,
+            let source = query.sources[name], source.hasSearchIndex,
             try integer(SQLText("SELECT last_id FROM acs_searches WHERE name = ?", [.string(name)])) == .max
         else { return nil }
         let found: String = "SELECT rowid AS _id FROM \(SearchIndexes.table(of: name))(?)"

@@ -8,6 +8,15 @@ extension Connection {
         try execute("PRAGMA schema_version = \(try integer("PRAGMA schema_version") + 1)")
     }
 
+    /// Runs a statement on `sqlite_schema`, by the second procedure of https://sqlite.org/lang_altertable.html#otheralter.
+    /// Call this within a transaction.
+    func editSchema(_ sql: String, _ value: String) throws(StoreError) {
+        defer { try? execute("PRAGMA writable_schema = RESET") }
+        try execute("PRAGMA writable_schema = ON")
+        try Statement(sql, on: self).run(value)
+        try noteSchemaChange()
+    }
+
     /// Runs statements that create indexes, triggers and views, in linear time. Call this within a transaction, and roll
     /// that back if this throws.
     ///

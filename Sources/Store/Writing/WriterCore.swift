@@ -7,7 +7,7 @@ internal import ACSRuntime
 final class WriterCore {
     /// What a transaction without requests does.
     private enum Upkeep: Equatable {
-        case readAll, saveTree, forgetTree, reconcile, endBulkLoad, trimHistory
+        case readAll, saveTree, forgetTree, reconcile, endBulkLoad, trimHistory, takeAllEdits
         /// A part of `RowWriter.tableWork`.
         case advanceTables
         /// A part of the tables for the next declarations.
@@ -128,6 +128,11 @@ final class WriterCore {
         }
         saveTreeIfDue()
         return true
+    }
+
+    /// Leaves no edit waiting. Runs between transactions.
+    func takeAllEdits() throws(StoreError) {
+        if rows.tableWork.editCount > 0 { news.publish(try transactionWithRoom([], .takeAllEdits)) }
     }
 
     /// Builds the indexes that a bulk load has left out, once its end was asked for. Runs between transactions.
@@ -439,6 +444,7 @@ final class WriterCore {
             hasBuilt = rows.tableWork.editCount == 0
             try rows.advanceTables(database.connection)
         }
+        while upkeep == .takeAllEdits, rows.tableWork.editCount > 0 { try rows.advanceTables(database.connection) }
         try rows.table.records.search.flush()
         // That transaction comes before the repair of a damaged index.
         guard upkeep != .forgetTree else { return false }

@@ -32,6 +32,7 @@ struct CheckCommand: ParsableCommand {
         if check.isBulkLoading {
             lines.append("sync       the first one is not finished: rows and indexes are missing")
         }
+        if check.isTakingEdits { lines.append("edits      the node has yet to take over some writes by SQL") }
         lines.append("integrity  " + (check.integrityFaults.isEmpty ? "ok" : "damaged"))
         lines.append(
             "schema     version \(check.schema.version)" + (check.schema.missing.isEmpty ? "" : ", incomplete"))

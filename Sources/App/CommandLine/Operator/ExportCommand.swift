@@ -117,6 +117,7 @@ struct ExportCommand: AsyncParsableCommand {
             try begin(nil)
             try check.todos { try take(ByteBuffer(lines: $0, [])) }
         }
+        if check.isTakingEdits { return "the node was still taking over writes by SQL" }
         return check.isBulkLoading ? "the node had not finished its first sync" : check.label?.doubt
     }
 
