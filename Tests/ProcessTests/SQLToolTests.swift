@@ -43,7 +43,8 @@ struct SQLToolTests {
         }
         func peerHas(_ rows: [String]) async throws {
             try await cluster.eventually("the peer has \(rows)", within: .seconds(20)) {
-                try cluster.database(1).rows("SELECT id, name, at, details FROM items WHERE id <> 'first'") == rows
+                try cluster.database(1).rows("SELECT id, name, at, details FROM items WHERE id <> 'first' ORDER BY id")
+                    == rows
             }
         }
         let time = "2026-03-01T09:00:00.999Z"
