@@ -212,7 +212,9 @@ class Upgrade:
         eventually(f"{len(replicas)} replicas confirm a write of {writer.name}", is_confirmed)
 
     def shows_all_records(self, node: Node) -> bool:
-        counts = {collection["name"]: collection["count"] for collection in node.ask("GET", "/api")}
+        counts = {collection["name"]: collection.get("count") for collection in node.ask("GET", "/api")}
+        if counts["products"] is None or counts["pages"] is None:
+            return False
         return node.total("acs_store_records") == counts["products"] + counts["pages"]
 
     def spread(self, writer: Node, readers: list[Node]) -> str:

@@ -130,7 +130,7 @@ struct CollectionTests {
         try await cluster.ready(0)
         try await cluster.converged(count: 0, within: .seconds(10))
         #expect(
-            try cluster.database(0).rows("SELECT id, price, status FROM products") == [
+            try cluster.database(0).rows("SELECT id, price, status FROM products ORDER BY id") == [
                 "a|1|draft", "b|NULL|draft", "e|5|draft",
             ])
         let exports = try (0...1).map {

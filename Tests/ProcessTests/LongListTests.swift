@@ -16,7 +16,8 @@ struct LongListTests {
             """)
         try await cluster.startAll()
         try await cluster.eventually("the node has taken the rows over") {
-            try await cluster[0].client.get("/api/items/id\(count)").status == 200
+            // A read by id would take over only its own row.
+            try cluster.database(0).rows("SELECT count(*) FROM acs_edits") == ["0"]
         }
         return cluster
     }

@@ -23,13 +23,15 @@ struct CollectionTableTests {
             CollectionLayout("products", fields: [renamed] + others, indexes: [["title", "hidden"]]))
         try await shop.restart([layout], sql: "CREATE INDEX mine ON products (created_at)")
         #expect(
-            try shop.rows("SELECT id, title, \"order\", hidden FROM products") == ["a|A|no integer|7", "b|B|NULL|NULL"])
+            try shop.rows("SELECT id, title, \"order\", hidden FROM products ORDER BY id") == [
+                "a|A|no integer|7", "b|B|NULL|NULL",
+            ])
         let indexes = "SELECT name FROM sqlite_schema WHERE type = 'index' AND tbl_name = 'products' ORDER BY name"
         #expect(try shop.rows(indexes) == ["acs:products:title,hidden", "mine", "sqlite_autoindex_products_1"])
         try await shop.restart([])
         #expect(try shop.rows("SELECT name FROM sqlite_schema WHERE name LIKE '%products%'") == [])
         try await shop.restart([Shop.layout()])
-        #expect(try shop.rows("SELECT id, name, \"order\" FROM products") == ["a|A|NULL", "b|B|2"])
+        #expect(try shop.rows("SELECT id, name, \"order\" FROM products ORDER BY id") == ["a|A|NULL", "b|B|2"])
         #expect(shop.store.summary == summary)
     }
 

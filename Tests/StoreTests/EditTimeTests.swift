@@ -66,7 +66,7 @@ struct EditTimeTests {
             let file = try OtherProgram(directory.file(name))
             #expect(try file.rows("SELECT * FROM acs_times") == [])
             return try file.rows("SELECT extern_id, todo, completed FROM todos ORDER BY 1")
-                + file.rows("SELECT id, name, \"order\" FROM products")
+                + file.rows("SELECT id, name, \"order\" FROM products ORDER BY id")
         }
     }
 

@@ -91,7 +91,8 @@ struct ForeignSchemaTests {
             [Shop.layout(["name": .string, "order": .integer, "extra": .string])],
             sql: Self.commits
                 + "ALTER TABLE products ADD COLUMN extra TEXT; UPDATE products SET extra = 'x' WHERE id = 'c'")
-        #expect(try shop.rows("SELECT id, name, extra FROM products") == ["a|edited|from a peer", "c|new|x"])
+        #expect(
+            try shop.rows("SELECT id, name, extra FROM products ORDER BY id") == ["a|edited|from a peer", "c|new|x"])
     }
 
     @Test("edits of todos count after another program has dropped a trigger or a table of the node")

@@ -99,7 +99,9 @@ struct RedeclaringTests {
         if byRestart { try await shop.restart([new]) } else { try await shop.store.declare([new]) }
         #expect(try shop.rows("SELECT max(rowid) FROM products") + shop.rows(Self.leftovers) == ["300"])
         #expect(
-            try shop.rows("SELECT id, note FROM products WHERE note NOTNULL") == ["100|early", "102|late", "399|early"])
+            try shop.rows("SELECT id, note FROM products WHERE note NOTNULL ORDER BY id") == [
+                "100|early", "102|late", "399|early",
+            ])
         #expect(shop.store.mistypedCounts == ["products": 1])
         try await shop.edit("UPDATE products SET note = 'sql' WHERE id = '200'")
         #expect(try await shop.values("200")?["note"] == .string("sql") && shop.store.asideTables.isEmpty)
