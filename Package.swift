@@ -58,7 +58,7 @@ let unoptimized: [SwiftSetting] = [
 /// libraries that the shared one brings along. No library looks up symbols of the program, so the linker drops unused ones.
 let selfContained: [LinkerSetting] =
     [
-        .unsafeFlags(["-use-ld=lld"]),
+        .unsafeFlags(["-use-ld=lld", "-Xlinker", "--wrap=open"]),
         .unsafeFlags(["-static-stdlib", "-Xlinker", "--no-export-dynamic"], .when(configuration: .release)),
     ]
     + ["CoreFoundation", "_FoundationCShims", "_FoundationCollections", "_FoundationICU", "swiftSynchronization"].map {
@@ -129,6 +129,8 @@ let package = Package(
         .target(name: "CACSPages", path: "Sources/Web", exclude: ["client", "docs", "frame", "live"]),
         // Replaces functions of the C library in the whole process, so only `TransportZMQ` depends on it.
         .target(name: "CACSZMQGuard", path: "Sources/CShims/CZMQGuard", publicHeadersPath: "."),
+        // Needs the linker flag `--wrap=open`, so only the executable depends on it.
+        .target(name: "CACSDispatchGuard", path: "Sources/CShims/CDispatchGuard", publicHeadersPath: "."),
         // Where no Swift module imports them, nothing else tells the linker.
         .target(
             name: "CACSRawLimits", dependencies: ["CACSSQLite", "CACSSodium"], path: "Sources/Harness/CRawLimits",
@@ -231,7 +233,8 @@ let package = Package(
                 httpTypes, hummingbird, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL, unixSignals,
             ], exclude: ["RecordFiles/DESIGN.md", "Serf/DESIGN.md"]),
         .executableTarget(
-            name: "ACSExecutable", dependencies: ["AutoClusterSync", "TransportKit", "TransportUDP", "TransportZMQ"],
+            name: "ACSExecutable",
+            dependencies: ["AutoClusterSync", "CACSDispatchGuard", "TransportKit", "TransportUDP", "TransportZMQ"],
             path: "Sources/Executable", swiftSettings: strict, linkerSettings: selfContained),
         // Tests.
         .target(

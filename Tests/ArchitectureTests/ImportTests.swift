@@ -98,7 +98,8 @@ struct ImportTests {
         ],
         // Uses the C library's logarithm.
         "Reports": ["Glibc", "Runtime"],
-        "CLibZMQ": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [], "CZMQGuard": [],
+        "CDispatchGuard": [], "CLibZMQ": [], "CRawLimits": [], "CSQLite": [], "CSockets": [], "CSodium": [],
+        "CZMQGuard": [],
         "CZlib": [], "Web": [],
     ]
 
