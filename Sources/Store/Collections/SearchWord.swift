@@ -48,11 +48,12 @@ package struct SearchWord: Hashable, Sendable {
     }
 
     /// An FTS5 query that each text with these words meets; `nil`: all words are too short. Each trigram costs a look-up,
-    /// so long words give only some of theirs.
+    /// so a word gives only every second one, and a long word fewer.
     static func indexQuery(for words: [SearchWord]) -> String? {
         let trigrams: [String] = words.flatMap { word in
             let scalars: [Unicode.Scalar] = Array(word.text.unicodeScalars)
-            return stride(from: scalars.count - 3, through: 0, by: -1 - scalars.count / 12).map { scalars[$0..<$0 + 3] }
+            let (last, step): (Int, Int) = (scalars.count - 3, 2 + scalars.count / 16)
+            return stride(from: 0, to: last < 0 ? 0 : last + step, by: step).map { scalars[min($0, last)...].prefix(3) }
                 .filter { !$0.contains("\0") }.map { String(String.UnicodeScalarView($0)).quotedForSQL }
         }
         return trigrams.isEmpty ? nil : trigrams.joined(separator: " ")

@@ -72,18 +72,30 @@ extension Reader {
         return try body(try areFewer(than: bound) ? narrowed : query)
     }
 
-    /// The records with all trigrams of the words, and the rows whose texts another program has just written.
+    /// The records with the trigrams of the words, and the rows whose texts another program has just written.
     private func searchCandidates(of query: RecordQuery) throws(StoreError) -> Candidates? {
         let name: String = query.layout.name
         guard query.layout.hasSearchIndex, let match = SearchWord.indexQuery(for: query.words),
             let source = query.sources[name], source.hasSearchIndex,
             try integer(SQLText("SELECT last_id FROM acs_searches WHERE name = ?", [.string(name)])) == .max
         else { return nil }
-        let found: String = "SELECT rowid AS _id FROM \(SearchIndexes.table(of: name))(?)"
+        var found: SQLText = .init("SELECT rowid AS _id FROM \(SearchIndexes.table(of: name))(?)", [.string(match)])
+        do throws(StoreError) {
+            // A rare word then needs the index once, and not both for counting and for the query.
+            let first: PreparedQuery = try prepared(
+                "SELECT count(*), json_group_array(_id) FROM (\(found.text) LIMIT \(Self.fewRows))")
+            defer { first.statement.reset() }
+            try first.statement.bind(match, at: 1)
+            if try first.statement.step(), first.statement.integer(0) < Self.fewRows {
+                found = SQLText("SELECT value AS _id FROM json_each(?)", [.string(first.statement.text(1))])
+            }
+        } catch .corrupt, .failed {
+            return nil
+        }
         let edited: String = " UNION ALL SELECT record_id FROM acs_times WHERE \(source.stored.isEditOfText)"
         return Candidates(
-            ids: SQLText(RecordTable.ids(of: found, in: name) + edited, [.string(match)]),
-            rows: SQLText(found + edited, [.string(match)]))
+            ids: SQLText(RecordTable.ids(of: found.text, in: name) + edited, found.values),
+            rows: SQLText(found.text + edited, found.values))
     }
 
     /// While a replica is down, expired records may come to outnumber the others by far.

@@ -24,8 +24,8 @@ struct ShopRatios {
         let fileBytes: [Double?] = zip(nodes, orders).map { Double($0.databaseBytes) / Double($1.count) }
         try shop.start(nodes)
         defer { shop.small.wipe() }
-        // A node checks its rows after a start. If that takes longer, it slows both sides.
-        try? node.waitUntilIdle(within: 2 * shop.options.seconds)
+        // A node checks its rows after a start. That would slow only the larger one.
+        try? node.waitUntilIdle(within: 2 * shop.options.seconds + Double(shop.orders.count) / 20_000)
         var seed: Int = 0
         for kind in [ShopRequest.ownersPage, .indexedPage, .search, .create] {
             try compare(kind, in: &table) { (side, outcomes) throws(BenchmarkError) in
