@@ -58,6 +58,8 @@ package struct StoreConfiguration: Sendable {
     package var minUnsavedRows = 50_000
     /// Whether an audit follows a commit of another program. Only the simulator turns this off.
     package var hasAudit = true
+    /// Whether a write first takes over a waiting edit of its record. Only the simulator turns this off.
+    package var takesEditFirst: Bool = true
     /// The file system that holds the file.
     package var files: any FileSystem = SystemFiles()
     /// Makes the id of a new database.

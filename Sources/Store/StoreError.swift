@@ -38,7 +38,7 @@ package enum StoreError: Error, Hashable, Sendable {
     case tooLarge(bytes: Int, limit: Int)
     /// A declared collection has the name of a table that is not this node's. Nothing has changed.
     case nameTaken(path: String, name: String)
-    /// The table of this collection is being made for a new declaration. A retry helps once it is filled.
+    /// The collection has no table, as when a reload has just removed it.
     case tableChanges(name: String)
     /// Some replica may not be able to carry records. Nothing has changed. A retry helps once all replicas can.
     case recordsNotAdmitted
@@ -107,7 +107,7 @@ extension StoreError: CustomStringConvertible {
         case .tooLarge(let bytes, let limit): "\(bytes) bytes are more than the limit of \(limit)"
         case .nameTaken(let path, let name):
             "\(path) already has a table, view or index '\(name)' that is no collection; rename it or the collection"
-        case .tableChanges(let name): "the table of \(name) is being made for a new declaration"
+        case .tableChanges(let name): "the collection \(name) has no table at present"
         case .recordsNotAdmitted: "records cannot be written until every replica can carry them"
         case .beyondHistory(let time): "the history of this node reaches back only to \(Timestamp.format(time))"
         case .overloaded: "too many requests wait for the database"

@@ -103,7 +103,26 @@ struct Script: Sendable, CustomStringConvertible {
             world.require("the insert") { $0.nodes[0].files?.runOutside(sql, making: []) == true }
             world.ledger.allow(write, by: world.nodes[0].nodeID)
             return world.reach(within: .seconds(10)) { $0.nodes[1].replica.visible("unlogged") != nil }
-        }
+        },
+        Script(.editFirst, nodes: 2, store: .sqlite, "an edit that waits behind many outlives a peer's write") {
+            world in
+            world.found(0..<2)
+            world.require("the create") { $0.write(.create(text: "x"), key: "things/one", on: 0) }
+            world.run(seconds: 2.5)
+            let key = ByteString("things/one")
+            let write = OutsideWrite(
+                key: key, kind: .update(text: "sql", completed: nil), before: world.nodes[0].files?.rows[key]?.todo,
+                at: world.now)
+            let sql = """
+                WITH n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 2000) INSERT INTO things (id) SELECT i FROM n;
+                DELETE FROM things WHERE id <> 'one'; UPDATE things SET text = 'sql'
+                """
+            world.require("the edit") { $0.nodes[0].files?.runOutside(sql, making: []) == true }
+            world.ledger.allow(write, by: world.nodes[0].nodeID)
+            world.write(.update(text: nil, completed: true), key: "things/one", on: 1)
+            world.run(seconds: 5)
+            return world.nodes.allSatisfy { $0.files?.rows[key]?.todo.text?.value == ByteString("sql") }
+        },
     ]
 
     private static let bridges: [Script] = [

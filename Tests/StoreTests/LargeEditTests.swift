@@ -1,4 +1,5 @@
 import ACSReplication
+import ACSRuntime
 @testable import ACSStore
 import Testing
 
@@ -32,6 +33,16 @@ struct LargeEditTests {
         #expect(exported.compactMap { $0.record?[ArraySlice("stock".utf8)].count }.reduce(0, +) == 3_109)
         #expect(try shop.rows("SELECT sum(stock), (SELECT count(*) FROM acs_times) FROM products") == ["3109|0"])
         #expect(shop.store.waitingEditCount == 0)
+    }
+
+    @Test("all parts make one report")
+    func report() async throws {
+        let reports = LockedBox<[Int]>([])
+        let shop = try Shop { $0.onOutsideChanges = { reports.value.append($0.edited) } }
+        _ = try await shop.store.write(ids.map { product(.create, $0) })
+        try await shop.edit("UPDATE products SET name = 'new'")
+        try await shop.finishTables()
+        #expect(reports.value == [2_000])
     }
 
     @Test("a copy of the file says that edits wait, and gets no second node; a backup has all of them")

@@ -33,7 +33,10 @@ extension Node {
         while store == nil {
             guard (try? await Task.sleep(for: .milliseconds(50))) != nil else { throw .cancelled }
         }
-        do { try await store?.declare(new.collections.map(\.layout)) } catch { throw NodeError(error) }
+        do { try await store?.declare(new.collections.map(\.layout)) } catch {
+            guard case .diskFull = error else { throw NodeError(error) }
+            throw NodeError(NodeError(error).code, "\(error): a change needs room for its new tables, and 64 MiB more")
+        }
         var unannounced: Declarations = new
         unannounced.digest = declarations.digest
         declared.value = unannounced

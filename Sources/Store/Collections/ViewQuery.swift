@@ -21,8 +21,8 @@ package struct ViewQuery: Hashable, Sendable {
     package let isVolatile: Bool
     /// Whether a computed column may differ in each query: a value depends on the present time or a random number.
     let hasMovingValues: Bool
-    /// The names of the tables that each query copies first. SQLite can then make an index for a join, which it does for no
-    /// table without rowids.
+    /// The names of the tables for which SQLite has to make an index for a join. It does that for no table without rowids,
+    /// so a query copies such a table first.
     let copied: Set<String>
     /// The names in the SQL of the tables that SQLite reads whole for each row of another.
     package let nestedScans: [String]

@@ -25,11 +25,22 @@ struct CommitNews {
     let onCommit: @Sendable (CommitReport) -> Void
     let onChanges: @Sendable (ItemChanges) -> Void
     let onOutsideChanges: @Sendable (OutsideChanges) -> Void
+    /// The rows of a large edit are reported together, after its last part.
+    private let unreported: LockedBox<OutsideChanges> = LockedBox(OutsideChanges())
 
     /// Counts and reports findings that belong to no transaction.
     func publish(_ changes: OutsideChanges) {
         shared.count(changes)
         onOutsideChanges(changes)
+    }
+
+    private func publish(ofCommit changes: OutsideChanges) {
+        var all: OutsideChanges = unreported.exchange(OutsideChanges())
+        all += changes
+        guard all != OutsideChanges() else { return }
+        shared.count(changes)
+        let isOnlyRows: Bool = all == OutsideChanges(takenOver: all.takenOver, edited: all.edited, removed: all.removed)
+        if isOnlyRows, shared.tableWork.value.editCount > 0 { unreported.value = all } else { onOutsideChanges(all) }
     }
 
     func publish(_ item: Item) {
@@ -45,7 +56,7 @@ struct CommitNews {
         shared.nextExpiry = item.nextExpiry
         if let key = item.changes.lastBulkKey { shared.resumeKey = key }
         shared.apply(item.changes.tree, item.fence, rescuedCount: item.rescuedCount, spoiltCount: item.spoiltCount)
-        if item.changes.outside != OutsideChanges() { publish(item.changes.outside) }
+        publish(ofCommit: item.changes.outside)
         if !item.changes.tree.isEmpty {
             shared.changedRows.add(item.changes.tree.count)
             onCommit(CommitReport(rowCount: item.changes.tree.count, duration: item.duration))

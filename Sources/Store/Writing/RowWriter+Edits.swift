@@ -20,7 +20,8 @@ extension RowWriter {
 
     /// Takes over a waiting edit of one row. Call this before reading a record in order to change it.
     func takeEdit(of key: RowKey) throws(StoreError) {
-        guard tableWork.editCount > 0, key.kind == .record, try table.collections.log.has(key.id, in: key.collection),
+        guard tableWork.editCount > 0, takesEditFirst, key.kind == .record,
+            try table.collections.log.has(key.id, in: key.collection),
             let edit = try table.collections.takeEdit(of: key)
         else { return }
         _ = try take(edit, at: wallReading.forWrite(arrivedAt: oldestArrival()), broadcasts: true)

@@ -58,6 +58,7 @@ final class RowWriter {
     var reportedExpiry: ExpiryPlace
     private let commonVersion: @Sendable () -> UInt8
     private let isProved: @Sendable () -> Bool
+    let takesEditFirst: Bool
     let caughtUpTo: @Sendable () -> Int64
 
     init(
@@ -71,7 +72,7 @@ final class RowWriter {
         (wallClock, self.clock) = (configuration.wallClock, clock)
         (collections, commonVersion) = (configuration.collections, configuration.commonVersion)
         (shareWriter, isProved) = (ShareWriter(nodeID, at: configuration.wallClock()), configuration.isProved)
-        caughtUpTo = configuration.caughtUpTo
+        (caughtUpTo, takesEditFirst) = (configuration.caughtUpTo, configuration.takesEditFirst)
         recordVersion = try RecordTable.recordVersion(connection)
         reportedExpiry = ExpiryPlace(milliseconds: configuration.wallClock().milliseconds)
     }

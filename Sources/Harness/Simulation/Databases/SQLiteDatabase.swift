@@ -145,6 +145,7 @@ final class SQLiteDatabase: NodeDatabase {
             conflictKeys.update { $0 += keys.map(\.text) }
         }
         configuration.hasAudit = !without.contains(.audit)
+        configuration.takesEditFirst = !without.contains(.editFirst)
         // The tree is saved often, so that crashes, full disks and flipped bits meet it.
         configuration.minUnsavedRows = checkpointPages / 2
         return configuration

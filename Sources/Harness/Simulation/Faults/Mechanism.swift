@@ -132,6 +132,8 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case parts
     /// Triggers note the rows that other programs write to the table of a collection, with `StoreKind.sqlite`.
     case tableEdits
+    /// While edits are taken over in parts, a write or merge first takes the edit of its own record.
+    case editFirst
     /// A request with a token waits until its node has the token's writes.
     case tokenWait
     /// A node walks with a peer that holds the writes of a token, if their stream does not bring them.
