@@ -11,7 +11,7 @@ struct UpkeepTests {
 
     /// The milliseconds at which each job begins, in the first seconds. `run` gives a job's outcome and its milliseconds.
     private func starts(
-        for seconds: Int = 6, interval: Duration? = nil, rescuesAt: Int64 = .max,
+        for seconds: Int = 6, interval: Duration? = nil, rescuesAt: Int64 = .max, tableWork: Range<Int64> = 0..<0,
         _ run: (Job, Int64) -> (UpkeepSchedule.Outcome, Int) = { _, _ in (.done, 0) }
     ) -> (Job) -> [Int64] {
         var (schedule, now) = (UpkeepSchedule(gcInterval: interval), EngineInstant.zero)
@@ -19,7 +19,8 @@ struct UpkeepTests {
         while now < .zero + .seconds(seconds), starts.count < 1_000 {
             let time = now.wholeMilliseconds
             let status = UpkeepSchedule.Status(
-                floor: Floor(), tombstoneCount: 1, rescuedCount: time < rescuesAt ? 0 : 1)
+                floor: Floor(), tombstoneCount: 1, rescuedCount: time < rescuesAt ? 0 : 1,
+                hasTableWork: tableWork.contains(time))
             guard let job = schedule.nextJob(status, at: now) else {
                 now = max(now + .milliseconds(1), schedule.nextDeadline)
                 continue
@@ -39,6 +40,14 @@ struct UpkeepTests {
         #expect(times(.scrub) == [1_000, 2_000])
         #expect(times(.repair(isAfterScrub: false)) == [0])
         #expect(times(.repair(isAfterScrub: true)) == [1_000, 2_000])
+    }
+
+    @Test("Work on tables takes two thirds of the time, also in the pause after a slow repair")
+    func tables() {
+        let times = starts(tableWork: 2_500..<3_090) { job, _ in
+            job == .advanceTables ? (.unfinished, 20) : (.done, job == .repair(isAfterScrub: false) ? 1_000 : 0)
+        }
+        #expect(times(.advanceTables) == [3_000, 3_030, 3_060])
     }
 
     @Test("Slow jobs run more rarely")

@@ -34,6 +34,8 @@ package struct UpkeepSchedule: Sendable {
         var repair = EngineInstant.zero
         var checkIndexes: EngineInstant = .zero
         var advanceTables: EngineInstant?
+        /// A write may bring work on tables while the repair pauses.
+        var look: EngineInstant = .zero
         var collect = EngineInstant.zero
         var shrink: EngineInstant? = .zero
     }
@@ -58,7 +60,7 @@ package struct UpkeepSchedule: Sendable {
 
     /// When to call `nextJob` again after it has returned `nil`.
     package var nextDeadline: EngineInstant {
-        min(due.repair, due.prove ?? due.repair, due.advanceTables ?? due.repair)
+        min(due.look, due.repair, due.prove ?? due.repair, due.advanceTables ?? due.repair)
     }
 
     /// The job to run now.
@@ -67,6 +69,7 @@ package struct UpkeepSchedule: Sendable {
             // A busy garbage collection frees more pages first.
             (last, due.shrink) = ((store.floor, store.rescuedCount), Self.tick(now, after: .seconds(1)))
         }
+        due.look = Self.tick(now)
         due.advanceTables = store.hasTableWork ? due.advanceTables ?? now : nil
         func isDue(_ deadline: EngineInstant?) -> Bool { deadline.map { $0 <= now } ?? false }
         if isDue(due.repair) { return isDue(due.scrub) ? .scrub : .repair(isAfterScrub: isAfterScrub) }

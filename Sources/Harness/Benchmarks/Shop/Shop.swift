@@ -80,6 +80,8 @@ struct Shop {
     /// Makes a verified backup of the first node, and removes it.
     func backUp() throws(BenchmarkError) {
         defer { unlink(path("backup.db")) }
+        // A long wait for a new index leaves the node behind for some seconds, and its backup would warn of that.
+        try wait("a synced node") { (try? nodes[0].info().synced) == true }
         try command(["backup", "backup.db"])
     }
 
