@@ -106,6 +106,7 @@ struct Script: Sendable, CustomStringConvertible {
         },
         Script(.editFirst, nodes: 2, store: .sqlite, "an edit that waits behind many outlives a peer's write") {
             world in
+            for node in world.nodes { node.files?.declaration.next = .whole }
             world.found(0..<2)
             world.require("the create") { $0.write(.create(text: "x"), key: "things/one", on: 0) }
             world.run(seconds: 2.5)
