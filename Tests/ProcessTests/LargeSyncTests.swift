@@ -32,16 +32,16 @@ struct LargeSyncTests {
         try cluster.start(2)
         try await cluster.ready(0, within: .seconds(300))
         try await cluster.ready(2)
-        let (donor, idle) = (try cluster.process(0), try cluster.process(2).residentBytes)
+        let (donor, idle) = (try cluster.process(0), try cluster.process(2).anonymousBytes)
         #expect(try await cluster[0].info().todo_count == Self.rowCount)
-        let before = donor.residentBytes
+        let before = donor.anonymousBytes
         var (donorPeak, joinerPeak) = (0, 0)
         let start = ContinuousClock.now
         try cluster.start(1)
         let joiner = try cluster.process(1)
         try await cluster.eventually("the new node is ready, and both have the same", within: .seconds(300)) {
-            donorPeak = max(donorPeak, donor.residentBytes)
-            joinerPeak = max(joinerPeak, joiner.residentBytes)
+            donorPeak = max(donorPeak, donor.anonymousBytes)
+            joinerPeak = max(joinerPeak, joiner.anonymousBytes)
             guard await cluster[1].isReady else { return false }
             let infos = [try await cluster[0].info(), try await cluster[1].info()]
             return infos[0].fingerprint == infos[1].fingerprint
@@ -57,6 +57,7 @@ struct LargeSyncTests {
         print(
             "\(transport), \(Self.rowCount) rows to \(ownCount) in \(time): donor \(before >> 10) KiB and \(growth[0]) more,",
             "joiner \(idle >> 10) KiB and \(growth[1]) more")
+        #expect(idle > 0 && joinerPeak > idle)
         #expect(donorPeak - before < Self.maxGrowthBytes, "the donor takes \(growth[0]) KiB more")
         let joinerLimit = Self.maxGrowthBytes + Self.indexBytesPerRow * Self.rowCount
         #expect(joinerPeak - idle < joinerLimit, "the new node takes \(growth[1]) KiB more")

@@ -57,6 +57,12 @@ final class NodeProcess: Logged {
 
     /// Resident memory in bytes.
     var residentBytes: Int { figures.residentBytes }
+    /// Resident memory without the pages of the executable, of which the kernel maps more or fewer as its cache has them.
+    var anonymousBytes: Int {
+        let line = (try? String(contentsOfFile: "/proc/\(pid)/status", encoding: .utf8))?.split(separator: "\n")
+            .first { $0.hasPrefix("RssAnon:") }
+        return line.flatMap { Int($0.filter(\.isNumber)) }.map { $0 << 10 } ?? 0
+    }
     private var figures: ProcessFigures { ProcessFigures(pid: pid) }
 
     /// The share of one processor that the process takes during `time`. Other load on the machine does not raise it.
