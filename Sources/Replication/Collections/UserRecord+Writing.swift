@@ -40,29 +40,6 @@ package struct FieldChanges: Sendable {
     package init(_ values: [RecordWrite.Value] = []) { self.values = values }
 }
 
-/// Why a record cannot take a write.
-package struct FieldRejection: Error, Hashable, Sendable {
-    /// What is wrong.
-    package enum Cause: Hashable, Sendable {
-        case below(Int64)
-        case above(Int64)
-        /// The record has `UserRecord.maxWrittenEntryCount` entries.
-        case tooManyEntries
-        /// The set would be larger than `FieldValue.maxBytes`.
-        case tooLarge
-        /// A new record needs a value.
-        case missing
-    }
-
-    /// The stored name of the field.
-    package let name: ArraySlice<UInt8>
-    /// What is wrong with it.
-    package let cause: Cause
-
-    /// See the properties.
-    package init(_ name: ArraySlice<UInt8>, _ cause: Cause) { (self.name, self.cause) = (name, cause) }
-}
-
 /// The versions that a node's own writes make. Each `stamp` must be later than all in the record.
 extension UserRecord {
     /// A new life with only its defaults. It ends the lives of `old`, and those of collected records. It does not end
