@@ -1,4 +1,4 @@
-"""Three nodes of auto-cluster-sync, with a declared collection and the default transport."""
+"""Three nodes of auto-cluster-sync, with a declared collection."""
 from dataclasses import replace
 from pathlib import Path
 
@@ -9,11 +9,12 @@ from .processes import HOST, free_port, output_of
 from .records import NEW, PAGE_SIZE, Catalogue, Fields, encode
 
 PATH = "/api/products"
+TRANSPORTS = ["udp", "zmq"]
 CONFIGURATION = """\
 log_level: error
 node:
   name: {name}
-  transport: {{bind_addr: "{host}:{peer_port}"}}
+  transport: {{kind: {transport}, bind_addr: "{host}:{peer_port}"}}
   http: {{host: {host}, port: {port}}}
   database: {{path: node.db, synchronous: full}}
 cluster:
@@ -28,9 +29,11 @@ collections:
 class Ours(Cluster):
     name = "auto-cluster-sync"
     promise = "The write is on the disk of one node, and with `w=majority` on two. Reads on other nodes may be stale."
+    configuration: str = CONFIGURATION
 
-    def __init__(self, program: str, directory: Path) -> None:
+    def __init__(self, program: str, directory: Path, transport: str) -> None:
         super().__init__(program, directory)
+        self._transport = transport
         self._ports: dict[int, int] = {}
         self._clients: dict[int, HTTPClient] = {}
         self._seed_ports: list[int] = []
@@ -88,8 +91,9 @@ class Ours(Cluster):
         self._ports[node] = free_port()
         self._clients[node] = HTTPClient(self._ports[node])
         seeds = [f"{HOST}:{port}" for port in self._seed_ports]
-        (self._node_directory(node) / "node.yaml").write_text(CONFIGURATION.format(
-            name=f"node-{self._start_count}", host=HOST, peer_port=peer_port, port=self._ports[node], seeds=seeds))
+        (self._node_directory(node) / "node.yaml").write_text(self.configuration.format(
+            name=f"node-{self._start_count}", host=HOST, peer_port=peer_port, port=self._ports[node], seeds=seeds,
+            transport=self._transport))
         self._launch(node, ["-config", "node.yaml"])
 
     def _is_synced(self, node: int) -> bool:

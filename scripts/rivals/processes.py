@@ -4,15 +4,29 @@ import os
 import signal
 import socket
 import subprocess
+import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
+from types import FrameType
 
 HOST = "127.0.0.1"
+STOP_SIGNALS = [signal.SIGINT, signal.SIGTERM, signal.SIGHUP]
 
 
 class Failure(Exception):
     """The run cannot give a true figure. The message names the cause."""
+
+
+def exit_on_signals() -> None:
+    """The first signal raises `SystemExit`. A second one must not cut the cleanup short."""
+    def interrupt(number: int, _frame: FrameType | None) -> None:
+        for one in STOP_SIGNALS:
+            signal.signal(one, signal.SIG_IGN)
+        sys.exit(128 + number)
+
+    for number in STOP_SIGNALS:
+        signal.signal(number, interrupt)
 
 
 def wait_until(what: str, condition: Callable[[], bool], seconds: float, pause_seconds: float = 0.05) -> None:
@@ -82,6 +96,14 @@ class Server:
 
     def cpu_seconds(self) -> float:
         return sum(int(fields[11]) + int(fields[12]) for fields in self._family().values()) / os.sysconf("SC_CLK_TCK")
+
+    def is_asleep(self) -> bool:
+        """Whether no thread runs, or waits for a core or a disk."""
+        for path in Path(f"/proc/{self._process.pid}/task").glob("*/stat"):
+            with contextlib.suppress(OSError):
+                if path.read_text(errors="replace").rpartition(")")[2].split()[0] != "S":
+                    return False
+        return True
 
     def stop(self) -> None:
         """Kills the server and its descendants. Their data is thrown away, so they need no clean shutdown."""
