@@ -41,7 +41,7 @@ struct Lists: Sendable {
     ) async throws
         -> ResponseBody
     {
-        let list: List = List(self, client, ListCaller(client, caller), frame, read)
+        let list: List = List(self, client, caller, frame, read)
         let first: ByteBuffer = try await list.nextPiece()
         // The server counts a whole answer itself.
         guard !list.isAtEnd else { return ResponseBody(byteBuffer: first) }
@@ -66,11 +66,11 @@ struct Lists: Sendable {
         private(set) var isAtEnd: Bool = false
 
         init(
-            _ lists: Lists, _ client: Client, _ caller: ListCaller, _ frame: Frame,
+            _ lists: Lists, _ client: Client, _ caller: Caller, _ frame: Frame,
             _ read: @escaping () async throws -> Part
         ) {
-            (self.lists, self.caller, self.frame, self.read) = (lists, caller, frame, read)
-            share = lists.unsent.share(of: client.address().flatMap { ClientNetwork($0) })
+            (self.lists, self.caller, self.frame, self.read) = (lists, ListCaller(client, caller), frame, read)
+            share = lists.unsent.share(of: client.address().flatMap { ClientNetwork($0) }).of(user: caller.subject)
         }
 
         deinit { share.give(part.bytes) }

@@ -11,6 +11,8 @@ final class AnswerOutput {
     private static let headBytes = 256
 
     private let unsent: SharedRoom.Share
+    /// That of the present request, if it has a JWT. The answer counts for that user.
+    var userPlace: UserPlaces.Place?
     /// The bytes of answers that `unsent` does not count yet.
     private var smallBytes = 0
     /// The task, while it waits for the client to take more.
@@ -36,11 +38,12 @@ final class AnswerOutput {
         smallBytes += body.readableBytes
         let bytes = smallBytes >= SharedRoom.minimumBytes ? smallBytes : 0
         smallBytes -= bytes
-        unsent.add(bytes)
+        let share: SharedRoom.Share = unsent.of(user: userPlace?.user)
+        share.add(bytes)
         let promise = bytes > 0 || !isEnd ? context.eventLoop.makePromise(of: Void.self) : nil
         context.write(ConnectionHandler.wrapOutboundOut(.body(body)), promise: promise)
-        promise?.futureResult.assumeIsolated().whenComplete { [unsent] _ in
-            unsent.give(bytes)
+        promise?.futureResult.assumeIsolated().whenComplete { _ in
+            share.give(bytes)
             taken()
         }
     }

@@ -11,6 +11,7 @@ struct CommonRoom: Sendable {
     /// The memory of answers that clients have not taken yet.
     let unsent: SharedRoom
     let places: ConnectionPlaces
+    let users: UserPlaces
     /// See `Operation.maximumBodyBytes`.
     let largerBodyLimit: BodyLimit
 
@@ -22,6 +23,7 @@ struct CommonRoom: Sendable {
         self.largerBodyLimit = largerBodyLimit
         requests = SharedRoom(maximum: limits.maximumRequestBytes)
         self.unsent = unsent
+        users = UserPlaces(limits)
         places = ConnectionPlaces(maximum: limits.maximumConnections, isTight: isTight)
     }
 }

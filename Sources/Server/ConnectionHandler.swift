@@ -83,6 +83,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
         self.context = nil
         watch.stop()
         dropRequests()
+        output.userPlace = nil
         output.resume(throwing: ChannelError.ioOnClosedChannel)
         dismissTask()
     }
@@ -197,6 +198,9 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     // MARK: Answers
 
+    /// Keeps the place until the present answer or the connection ends.
+    func hold(_ userPlace: UserPlaces.Place) { if context != nil { output.userPlace = userPlace } }
+
     /// Sends the next parts of the present answer. `head` comes with the first call.
     func write(_ head: HTTPResponse?, _ body: ByteBuffer?, isEnd: Bool) {
         guard let context else { return }
@@ -238,6 +242,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
 
     private func endTurn() {
         isAnswering = false
+        output.userPlace = nil
         if held.count == 1 { place?.end() }
         held.end()
     }

@@ -41,7 +41,13 @@ struct PlainChannel: ServerChildChannel {
         let placed = isHTTP2 ? channel.parent ?? channel : channel
         let client = Client(
             isThere: { channel.isActive }, address: { channel.remoteAddress },
-            isGuest: { [places = common.places] in places.isGuest(placed) }, hasRoom: { !unsent.isUsedUp },
+            isGuest: { [places = common.places] in places.isGuest(placed) }, unsent: unsent,
+            admitUser: { [users = common.users] user, request in
+                let bytes: Int = request.headerFields.value(of: .contentLength).flatMap { Int($0) } ?? 0
+                guard let place = users.take(for: user, bodyBytes: bytes) else { return false }
+                connection.hold(place)
+                return true
+            },
             askForBody: { if !isHTTP2 { channel.triggerUserOutboundEvent(HTTP1Rules.BodyWanted(), promise: nil) } },
             cut: { channel.close(promise: nil) })
         await connection.serve { request, body in

@@ -32,6 +32,9 @@ final class ServedConnection: ServerChildChannelValue {
         }
     }
 
+    /// See `ConnectionHandler.hold`. For the connection's task, before it answers.
+    func hold(_ place: UserPlaces.Place) { onLoop { $0.hold(place) } }
+
     @concurrent private func answerAll(_ respond: Respond) async {
         while !Task.isCancelled, let turn = await withUnsafeContinuation({ task in onLoop { $0.waitForTurn(task) } }) {
             do {

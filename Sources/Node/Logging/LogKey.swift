@@ -44,6 +44,7 @@ package enum LogKey: String {
     case edited = "store.edited"
     case removed = "store.removed"
     case clientAddress = "client.address"
+    case clientSubject = "client.sub"
     case rpcAddress = "rpc.address"
     case url
     case seconds

@@ -7,7 +7,7 @@ package struct EventLimits: Sendable {
 
     /// The memory of the events from which readers can resume. Half as much may wait to enter the ring.
     var ringBytes = 8 << 20
-    /// The size of the `SharedRoom` of readers. One client may take half of it.
+    /// The size of the `SharedRoom` of readers. One client may take half of it, and one user a sixth.
     var readerCount: Int
     /// The time between comments on a silent stream, and between checks of the readers' tokens.
     var keepAlive: Duration

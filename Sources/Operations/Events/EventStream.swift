@@ -76,13 +76,13 @@ package actor EventStream<Event: ServerEvent>: Service {
     package nonisolated func reset() { inbox.add { nil } }
 
     /// The answer of an operation with `Answer.events` and the parameter `lastEventID`. Throws `crowded` if the client
-    /// has too many readers.
+    /// or its user has too many readers.
     package nonisolated func response(to arguments: Arguments, view: EventView<Event>? = nil) throws(Problem)
         -> Response
     {
         precondition(hasViews == (view != nil), "either all readers of a stream have a view, or none")
         let network = arguments.client.address().flatMap { ClientNetwork($0) }
-        guard let seat = Seat(seats.share(of: network)) else { throw .crowded }
+        guard let seat = Seat(seats.share(of: network).of(user: arguments.caller.subject)) else { throw .crowded }
         var headers: HTTPFields = [.contentType: Operation.Answer.eventsMediaType, .cacheControl: "no-store"]
         // Without this header, nginx collects events until its buffer is full.
         if let name = HTTPField.Name("X-Accel-Buffering") { headers[name] = "no" }
@@ -129,12 +129,17 @@ package actor EventStream<Event: ServerEvent>: Service {
             try await writer.write(ByteBuffer(staticString: "id: snapshot\nevent: reset\ndata: {}\n\n"))
             let next = view.snapshot()
             do {
-                while let text = try await next() { if text.readableBytes > 0 { try await writer.write(text) } }
+                while let text = try await next() {
+                    // After the read: the part may hold records from after the view's end.
+                    guard !view.hasEnded() else { throw TokenWithdrawn() }
+                    if text.readableBytes > 0 { try await writer.write(text) }
+                }
             } catch let problem as Problem {
                 // The status is sent, so only a comment can tell the cause.
                 try await writer.write(ByteBuffer(string: ": \(problem.detail)\n"))
                 throw problem
             }
+            guard !view.hasEnded() else { throw TokenWithdrawn() }
             try await writer.write(ready)
         }
     }

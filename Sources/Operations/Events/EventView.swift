@@ -9,7 +9,8 @@ package struct EventView<Event: ServerEvent>: Sendable {
     let beginsWithSnapshot: Bool
     let key: [UInt8]
     let snapshot: Snapshot
-    /// Whether the view has lost its meaning. The answer then ends at the next event, `reset` or comment.
+    /// Whether the view has lost its meaning. The answer then ends at the next event, `reset`, comment or
+    /// part of a snapshot.
     package var hasEnded: @Sendable () -> Bool = { false }
     /// For an event whose common data this reader may not see: the data that it gets.
     package var ownData: @Sendable (Event) -> ByteBuffer? = { _ in nil }

@@ -1,3 +1,4 @@
+package import HTTPTypes
 package import NIOCore
 
 /// The sender of a request, as its connection knows it. It is a class, so that requests do not copy it.
@@ -9,8 +10,10 @@ package final class Client: Sendable {
     /// Whether the connection has no place in `ConnectionPlaces`. Only operations that report the state of the service
     /// answer it.
     let isGuest: @Sendable () -> Bool
-    /// Whether the client has taken enough of its earlier answers to get another long one.
-    let hasRoom: @Sendable () -> Bool
+    /// Its part of the room for answers that clients have not taken.
+    private let unsent: SharedRoom.Share?
+    /// Counts the present request for the subject of its JWT, until the answer ends. `false`: that user has too many.
+    let admitUser: @Sendable (_ subject: String, HTTPRequest) -> Bool
     /// Tells a client that has sent `Expect: 100-continue` to send the body of the present request.
     let askForBody: @Sendable () -> Void
     /// Ends the connection, or the stream of HTTP/2, in the middle of an answer.
@@ -19,10 +22,19 @@ package final class Client: Sendable {
     /// See the properties. The defaults are those of a client without a connection.
     package init(
         isThere: @escaping @Sendable () -> Bool = { true }, address: @escaping @Sendable () -> SocketAddress? = { nil },
-        isGuest: @escaping @Sendable () -> Bool = { false }, hasRoom: @escaping @Sendable () -> Bool = { true },
+        isGuest: @escaping @Sendable () -> Bool = { false }, unsent: SharedRoom.Share? = nil,
+        admitUser: @escaping @Sendable (String, HTTPRequest) -> Bool = { _, _ in true },
         askForBody: @escaping @Sendable () -> Void = {}, cut: @escaping @Sendable () -> Void = {}
     ) {
         (self.isThere, self.address, self.isGuest) = (isThere, address, isGuest)
-        (self.hasRoom, self.askForBody, self.cut) = (hasRoom, askForBody, cut)
+        (self.unsent, self.admitUser, self.askForBody, self.cut) = (unsent, admitUser, askForBody, cut)
+    }
+
+    /// Whether the client and its user have taken enough of their earlier answers to get another long one.
+    func hasRoom(for user: String? = nil) -> Bool { unsent?.of(user: user).isUsedUp != true }
+
+    /// Whether the problem says that the client or its user has used up a share. A list without room is `unavailable`.
+    func isCrowdedOut(by problem: Problem, user: String?) -> Bool {
+        problem.status == .serviceUnavailable && (problem.detail == Problem.crowded.detail || !hasRoom(for: user))
     }
 }

@@ -5,6 +5,9 @@ internal import class Foundation.NSLock
 /// A client may hold as much as it leaves free. One client gets half of the room, two get a third each, and a further
 /// one always finds some (Choudhury and Hahne, "Dynamic Queue Length Thresholds", 1998).
 ///
+/// Behind a proxy all users are one client. So a user, the subject of a JWT, may hold half as much as its client may still
+/// take. One user gets a third of the client's half.
+///
 /// `@unchecked Sendable`: the counts are accessed only under `lock`.
 package final class SharedRoom: @unchecked Sendable {
     /// Smaller amounts are not counted one by one: counting would cost more than they matter.
@@ -14,6 +17,7 @@ package final class SharedRoom: @unchecked Sendable {
     private let lock = NSLock()
     private var count = 0
     private var countByNetwork: [ClientNetwork?: Int] = [:]
+    private var countByUser: [String: Int] = [:]
 
     /// - Parameter maximum: in bytes.
     package init(maximum: Int) { self.maximum = maximum }
@@ -30,20 +34,24 @@ package final class SharedRoom: @unchecked Sendable {
     package struct Share: Sendable {
         fileprivate let room: SharedRoom
         fileprivate let network: ClientNetwork?
+        fileprivate var user: String?
+
+        /// The part of one user of this client; for `nil`, that of the client. A user's bytes count for the client too.
+        package func of(user: String?) -> Share { Share(room: room, network: network, user: user) }
 
         /// Whether the client gets no further long answer. A quarter of the room is kept for answers that have begun
         /// and still grow.
         package var isUsedUp: Bool {
-            room.lock.withLock { room.countByNetwork[network, default: 0] >= room.maximum / 4 * 3 - room.count }
+            room.lock.withLock { room.weight(of: self) >= room.maximum / 4 * 3 - room.count }
         }
 
         /// Takes `bytes` and returns `true`, or returns `false` if there is no room.
         package func take(_ bytes: Int) -> Bool {
             guard bytes > 0 else { return true }
             return room.lock.withLock {
-                let own = room.countByNetwork[network, default: 0] + bytes
+                let own = room.weight(of: self) + bytes
                 guard own <= room.maximum - room.count - bytes else { return false }
-                room.add(bytes, network)
+                room.add(bytes, to: self)
                 return true
             }
         }
@@ -51,17 +59,26 @@ package final class SharedRoom: @unchecked Sendable {
         /// Counts `bytes` even if there is no room. A negative number gives bytes back.
         package func add(_ bytes: Int) {
             guard bytes != 0 else { return }
-            room.lock.withLock { room.add(bytes, network) }
+            room.lock.withLock { room.add(bytes, to: self) }
         }
 
         /// Gives `bytes` back.
         package func give(_ bytes: Int) { add(-bytes) }
     }
 
+    /// The bytes that a share must leave free. Under the lock.
+    private func weight(of share: Share) -> Int {
+        let ofUser: Int = share.user.flatMap { countByUser[$0] } ?? 0
+        return countByNetwork[share.network, default: 0] + 4 * ofUser
+    }
+
     /// Under the lock.
-    private func add(_ bytes: Int, _ network: ClientNetwork?) {
+    private func add(_ bytes: Int, to share: Share) {
         count += bytes
-        let own = countByNetwork[network, default: 0] + bytes
-        countByNetwork[network] = own == 0 ? nil : own
+        let own = countByNetwork[share.network, default: 0] + bytes
+        countByNetwork[share.network] = own == 0 ? nil : own
+        guard let user = share.user else { return }
+        let ofUser: Int = countByUser[user, default: 0] + bytes
+        countByUser[user] = ofUser == 0 ? nil : ofUser
     }
 }

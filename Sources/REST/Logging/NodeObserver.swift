@@ -11,12 +11,14 @@ struct NodeObserver: ServerObserver {
     private let logger: Logger
     private let failures: FailureLog
     private let refusals: RefusalLog
+    private let shares: RefusalLog
 
     init(metrics: HTTPMetrics, logger: Logger) {
         self.metrics = metrics
         self.logger = logger
         failures = FailureLog(logger: logger)
         refusals = RefusalLog(logger: logger)
+        shares = RefusalLog(logger: logger)
     }
 
     func requestBegan() { metrics.inFlight.add() }
@@ -35,6 +37,10 @@ struct NodeObserver: ServerObserver {
     func operationFailed(_ error: any Error, operationID: String) { failures.note(error, operation: operationID) }
 
     func tokenRefused(client: SocketAddress?) { refusals.note(client) }
+
+    func shareUsedUp(client: SocketAddress?, user: String?, operationID: String) {
+        shares.noteShare(client, user: user, operationID: operationID)
+    }
 
     func connectionOpened() { metrics.connections.add() }
 

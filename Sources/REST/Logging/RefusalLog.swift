@@ -5,7 +5,7 @@ internal import Logging
 internal import NIOCore
 internal import Transport
 
-/// Logs clients that send wrong access tokens. Each client gets one line a minute, with a count. All together get at
+/// Logs clients that are refused for one cause. Each client gets one line a minute, with a count. All together get at
 /// most `maximumLines` a minute, however many addresses they have.
 struct RefusalLog: Sendable {
     private static let maximumLines = 20
@@ -15,17 +15,34 @@ struct RefusalLog: Sendable {
     private let state = LockedBox(
         (repeated: RepeatedLog(interval: .seconds(60)), lines: RateWindow(every: .seconds(60))))
 
+    /// For a wrong token.
+    ///
     /// - Parameter client: `nil` if the connection has ended.
     func note(_ client: SocketAddress?) {
-        guard let client, let network = ClientNetwork(client) else { return }
-        let repeats: Int? = state.update { state in
-            let now = clock.now
-            guard let repeats = state.repeated.note("\(network)", at: now) else { return nil }
-            return state.lines.take(of: Self.maximumLines, at: now) ? repeats : nil
-        }
-        guard let repeats else { return }
+        guard let client, let repeats = repeats(of: client, user: nil) else { return }
         logger.log(
             .warning, "A client shows access tokens that are not valid",
             [.clientAddress: client.ipAddress ?? "", .repeats: repeats])
+    }
+
+    /// See `ServerObserver.shareUsedUp`. Each user counts as a client.
+    func noteShare(_ client: SocketAddress?, user: String?, operationID: String) {
+        guard let client, let repeats = repeats(of: client, user: user) else { return }
+        logger.log(
+            .warning, "A client has used up its share of connections, streams or memory, and gets 503",
+            [
+                .clientAddress: client.ipAddress ?? "", .clientSubject: user ?? "", .operation: operationID,
+                .repeats: repeats,
+            ])
+    }
+
+    /// `nil`: no line is due.
+    private func repeats(of client: SocketAddress, user: String?) -> Int? {
+        guard let network = ClientNetwork(client) else { return nil }
+        return state.update { state in
+            let now = clock.now
+            guard let repeats = state.repeated.note("\(network) \(user ?? "")", at: now) else { return nil }
+            return state.lines.take(of: Self.maximumLines, at: now) ? repeats : nil
+        }
     }
 }
