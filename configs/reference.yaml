@@ -96,6 +96,8 @@ node:
       # The URL of such a set, in place of jwks_file. The node keeps a copy beside its database, and goes on with that
       # while the URL does not answer.
       jwks_url: null
+      # A file with the root CAs of jwks_url in PEM. null: those of the system and of SSL_CERT_FILE.
+      jwks_ca: null
       # A file with the secret of HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count.
       secret_file: null
       # The claim iss that a token must have. null: any.

@@ -20,7 +20,7 @@ RUN swift build -c release --product auto-cluster-sync \
 
 FROM debian:bookworm-slim
 RUN apt-get update \
-    && apt-get install -y --no-install-recommends libsodium23 libsqlite3-0 libzmq5 \
+    && apt-get install -y --no-install-recommends ca-certificates libsodium23 libsqlite3-0 libzmq5 \
     && rm -rf /var/lib/apt/lists/* \
     && groupadd --gid 10001 node \
     && useradd --uid 10001 --gid node --home-dir /data --no-create-home --no-log-init node \

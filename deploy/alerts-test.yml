@@ -308,6 +308,22 @@ tests:
         eval_time: 17m
         exp_samples: [{ labels: '{instance="bad"}', value: 1 }, { labels: '{instance="never"}', value: 1 }]
 
+  - name: LoginKeysStale
+    interval: 1m
+    input_series:
+      - { series: 'acs_jwks_age_seconds{instance="bad"}', values: 4000x9 }
+      - { series: 'acs_jwks_keys{instance="bad"}', values: 2x9 }
+      - { series: 'acs_jwks_age_seconds{instance="never"}', values: 90x9 }
+      - { series: 'acs_jwks_keys{instance="never"}', values: 0x9 }
+      - { series: 'acs_jwks_age_seconds{instance="fresh"}', values: 590x9 }
+      - { series: 'acs_jwks_keys{instance="fresh"}', values: 2x9 }
+      - { series: 'acs_jwks_age_seconds{instance="plain"}', values: 0x9 }
+      - { series: 'acs_jwks_keys{instance="plain"}', values: 0x9 }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="LoginKeysStale", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{instance="bad"}', value: 1 }, { labels: '{instance="never"}', value: 1 }]
+
   - name: CertificateExpiring
     interval: 1m
     input_series:

@@ -198,6 +198,15 @@ groups:
           summary: "The age of the last good backup of {{ $labels.instance }} is {{ $value | humanizeDuration }}."
           description: "`auto-cluster-sync status` tells what holds up the backups."
 
+      # A node fetches the keys every 10 minutes. The age is 0 on a node without jwks_url.
+      - alert: LoginKeysStale
+        expr: acs_jwks_age_seconds > 3600 or (acs_jwks_age_seconds > 60 and acs_jwks_keys == 0)
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not fetched the login service's keys for {{ $value | humanizeDuration }}."
+          description: Tokens of new keys are refused, and withdrawn keys stay valid. The node's log has the cause.
+
       # The gauge is 0 on a node without TLS.
       - alert: CertificateExpiring
         expr: |

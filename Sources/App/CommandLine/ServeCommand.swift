@@ -4,6 +4,7 @@ internal import ACSRuntime
 internal import ArgumentParser
 internal import Glibc
 internal import Keys
+internal import UnixSignals
 
 /// Runs a node until it is told to stop.
 struct ServeCommand: AsyncParsableCommand {
@@ -38,8 +39,10 @@ struct ServeCommand: AsyncParsableCommand {
         guard !options.keygen else { return KeyAnnouncement(key: try .random()).write() }
         let signals = StopSignals.ofNode()
         OpenFiles.setLimit()
+        // Without this, SIGHUP would end the process. A signal that arrives early waits in the sequence.
+        let hangups: UnixSignalsSequence = await UnixSignalsSequence(trapping: .sighup)
         let (flags, transports): ([String: String], TransportRegistry) = (options.values, .current)
-        try await serve(try Settings.resolve(flags, transports: transports), signals) {
+        try await serve(try Settings.resolve(flags, transports: transports), signals, hangups: hangups) {
             try Settings.resolve(flags, transports: transports, isReload: true)
         }
     }

@@ -6,11 +6,11 @@ internal import NIOSSL
 extension HTTPClient {
     private static let downloadLimit: Duration = .seconds(10)
 
-    /// The text at a URL. It follows no redirect, and trusts the certificates of the system.
-    @Sendable static func download(_ url: String, maximumBytes: Int) async throws -> String {
+    /// The text at a URL. It follows no redirect.
+    static func download(_ url: String, maximumBytes: Int, trust: LoginTrust) async throws -> String {
         var tls: NIOSSLContext?
         if url.hasPrefix("https:") {
-            tls = try await Blocking.run { try NIOSSLContext(configuration: .makeClientConfiguration()) }
+            tls = try await Blocking.run { try trust.makeContext() }
         }
         let deadline: ContinuousClock.Instant = .now + downloadLimit
         let client: HTTPClient = HTTPClient(tls: tls, timeout: TimeAmount(downloadLimit / 2))
@@ -31,9 +31,7 @@ extension HTTPClient {
                 return String(buffer: body)
             }
         } catch let failure as NoAnswer {
-            throw CommandFailure(
-                tls == nil || !(failure.cause is NIOSSLError)
-                    ? NodeClient.reason(failure.cause) : "TLS failed: \(failure.cause)")
+            throw CommandFailure(trust.reason(failure.cause))
         }
     }
 }

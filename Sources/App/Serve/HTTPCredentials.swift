@@ -16,6 +16,7 @@ struct HTTPCredentials: Sendable {
     private let settings: Settings.HTTP
     private let logger: Logger
     private let files: CredentialFiles
+    private let trust: LockedBox<LoginTrust>
     private let certificate: LockedBox<(validity: CertificateValidity, isTold: Bool)?>
 
     /// Blocks. Throws an error whose description is one sentence for the operator.
@@ -27,8 +28,11 @@ struct HTTPCredentials: Sendable {
         let loaded = try settings.tls.map { try Self.load($0, files, logger) }
         tls = loaded.map { LockedBox($0.context) }
         certificate = LockedBox(loaded.map { ($0.validity, false) })
+        let trust: LockedBox<LoginTrust> = LockedBox(try Self.loadTrust(settings, files, logger))
+        self.trust = trust
+        let download: HTTPTokens.Download = { try await HTTPClient.download($0, maximumBytes: $1, trust: trust.value) }
         tokens = try HTTPTokens(
-            settings, database: database, download: HTTPClient.download, files: files, logger: logger)
+            settings, database: database, download: download, files: files, logger: logger)
     }
 
     /// Logs a warning if other hosts can use the API without credentials, or can read its tokens.
@@ -69,6 +73,11 @@ struct HTTPCredentials: Sendable {
                 noteFailure("\(error)")
             }
         }
+        // The reload of the keys begins a fetch, which needs the new CAs.
+        do { trust.value = try Self.loadTrust(settings, files, logger) } catch {
+            hasFailed = true
+            noteFailure("\(error)")
+        }
         for (name, run) in tokens.reloads {
             do {
                 try run()
@@ -103,6 +112,13 @@ struct HTTPCredentials: Sendable {
         logger.log(
             .warning, "The certificate of node.http.tls ends soon: renew it, and send this process SIGHUP",
             [.date: Timestamp.format(Int64(validity.end) * 1_000)])
+    }
+
+    private static func loadTrust(_ settings: Settings.HTTP, _ files: CredentialFiles, _ logger: Logger) throws
+        -> LoginTrust
+    {
+        guard case .url(let url)? = settings.jwt?.keys, url.hasPrefix("https:") else { return LoginTrust() }
+        return try LoginTrust(caFile: settings.jwt?.caFile, files, logger)
     }
 
     private static func load(_ paths: Settings.TLSFiles, _ files: CredentialFiles, _ logger: Logger) throws

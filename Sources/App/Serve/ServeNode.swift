@@ -32,11 +32,11 @@ extension StopSignals {
 }
 
 /// Runs a node until SIGTERM or SIGINT. Throws an error whose description is one sentence for the operator. `reread`
-/// gives the settings again, for SIGHUP.
-func serve(_ settings: Settings, _ signals: StopSignals, reread: @escaping @Sendable () throws -> Settings) async throws
-{
-    // Without this, SIGHUP would end the process. A signal that arrives early waits in the sequence.
-    let hangups = await UnixSignalsSequence(trapping: .sighup)
+/// gives the settings again, for each of `hangups`.
+func serve(
+    _ settings: Settings, _ signals: StopSignals, hangups: UnixSignalsSequence,
+    reread: @escaping @Sendable () throws -> Settings
+) async throws {
     if settings.hasSecrets { CoreDumps.forbid() }
     LoggingSystem.bootstrap { LineLogHandler(label: $0, writer: .standardError) }
     var logger = Logger(label: "auto-cluster-sync")

@@ -23,6 +23,10 @@ struct SettingRelations {
         let jwt: [String] = SettingsTable.jwt.map(\.key).filter { lines[$0] != nil }
         if let last = jwt.last, jwt.count(where: { $0.hasSuffix("_file") || $0.hasSuffix("_url") }) != 1 {
             faultInFile(last, "expected exactly one of jwks_file, jwks_url and secret_file in node.http.jwt")
+        } else if case .url(let url)? = draft.jwt.keys, !url.hasPrefix("https:") {
+            faultInFile("node.http.jwt.jwks_ca", "expected a jwks_url with https beside it, found http")
+        } else if lines["node.http.jwt.jwks_url"] == nil {
+            faultInFile("node.http.jwt.jwks_ca", "expected jwks_url beside it, found nothing")
         }
         for key in ["cluster.encrypt_key", "cluster.encrypt_keys"] where lines[key] != nil {
             faultInFile(SettingsDraft.keyFileSetting, "expected either this or \(key), found both")

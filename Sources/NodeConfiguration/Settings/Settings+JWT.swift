@@ -14,6 +14,8 @@ extension Settings {
 
         /// Not `nil` in checked settings.
         package var keys: KeySource?
+        /// A file with the only CAs that a URL of keys may have; `nil`: those of the system.
+        package var caFile: String?
         /// The only accepted `iss`; `nil`: any.
         package var issuer: String?
         /// `aud` must name this; `nil`: a token must have no `aud`.
@@ -34,6 +36,10 @@ extension SettingsTable {
             "The URL of such a set, in place of jwks_file. The node keeps a copy beside its database, and goes on with that "
                 + "while the URL does not answer."
         ) { $0.jwt.keys = .url($1) },
+        Setting(
+            "node.http.jwt.jwks_ca", .secretsPath, default: "null",
+            "A file with the root CAs of jwks_url in PEM. null: those of the system and of SSL_CERT_FILE."
+        ) { $0.jwt.caFile = $1 },
         Setting(
             "node.http.jwt.secret_file", .secretsPath, default: "null",
             "A file with the secret of HS256, of at least 32 bytes, in place of jwks_file. Line ends at its end do not count."

@@ -8,6 +8,8 @@ package struct Identity: Sendable {
     package let expiry: Double?
     /// Whether the key that has signed the token is still accepted.
     package var isKeyValid: @Sendable () -> Bool = { true }
+    /// The texts of a claim: one text, or those of an array. Dots in the name lead into objects.
+    package var claim: @Sendable (String) -> [String] = { _ in [] }
 
     /// See the properties.
     package init(subject: String?, roles: Set<String>, expiry: Double?) {

@@ -38,8 +38,8 @@ package struct HTTPTokens: Sendable {
             guard let download else {
                 throw StartError("node.http.jwt.jwks_url needs the program auto-cluster-sync; use jwks_file")
             }
-            fetcher = KeySetFetcher(
-                url: url, copyPath: database + "-jwks", download: download, for: verifier, logger: logger)
+            let file: KeySetCopy = KeySetCopy(of: url, at: database + "-jwks", logger: logger)
+            fetcher = KeySetFetcher(url: url, file: file, download: download, for: verifier, logger: logger)
         } else {
             fetcher = nil
             try loadKeys()
@@ -91,7 +91,12 @@ package struct HTTPTokens: Sendable {
             }
         }
         switch settings.jwt?.keys {
-        case .file(let path)?: try read(path, "jwks_file") { try SigningKey.all(in: $0.text) }
+        case .file(let path)?:
+            try read(path, "jwks_file") { file in
+                try SigningKey.all(in: file.text) { fault in
+                    logger.log(.warning, "Skipped an unusable key of the login service", [.reason: fault])
+                }
+            }
         case .secretFile(let path)?:
             try read(path, "secret_file") { file in
                 if file.isReadableByAll {
@@ -99,7 +104,7 @@ package struct HTTPTokens: Sendable {
                 }
                 return [try SigningKey(secret: file.bytes)]
             }
-        case .url?, nil: fetcher?.begin()
+        case .url?, nil: fetcher?.request()
         }
     }
 

@@ -10,7 +10,7 @@ final class JWTVerifier: Sendable {
     private struct State {
         var keys: [SigningKey] = []
         var valid: [String: Identity] = [:]
-        /// The size of the tokens in `valid`.
+        /// The memory of the tokens and claims in `valid`.
         var bytes: Int = 0
     }
 
@@ -50,19 +50,19 @@ final class JWTVerifier: Sendable {
             return identity(in: parts[1]).map { found in
                 var identity: Identity = found
                 identity.isKeyValid = { [weak self] in self?.keys.contains(key) == true }
-                remember(identity, of: token, keys)
+                remember(identity, of: token, bytes: 2 * token.utf8.count + Claims(parts[1]).overheadBytes, keys)
                 return identity
             }
         }
         return .failure(.invalid("its signature is wrong"))
     }
 
-    private func remember(_ identity: Identity, of token: String, _ keys: [SigningKey]) {
+    private func remember(_ identity: Identity, of token: String, bytes: Int, _ keys: [SigningKey]) {
         state.update { state in
             guard state.keys == keys else { return }
             if state.bytes > Self.maximumRememberedBytes { state = State(keys: keys) }
             state.valid[token] = identity
-            state.bytes += 2 * token.utf8.count
+            state.bytes += bytes
         }
     }
 
@@ -84,25 +84,16 @@ final class JWTVerifier: Sendable {
         guard claims["sub"] == nil || (1...Self.maximumSubjectBytes).contains(subject?.utf8.count ?? 0) else {
             return refused("its sub is no text of 1 to \(Self.maximumSubjectBytes) bytes")
         }
-        return .success(Identity(subject: subject, roles: roles(in: claims), expiry: claims.number("exp")))
-    }
-
-    private func roles(in claims: JSONObject) -> Set<String> {
-        guard var name = settings.rolesClaim else { return [] }
-        var object: JSONObject = claims
-        // A name that is a URL has dots too.
-        while object[name] == nil, let dot = name.firstIndex(of: ".") {
-            (object, name) = (object.object(String(name[..<dot])), String(name[dot...].dropFirst()))
-        }
-        return Set(object.string(name)?.split(separator: " ").map(String.init) ?? object.strings(name))
+        let all: Claims = Claims(claims)
+        let roles: [String] = settings.rolesClaim.map { all.names(at: $0) } ?? []
+        var identity: Identity = Identity(subject: subject, roles: Set(roles), expiry: claims.number("exp"))
+        identity.claim = { all.texts(at: $0) }
+        return .success(identity)
     }
 
     /// A part of a token, which is base64url without padding.
     private static func object(_ part: Substring.UTF8View) -> JSONObject? {
-        let (plus, slash): (UInt8, UInt8) = (UInt8(ascii: "+"), UInt8(ascii: "/"))
-        let standard: [UInt8] = part.map { $0 == UInt8(ascii: "-") ? plus : $0 == UInt8(ascii: "_") ? slash : $0 }
-        let padding: [UInt8] = Array(repeating: UInt8(ascii: "="), count: -standard.count & 3)
-        guard let bytes = Data(base64Encoded: Data(standard + padding)),
+        guard let bytes = Data(base64URL: part),
             case .object(let object)? = try? JSONValue(parsing: bytes)
         else { return nil }
         return object

@@ -1,7 +1,5 @@
-internal import ACSNodeConfiguration
 internal import ACSRuntime
 internal import AutoClusterSyncNode
-internal import Foundation
 internal import Logging
 internal import ServiceLifecycle
 
@@ -11,7 +9,14 @@ final class KeySetFetcher: Service {
         var isFetching: Bool = false
         /// When the last fetch that has ended began.
         var lastBegan: ContinuousClock.Instant?
-        var hasFailed: Bool = false
+        /// Why that fetch has failed.
+        var failure: String?
+        /// Why the last good fetch has skipped a key.
+        var skipped: String?
+        /// The operator has asked for a fetch, and none has begun since.
+        var isRequested: Bool = false
+        /// See `age`.
+        var lastSuccess: ContinuousClock.Instant = .now
     }
 
     private static let interval: Duration = .seconds(600)
@@ -21,8 +26,7 @@ final class KeySetFetcher: Service {
     private static let waitLimit: Duration = .seconds(3)
 
     private let url: String
-    /// The copy has the URL in its first line, so it does not outlive a change of the login service.
-    private let copyPath: String
+    private let file: KeySetCopy
     private let download: HTTPTokens.Download
     private let verifier: JWTVerifier
     private let logger: Logger
@@ -30,24 +34,34 @@ final class KeySetFetcher: Service {
 
     /// Reads the copy. Blocks.
     init(
-        url: String, copyPath: String, download: @escaping HTTPTokens.Download, for verifier: JWTVerifier,
+        url: String, file: KeySetCopy, download: @escaping HTTPTokens.Download, for verifier: JWTVerifier,
         logger: Logger
     ) {
         self.download = download
-        (self.url, self.copyPath, self.verifier, self.logger) = (url, copyPath, verifier, logger)
-        guard let copy = try? SmallFile(copyPath, maximumBytes: 2 * SigningKey.maximumSetBytes).text,
-            copy.hasPrefix(url + "\n")
-        else { return }
-        verifier.keys = (try? SigningKey.all(in: String(copy.dropFirst(url.count + 1)))) ?? []
+        (self.url, self.file, self.verifier, self.logger) = (url, file, verifier, logger)
+        guard let kept = file.read() else { return }
+        verifier.keys = kept.keys
+        state.update { $0.lastSuccess -= kept.age }
     }
+
+    var keyCount: Int { verifier.keys.count }
+    /// The time since the keys in use were last fetched; without keys, since the start.
+    var age: Duration { state.value.lastSuccess.duration(to: .now) }
 
     /// Runs until told to stop.
     func run() async {
         await cancelWhenGracefulShutdown { [self] in
             repeat {
-                begin(after: state.value.hasFailed ? Self.intervalAfterFailure : Self.interval)
+                begin(after: state.value.failure == nil ? Self.interval : Self.intervalAfterFailure)
             } while await SecondTick.next()
         }
+        await file.finish()
+    }
+
+    /// Begins a fetch, or lets one follow the present one, whose answer may be older than this call. Its outcome is logged.
+    func request() {
+        state.update { $0.isRequested = true }
+        begin(after: Self.interval)
     }
 
     /// Waits for a fetch that begins after this call, but no longer than `waitLimit`.
@@ -60,40 +74,44 @@ final class KeySetFetcher: Service {
     }
 
     /// The task is no child, since nothing can cancel the look-up of a name.
-    func begin(after pause: Duration = leastInterval) {
+    private func begin(after pause: Duration) {
         let now: ContinuousClock.Instant = .now
-        let isDue: Bool = state.update { state in
-            guard !state.isFetching, state.lastBegan.map({ $0 + pause <= now }) != false else { return false }
-            state.isFetching = true
-            return true
+        let before: State? = state.update { (state: inout State) -> State? in
+            let isDue: Bool = state.lastBegan.map { $0 + pause <= now } ?? true
+            guard !state.isFetching, isDue || state.isRequested else { return nil }
+            defer { (state.isFetching, state.isRequested) = (true, false) }
+            return state
         }
-        guard isDue else { return }
+        guard let before else { return }
         Task.detached { [self] in
-            var hasFailed: Bool = false
-            do { try await keep(await download(url, SigningKey.maximumSetBytes)) } catch {
-                hasFailed = true
-                if !state.value.hasFailed {
-                    logger.log(
-                        .warning, "Could not fetch node.http.jwt.jwks_url: the keys fetched before stay in use",
-                        [.reason: "\(error)", .count: verifier.keys.count])
-                }
-            }
-            state.value = State(lastBegan: now, hasFailed: hasFailed)
+            let failure: String? = await fetch(after: before)
+            state.update { ($0.isFetching, $0.lastBegan, $0.failure) = (false, now, failure) }
         }
     }
 
-    private func keep(_ text: String) async throws {
-        let keys: [SigningKey] = try SigningKey.all(in: text)
-        guard keys != verifier.keys else { return }
-        verifier.keys = keys
-        logger.log(.info, "Fetched the keys of the login service", [.count: keys.count])
+    /// Returns the reason of a failure. Logs only what differs from the fetch before, unless this one was requested.
+    private func fetch(after before: State) async -> String? {
         do {
-            try await Blocking.run { [url, copyPath] in
-                try Data((url + "\n" + text).utf8).write(to: URL(filePath: copyPath), options: .atomic)
+            let text: String = try await download(url, SigningKey.maximumSetBytes)
+            var skipped: String?
+            let keys: [SigningKey] = try SigningKey.all(in: text) { skipped = $0.description }
+            let isNews: Bool = keys != verifier.keys || before.failure != nil || before.isRequested
+            file.keep(text, with: keys)
+            state.update { ($0.lastSuccess, $0.skipped) = (.now, skipped) }
+            verifier.keys = keys
+            if let skipped, isNews || skipped != before.skipped {
+                logger.log(.warning, "Skipped an unusable key of the login service", [.reason: skipped])
             }
+            if isNews { logger.log(.info, "Fetched the keys of the login service", [.count: keys.count]) }
+            return nil
         } catch {
-            logger.log(
-                .warning, "Could not keep a copy of the login service's keys", [.path: copyPath, .reason: "\(error)"])
+            let reason: String = "\(error)"
+            if reason != before.failure || before.isRequested {
+                let effect: String = keyCount == 0 ? "every JWT gets 503" : "the keys fetched before stay in use"
+                logger.log(
+                    .warning, "Could not fetch node.http.jwt.jwks_url: \(effect)", [.reason: reason, .count: keyCount])
+            }
+            return reason
         }
     }
 }

@@ -35,33 +35,80 @@ struct SigningKey: Sendable, Equatable {
         }
     }
 
-    /// `nil` for a key that is not for signatures, or of an unknown kind: sets have those too.
-    private init?(_ key: JSONObject) {
+    /// `nil` for a key that is not for signatures, or of an unknown kind: sets have those too. Throws for a key
+    /// that is for signatures, and cannot check any.
+    private init?(_ key: JSONObject) throws(Fault) {
+        // RFC 7517 §4.3. Some services publish an empty list, or that of the private key.
+        let operations: [String] = key.strings("key_ops")
+        guard operations.isEmpty || operations.contains("verify") || operations.contains("sign") else { return nil }
         let parts: [String] =
             ["RSA": ["n", "e"], "EC": ["crv", "x", "y"], "OKP": ["crv", "x"]][key.string("kty") ?? ""] ?? []
         guard !parts.isEmpty, parts.allSatisfy({ key.string($0) != nil }), key.string("use") ?? "sig" == "sig",
             let known = Self.algorithms[key.string("crv") ?? "RSA"], case let algorithm = key.string("alg") ?? known[0],
             known.contains(algorithm)
         else { return nil }
+        if let flaw = Self.flaw(of: key, algorithm: algorithm) {
+            let name: String = key.string("kid").map { "the key \(String($0.prefix(64)).debugDescription)" } ?? "a key"
+            throw Fault(description: "\(name) \(flaw)")
+        }
         (id, self.algorithm) = (key.string("kid"), algorithm)
         let members: [(String, JSONValue)] = (["kty"] + parts).map { ($0, key[$0] ?? .null) }
         let json: JSONValue = .object(JSONObject(members + [("kid", "key"), ("alg", .string(algorithm))]))
         material = Data(json.text.readableBytesView)
     }
 
-    /// The keys of a JSON Web Key Set (RFC 7517), or one such key.
-    static func all(in text: String) throws(Fault) -> [SigningKey] {
+    /// The keys of a JSON Web Key Set (RFC 7517), or one such key. `skipped` learns of the first unusable key beside usable
+    /// ones. Such a set is accepted, since it may withdraw a key.
+    static func all(in text: String, skipped: (Fault) -> Void = { _ in }) throws(Fault) -> [SigningKey] {
         guard case .object(let set)? = try? JSONValue(parsing: text.utf8) else {
             let hint: String = text.contains("-----BEGIN") ? ", found PEM" : ""
             throw Fault(description: "expected a JSON Web Key Set such as {\"keys\": […]}" + hint)
         }
-        let keys: [SigningKey] = (set["keys"] == nil ? [set] : set.objects("keys")).compactMap(SigningKey.init)
+        var keys: [SigningKey] = []
+        var firstFault: Fault?
+        for member in set["keys"] == nil ? [set] : set.objects("keys") {
+            do throws(Fault) {
+                if let key = try SigningKey(member) { keys.append(key) }
+            } catch { firstFault = firstFault ?? error }
+        }
+        if let firstFault, keys.isEmpty { throw firstFault }
         guard (1...maximumCount).contains(keys.count) else {
             throw Fault(
                 description:
                     "expected 1 to \(maximumCount) keys for signatures by RSA, ECDSA or Ed25519, found \(keys.count)")
         }
+        if let firstFault { skipped(firstFault) }
         return keys
+    }
+
+    /// Why jwt-kit would refuse the key at each use; `nil`: it is usable.
+    private static func flaw(of key: JSONObject, algorithm: String) -> String? {
+        let (x, y): (String, String) = (key.string("x") ?? "", key.string("y") ?? "")
+        do {
+            switch algorithm {
+            case "ES256": _ = try ES256PublicKey(parameters: (x, y))
+            case "ES384": _ = try ES384PublicKey(parameters: (x, y))
+            case "ES512": _ = try ES512PublicKey(parameters: (x, y))
+            case "EdDSA": _ = try EdDSA.PublicKey(x: x, curve: .ed25519)
+            default: return flaw(ofRSA: key)
+            }
+            return nil
+        } catch { return "is no point of its curve" }
+    }
+
+    /// RFC 7518 §3.3 demands 2,048 bits. The upper bounds are those of BoringSSL.
+    private static func flaw(ofRSA key: JSONObject) -> String? {
+        let sizes: [(name: String, bits: ClosedRange<Int>)] = [("n", 2_048...16_384), ("e", 2...33)]
+        for (name, bits) in sizes {
+            guard let data = Data(base64URL: (key.string(name) ?? "").utf8) else { return "has a damaged \(name)" }
+            let bytes: [UInt8] = Array(data.drop { $0 == 0 })
+            let count: Int = 8 * bytes.count - (bytes.first?.leadingZeroBitCount ?? 0)
+            guard bits.contains(count) else {
+                return "has an \(name) of \(count) bits; expected \(bits.lowerBound) to \(bits.upperBound)"
+            }
+            guard bytes.last?.isMultiple(of: 2) == false else { return "has a damaged \(name)" }
+        }
+        return nil
     }
 
     /// Whether this key has signed the token.

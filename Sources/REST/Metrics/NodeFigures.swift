@@ -13,6 +13,8 @@ struct NodeFigures: Sendable {
     var scrubPasses = 0
     /// The kind of the node's transport; `nil` for a node that stands alone.
     var transportKind: String?
+    /// `nil` without `jwks_url`.
+    var fetcher: KeySetFetcher?
     /// `nil` until the database is read.
     var database: StoreFigures?
     /// `nil`: the node makes no backups by itself.

@@ -57,6 +57,13 @@ enum NodeMetrics {
             "http_certificate_end_time_seconds",
             "End of the validity of the certificate in node.http.tls.cert, in seconds since 1970; 0 without TLS."
         ) { $0.certificateEnd },
+        .gauge("acs_jwks_keys", "Usable keys from node.http.jwt.jwks_url; 0 without that setting.") {
+            $0.fetcher?.keyCount ?? 0
+        },
+        .gauge(
+            "acs_jwks_age_seconds",
+            "Time since those keys were last fetched, or since the start of a node that has none; 0 without node.http.jwt.jwks_url."
+        ) { Int($0.fetcher?.age.components.seconds ?? 0) },
         .gauge(
             "acs_event_readers", "Readers of /events. A reader counts until the node notices the end of its connection."
         ) {

@@ -10,7 +10,7 @@ from .nodes import ROOT as PROJECT, Failure
 
 CACHE = PROJECT / ".build/debian"
 ROOT = CACHE / "root"
-PACKAGES = "libsqlite3-0,libzmq5,libsodium23,systemd"
+PACKAGES = "ca-certificates,libsqlite3-0,libzmq5,libsodium23,systemd"
 # A file system in memory, which only the test sees. The machines can read SHARED, at /mnt.
 WORK = pathlib.Path("/run/check")
 SHARED = WORK / "shared"

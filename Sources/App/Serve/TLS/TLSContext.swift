@@ -68,7 +68,8 @@ enum TLSContext {
         return Loaded(context: context, validity: validity, warnings: warnings)
     }
 
-    private static func certificates(_ path: String, key: String, _ reader: CredentialFiles) throws(UnusableFile)
+    /// The certificates in a file of PEM, at least one. Blocks.
+    static func certificates(_ path: String, key: String, _ reader: CredentialFiles) throws(UnusableFile)
         -> [NIOSSLCertificate]
     {
         let file = try reader.read(path, key: key, maximumBytes: maximumFileBytes)
