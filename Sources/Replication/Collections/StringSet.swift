@@ -29,6 +29,9 @@ package struct StringSet: Equatable, Sendable {
         }
     }
 
+    /// Its approximate size in memory.
+    package var byteCount: Int { elements.reduce(0) { $0 + 96 + $1.count } }
+
     /// Whether the set has this element.
     package subscript(element: ArraySlice<UInt8>) -> Bool {
         get { elements.contains(element) }
@@ -68,7 +71,10 @@ package struct StringSet: Equatable, Sendable {
                 rest = rest.dropFirst(5)
                 continue
             }
-            if !units.isEmpty { (bytes, units) = (bytes + String(decoding: units, as: UTF16.self).utf8, []) }
+            if !units.isEmpty {
+                bytes += String(decoding: units, as: UTF16.self).utf8
+                units = []
+            }
             guard byte != quote else { return bytes[...] }
             if byte == backslash {
                 guard let letter = rest.popFirst(), let escape = escapes.first(where: { $0.letter == letter }) else {

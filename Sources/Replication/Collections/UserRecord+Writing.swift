@@ -73,7 +73,14 @@ extension UserRecord {
         let life: Stamp = terms.hasLives && self.life != .least ? self.life : stamp
         var (plain, new): ([Field], [Field]) = ([], [])
         plain.reserveCapacity(changes.values.count)
-        func edit(_ name: ArraySlice<UInt8>, _ adding: Set<ArraySlice<UInt8>>, _ removing: Set<ArraySlice<UInt8>>) {
+        func edit(_ name: ArraySlice<UInt8>, _ adding: Set<ArraySlice<UInt8>>, _ removing: Set<ArraySlice<UInt8>>)
+            throws(FieldRejection)
+        {
+            // `checkRoom` would reject these too, but only after all entries were made and sorted.
+            let cannotFit: Bool =
+                adding.count > max(Self.maxWrittenEntryCount, entries.count)
+                || new.count + removing.count > Self.maxEntryCount
+            if cannotFit, !changes.isRestoring { throw FieldRejection(name, .tooManyEntries) }
             for element in adding.union(removing) {
                 let value: FieldValue = removing.contains(element) ? .null : FieldValue(.boolean(true))
                 new.append(Field(name: EntryKind.element.name(name, element), value: value, stamp: stamp, life: life))
@@ -81,7 +88,7 @@ extension UserRecord {
         }
         for (name, value) in changes.values {
             if terms.hasLives, changes.sets.contains(name), let (adding, removing) = difference(of: name, to: value) {
-                edit(name, adding, removing)
+                try edit(name, adding, removing)
                 continue
             }
             plain.append(Field(name: name, value: value, stamp: stamp, life: life))
@@ -94,7 +101,7 @@ extension UserRecord {
             switch operation {
             case .add(let amount, let range):
                 new.append(try share(of: name, adding: amount, within: range, stamp, life, terms.writer))
-            case .edit(let adding, let removing): edit(name, adding.elements, removing.elements)
+            case .edit(let adding, let removing): try edit(name, adding.elements, removing.elements)
             }
         }
         guard !plain.isEmpty || !new.isEmpty else { return nil }

@@ -6,7 +6,7 @@ package struct UserRecord: Hashable, Sendable {
     /// Twice as many as a declaration may have, so that hidden fields find room.
     package static let maxFieldCount = 256
     /// The names of entries that a merge keeps. Writes stop far earlier: see `maxWrittenEntryCount`.
-    static let maxEntryCount: Int = 16_384
+    package static let maxEntryCount: Int = 16_384
     /// The marks that a merge keeps.
     static let maxMarkCount: Int = 64
 

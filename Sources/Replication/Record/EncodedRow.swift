@@ -9,11 +9,16 @@ package struct EncodedRow: Hashable, Sendable {
         case record(UserRecord)
     }
 
+    private enum Content: Sendable {
+        case decoded(Body)
+        /// See `packed`.
+        case packed(RowKey)
+    }
+
     /// A row that travels is little larger than this. See `parts`.
     package static let maxPartBytes = Row.maxTextBytes
 
-    /// Replication itself reads only `header` and `bytes`.
-    package let body: Body
+    private let content: Content
     /// The row's encoding: an array of its own, or a slice of the message that brought the row. A slice keeps the whole
     /// message alive. For a row that is kept for long, use `compacted`.
     package let bytes: ArraySlice<UInt8>
@@ -21,14 +26,20 @@ package struct EncodedRow: Hashable, Sendable {
     /// Encodes the todo.
     package init(_ row: consuming Row) {
         bytes = RowCodec.encode(row)[...]
-        body = .todo(row)
+        content = .decoded(.todo(row))
     }
 
     /// Encodes the record.
     package init(_ record: UserRecord) { self.init(.record(record), bytes: RowCodec.encode(record)[...]) }
 
     /// `bytes` must be the encoding of `body`.
-    init(_ body: Body, bytes: ArraySlice<UInt8>) { (self.body, self.bytes) = (body, bytes) }
+    init(_ body: Body, bytes: ArraySlice<UInt8>) { (content, self.bytes) = (.decoded(body), bytes) }
+
+    private init(packing row: EncodedRow) {
+        content = .packed(row.key)
+        // The encoder's array has spare capacity.
+        bytes = row.bytes.withUnsafeBufferPointer { [UInt8]($0) }[...]
+    }
 
     /// A tombstone without fields. It names a row by its key and its stamp of presence.
     init(naming header: RowHeader) {
@@ -37,6 +48,29 @@ package struct EncodedRow: Hashable, Sendable {
         case .todo: self.init(Row(key: header.key.text, presence: presence, text: nil, completed: nil))
         case .record: self.init(UserRecord(key: header.key, presence: presence))
         }
+    }
+
+    /// A row has one encoding, so the bytes decide.
+    package static func == (left: Self, right: Self) -> Bool { left.bytes == right.bytes }
+
+    /// See `==`.
+    package func hash(into hasher: inout Hasher) { hasher.combine(bytes) }
+
+    /// Replication itself reads only `header` and `bytes`.
+    @inline(__always) package var body: Body { if case .decoded(let body) = content { body } else { unpack() } }
+
+    /// The same row in less memory. Decoded entries take up to twelve times their encoding, so a record with many of them
+    /// keeps only its bytes. Each use of its `body`, `record` or `header` then decodes it.
+    package var packed: EncodedRow {
+        guard case .decoded(.record(let record)) = content, record.entries.count > 64 else { return self }
+        return EncodedRow(packing: self)
+    }
+
+    @inline(never)
+    private func unpack() -> Body {
+        var reader: ByteReader = ByteReader(Array(bytes))
+        guard let row = try? RowCodec.decode(from: &reader) else { preconditionFailure("a packed row is invalid") }
+        return row.body
     }
 
     /// The todo. Only for a row that is known to be one.
@@ -58,9 +92,10 @@ package struct EncodedRow: Hashable, Sendable {
 
     /// The key of the row.
     package var key: RowKey {
-        switch body {
-        case .todo(let row): RowKey(.todo, row.key)
-        case .record(let record): record.key
+        switch content {
+        case .decoded(.todo(let row)): RowKey(.todo, row.key)
+        case .decoded(.record(let record)): record.key
+        case .packed(let key): key
         }
     }
 
