@@ -212,7 +212,7 @@ struct FairReadingTests {
             for job in [10, 11, 12, 20, 21] { jobs.append(job, kind, of: job / 10) }
             while let (job, _) = jobs.begin() {
                 order.append(job)
-                jobs.end(kind)
+                jobs.end(kind, of: job / 10)
             }
             #expect(order == expected)
         }

@@ -15,16 +15,24 @@ struct FairQueue<Element> {
         count += 1
     }
 
-    /// The next element of the caller with the least `usage`. Among equal callers, the one whose turn is due.
-    mutating func popFirst(usage: [Int: Duration] = [:]) -> Element? {
-        let places: Range<Int> = 0..<min(turns.count, usage.isEmpty ? 1 : Self.maxCompared)
-        guard let place = places.min(by: { usage[turns[$0], default: .zero] < usage[turns[$1], default: .zero] })
-        else { return nil }
+    func count(of caller: Int) -> Int { elements[caller]?.count ?? 0 }
+
+    func hasCaller(where isAdmitted: (Int) -> Bool) -> Bool { turns.contains(where: isAdmitted) }
+
+    /// The next element of the admitted caller with the least `usage`. Among equal callers, the one whose turn is due.
+    mutating func popFirst(usage: [Int: Duration] = [:], where isAdmitted: (Int) -> Bool) -> (
+        element: Element, caller: Int
+    )? {
+        guard var place = turns.firstIndex(where: isAdmitted) else { return nil }
+        for other in (place + 1)..<min(turns.count, place + (usage.isEmpty ? 1 : Self.maxCompared)) {
+            let hasLess: Bool = usage[turns[other], default: .zero] < usage[turns[place], default: .zero]
+            if hasLess, isAdmitted(turns[other]) { place = other }
+        }
         let caller: Int = turns.remove(at: place)
         let element: Element? = elements[caller]?.popFirst()
         if elements[caller]?.isEmpty == true { elements[caller] = nil } else { turns.append(caller) }
         count -= 1
-        return element
+        return element.map { ($0, caller) }
     }
 
     mutating func removeAll(where isRemoved: (Element) -> Bool) {

@@ -9,6 +9,9 @@ enum LongJobKind: Int {
 
 /// Decides which reads of many rows run. They leave one thread to reads of single rows. If there are enough threads,
 /// lists leave one to walks, and slow lists one to quick lists. Kinds that share a thread take turns.
+///
+/// While several callers read, none takes all slow slots, which on a small machine are all processors. Caller 0 is the node
+/// itself, and does not count.
 struct LongJobs<Job> {
     /// The readers that are open.
     var threadCount: Int
@@ -17,65 +20,80 @@ struct LongJobs<Job> {
     /// Whether no further list may begin.
     var holdsLists: Bool = false
 
-    /// For each kind, by its raw value.
-    private var lanes: [(waiting: FairQueue<Job>, runningCount: Int, maxCount: Int)]
+    /// For each kind, by its raw value. `running` has the caller of each job.
+    private var lanes: [(waiting: FairQueue<Job>, running: [Int], maxCount: Int)]
     /// The running quick lists that are beyond their budget.
     private var extendedCount: Int = 0
     private var lastKind: LongJobKind = .slow
     /// The recent time of each caller's slow lists. A caller with little goes first.
     private var usage: [Int: Duration] = [:]
+    /// The caller of the latest list, and the calls of `fadeUsage` until it counts as the only one.
+    private var company: (lastCaller: Int?, secondsLeft: Int) = (nil, 0)
 
     init(threadCount: Int, maxQuickCount: Int, maxSlowCount: Int) {
         self.threadCount = threadCount
-        lanes = [1, maxQuickCount, maxSlowCount].map { (FairQueue(), 0, $0) }
+        lanes = [1, maxQuickCount, maxSlowCount].map { (FairQueue(), [], $0) }
     }
 
     /// Number of jobs that wait.
     var count: Int { lanes.reduce(0) { $0 + $1.waiting.count } }
-    var runningCount: Int { lanes.reduce(0) { $0 + $1.runningCount } }
+    var runningCount: Int { lanes.reduce(0) { $0 + $1.running.count } }
     var canBegin: Bool { nextKind(threadCount: threadCount) != nil }
     /// Whether a job waits only for lack of threads. A second slow list may lack two.
     var lacksThreads: Bool { !canBegin && nextKind(threadCount: threadCount + 2) != nil }
 
     func count(of kind: LongJobKind) -> Int { lanes[kind.rawValue].waiting.count }
 
-    func runningCount(of kind: LongJobKind) -> Int { lanes[kind.rawValue].runningCount }
+    func runningCount(of kind: LongJobKind) -> Int { lanes[kind.rawValue].running.count }
+
+    /// Number of this caller's jobs that wait.
+    func count(ofCaller caller: Int) -> Int { lanes.reduce(0) { $0 + $1.waiting.count(of: caller) } }
 
     mutating func append(_ job: Job, _ kind: LongJobKind, of caller: Int = 0) {
         lanes[kind.rawValue].waiting.append(job, of: caller)
+        if caller != 0, caller != company.lastCaller { company = (caller, company.lastCaller == nil ? 0 : 5) }
     }
 
     /// The next job that may begin.
     mutating func begin() -> (job: Job, kind: LongJobKind)? {
-        guard let kind = nextKind(threadCount: threadCount),
-            let job = lanes[kind.rawValue].waiting.popFirst(usage: kind == .slow ? usage : [:])
+        guard let kind = nextKind(threadCount: threadCount) else { return nil }
+        let held: [Int] = lanes[kind.rawValue].running.filter { !admits($0, to: kind) }
+        let times: [Int: Duration] = kind == .slow ? usage : [:]
+        guard let (job, caller) = lanes[kind.rawValue].waiting.popFirst(usage: times, where: { !held.contains($0) })
         else { return nil }
-        lanes[kind.rawValue].runningCount += 1
+        lanes[kind.rawValue].running.append(caller)
         lastKind = kind
         return (job, kind)
     }
 
     /// The next state of a list in a quick slot that has used up its present one. Extended lists leave one quick slot free.
-    mutating func advance(from state: QueryRun.State) -> QueryRun.State {
+    mutating func advance(from state: QueryRun.State, of caller: Int = 0) -> QueryRun.State {
         if state == .extended { endExtension() }
-        if count(of: .slow) == 0, hasSlot(for: .slow, threadCount: threadCount) {
-            end(.quick)
-            lanes[LongJobKind.slow.rawValue].runningCount += 1
+        if !hasAdmittedJob(.slow), admits(caller, to: .slow), hasSlot(for: .slow, threadCount: threadCount) {
+            end(.quick, of: caller)
+            lanes[LongJobKind.slow.rawValue].running.append(caller)
             return .slow
         }
-        guard state == .quick, extendedCount + 1 < lanes[LongJobKind.quick.rawValue].maxCount else { return .postponed }
+        guard state == .quick, !isCrowding(caller), extendedCount + 1 < lanes[LongJobKind.quick.rawValue].maxCount
+        else { return .postponed }
         extendedCount += 1
         return .extended
     }
 
     mutating func endExtension() { extendedCount -= 1 }
 
-    mutating func end(_ kind: LongJobKind) { lanes[kind.rawValue].runningCount -= 1 }
+    mutating func end(_ kind: LongJobKind, of caller: Int = 0) {
+        guard let place = lanes[kind.rawValue].running.firstIndex(of: caller) else { return }
+        lanes[kind.rawValue].running.remove(at: place)
+    }
 
     mutating func charge(_ time: Duration, to caller: Int) { usage[caller, default: .zero] += time }
 
     /// Call this once a second. The usage then halves in about five seconds.
-    mutating func fadeUsage() { usage = usage.compactMapValues { $0 > .milliseconds(1) ? $0 * 7 / 8 : nil } }
+    mutating func fadeUsage() {
+        company.secondsLeft = max(0, company.secondsLeft - 1)
+        usage = usage.compactMapValues { $0 > .milliseconds(1) ? $0 * 7 / 8 : nil }
+    }
 
     mutating func removeAll(of kind: LongJobKind, where isRemoved: (Job) -> Bool) {
         lanes[kind.rawValue].waiting.removeAll(where: isRemoved)
@@ -86,11 +104,27 @@ struct LongJobs<Job> {
         let admitsList: Bool = !holdsLists && runningCount - runningCount(of: .walk) < max(1, threadCount - 2)
         for step in 1...lanes.count {
             guard let kind = LongJobKind(rawValue: (lastKind.rawValue + step) % lanes.count) else { continue }
-            if count(of: kind) > 0, kind == .walk || admitsList, hasSlot(for: kind, threadCount: threadCount) {
+            if hasAdmittedJob(kind), kind == .walk || admitsList, hasSlot(for: kind, threadCount: threadCount) {
                 return kind
             }
         }
         return nil
+    }
+
+    private func hasAdmittedJob(_ kind: LongJobKind) -> Bool {
+        lanes[kind.rawValue].waiting.hasCaller { admits($0, to: kind) }
+    }
+
+    private func admits(_ caller: Int, to kind: LongJobKind) -> Bool {
+        guard kind == .slow ? hasCompany(caller) : isCrowding(caller) else { return true }
+        return lanes[kind.rawValue].running.count(where: { $0 == caller }) < max(1, lanes[kind.rawValue].maxCount - 1)
+    }
+
+    private func hasCompany(_ caller: Int) -> Bool { caller != 0 && company.secondsLeft > 0 }
+
+    /// Each slow list begins as a quick one. So a caller whose slow lists queue up leaves a quick slot free too.
+    private func isCrowding(_ caller: Int) -> Bool {
+        hasCompany(caller) && lanes[LongJobKind.slow.rawValue].waiting.count(of: caller) > 0
     }
 
     private func hasSlot(for kind: LongJobKind, threadCount: Int) -> Bool {

@@ -164,7 +164,9 @@ final class ReaderPool: @unchecked Sendable {
 
     /// The caller fails the list with the result, if there is one.
     private func queue(_ list: LongJob, _ kind: LongJobKind) -> StoreError? {
-        let refusal: StoreError? = self.refusal
+        let hasItsShare: Bool =
+            !list.caller.isPatient && list.caller.id != 0 && schedule.long.count(ofCaller: list.caller.id) > maxJobs / 4
+        let refusal: StoreError? = self.refusal ?? (hasItsShare ? StoreError.overloaded : nil)
         if refusal == nil { schedule.long.append(list, kind, of: list.caller.id) } else { schedule.untakenCount += 1 }
         return refusal
     }
@@ -275,8 +277,8 @@ final class ReaderPool: @unchecked Sendable {
     private func run(_ job: LongJob, _ kind: LongJobKind, on reader: Reader, _ thread: Int) {
         let start: ContinuousClock.Instant = .now
         let run: QueryRun? = job.budget.map {
-            QueryRun(for: job.caller, $0, isSlow: kind == .slow) { [self] state in
-                change { schedule.long.advance(from: state) }
+            QueryRun(for: job.caller, $0, isSlow: kind == .slow) { [self, id = job.caller.id] state in
+                change { schedule.long.advance(from: state, of: id) }
             }
         }
         if let run {
@@ -289,7 +291,7 @@ final class ReaderPool: @unchecked Sendable {
         // The job ends before its answer, so a caller's next list needs no further thread. This thread takes the next job
         // itself, and has its pages in the cache.
         let refusal: StoreError? = change(wakes: { _ in false }) {
-            schedule.long.end(isSlow ? .slow : kind)
+            schedule.long.end(isSlow ? .slow : kind, of: job.caller.id)
             if run?.state == .extended { schedule.long.endExtension() }
             schedule.stall.noteEnd(on: thread)
             if isSlow { schedule.long.charge(.now - start, to: job.caller.id) }
