@@ -71,9 +71,13 @@ extension Store {
     }
 
     /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.commonVersion`.
+    /// Throws `overloaded` if `ListCaller.current` has too many writes waiting.
     package func write(_ writes: [RecordWrite], mode: RecordWrite.Mode = .atomic) async throws(StoreError)
         -> [RecordOutcome]
     {
-        try await write(.records(writes, mode: mode))
+        let caller: Int? = ListCaller.current?.id
+        if let caller, !writeShares.begin(writes.count, of: caller) { throw .overloaded }
+        defer { if let caller { writeShares.end(writes.count, of: caller) } }
+        return try await write(.records(writes, mode: mode))
     }
 }

@@ -22,6 +22,7 @@ package final class Store: Sendable {
     let wallClock: @Sendable () -> WallReading
     let rows: IndexedRows
     let writer: Writer
+    let writeShares: WriteShares = WriteShares()
     let readers: ReaderPool
     let spool: ListSpool = ListSpool()
     let queryNotes: QueryNotes
@@ -130,7 +131,9 @@ package final class Store: Sendable {
     }
 
     func write<Value>(_ write: WriteRequest<Value>) async throws(StoreError) -> Value {
-        try await self.write(bytes: write.bytes, arrival: wallClock().milliseconds, write.body)
+        try await run(write.bytes, wallClock().milliseconds, needsRoom: write.needsRoom, write.body) {
+            writer.queue.submit($0)
+        }
     }
 
     /// Runs `body` in a transaction that it may share with other requests, and waits until that is durable. `bytes`:
@@ -149,11 +152,14 @@ package final class Store: Sendable {
     }
 
     private func run<Value: Sendable>(
-        _ bytes: Int, _ arrival: Int64?, _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value,
+        _ bytes: Int, _ arrival: Int64?, needsRoom: Bool = false,
+        _ body: @escaping @Sendable (WriterCore) throws(StoreError) -> Value,
         submit: (any LocalRequest) -> Void
     ) async throws(StoreError) -> Value {
         let result: Result<Value, StoreError> = await withCheckedContinuation { continuation in
-            submit(LocalWrite(bytes: bytes, arrival: arrival, reply: FirstAnswer(continuation).take, body))
+            submit(
+                LocalWrite(
+                    bytes: bytes, arrival: arrival, needsRoom: needsRoom, reply: FirstAnswer(continuation).take, body))
         }
         return try result.get()
     }

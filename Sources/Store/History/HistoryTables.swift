@@ -185,6 +185,16 @@ final class HistoryTables {
         return excess
     }
 
+    /// Removes about so many bytes from the old end of each history, whatever its limits.
+    func trimOldest(bytes: Int64, _ connection: borrowing Connection) throws(StoreError) {
+        var excess: [String: Int64] = [:]
+        for (name, table) in tables {
+            defer { table.ends.reset() }
+            if try table.ends.step() { excess[name] = table.ends.integer(0) + bytes }
+        }
+        try trim(excess, connection)
+    }
+
     /// Takes the result of `excess`.
     func trim(_ excess: [String: Int64], _ connection: borrowing Connection) throws(StoreError) {
         for (name, last) in excess.sorted(by: <) {

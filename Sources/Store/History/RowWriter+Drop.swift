@@ -24,8 +24,8 @@ struct Drops {
 }
 
 extension RowWriter {
-    /// The records that one transaction of a drop deletes, by `Item.byteCount`: at most 2,048.
-    private static let dropPageBytes: Int = 256 << 10
+    /// The records that one transaction of a drop deletes, by `Item.byteCount`, which is at least 128.
+    private var dropPageBytes: Int { 128 * min(2_048, room?.rowsPerTransaction ?? .max) }
 
     /// See `Store.drop`.
     func drop(_ collection: String, after last: RowKey?, _ connection: borrowing Connection) throws(StoreError)
@@ -35,7 +35,7 @@ extension RowWriter {
         guard max(recordVersion, changes.recordVersion) > 0 else { return [] }
         guard admitsRecords else { throw .recordsNotAdmitted }
         let keys: [RowKey] = try connection.items(
-            of: .collection(collection), after: last, maxBytes: Self.dropPageBytes
+            of: .collection(collection), after: last, maxBytes: dropPageBytes
         )
         .map(\.key)
         for key in keys { try delete(key) }

@@ -8,6 +8,8 @@ protocol LocalRequest: AnyObject {
     var bytes: Int { get }
     /// The wall time at which a client's write arrived, in milliseconds; `nil` for the node's own requests.
     var arrival: Int64? { get }
+    /// Whether a nearly full disk refuses it: a client's write that does more than delete.
+    var needsRoom: Bool { get }
     /// Runs within a transaction. May be called again after that was rolled back.
     func run(_ core: WriterCore) throws(StoreError)
     /// Sends the result, after the commit.
@@ -22,21 +24,26 @@ protocol LocalRequest: AnyObject {
 final class LocalWrite<Value: Sendable>: LocalRequest {
     let bytes: Int
     let arrival: Int64?
+    let needsRoom: Bool
     private let body: (WriterCore) throws(StoreError) -> Value
     private let reply: Reply<Value>
     private var outcome: Result<Value, StoreError> = .failure(.closed)
 
     init(
-        bytes: Int, arrival: Int64? = nil, reply: @escaping Reply<Value>,
+        bytes: Int, arrival: Int64? = nil, needsRoom: Bool = false, reply: @escaping Reply<Value>,
         _ body: @escaping (WriterCore) throws(StoreError) -> Value
     ) {
-        self.arrival = arrival
+        (self.arrival, self.needsRoom) = (arrival, needsRoom)
         self.bytes = bytes
         self.body = body
         self.reply = reply
     }
 
     func run(_ core: WriterCore) throws(StoreError) {
+        if needsRoom, core.rows.room?.admitsWrites == false {
+            outcome = .failure(.diskFull(path: core.database.files.path))
+            return
+        }
         core.rows.arrival = arrival
         do throws(StoreError) {
             outcome = .success(try body(core))

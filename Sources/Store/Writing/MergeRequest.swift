@@ -13,6 +13,8 @@ final class MergeRequest {
     private var outcome = MergeOutcome(isNews: [])
     /// The result for the rows that are being written.
     private var part = MergeOutcome(isNews: [])
+    /// Set if that part has left rows out. Its deletes are committed, since they make room.
+    private var refusal: StoreError?
     private(set) var isFinished = false
 
     init(rows: [EncodedRow], from floor: Floor = Floor(), isBulk: Bool = false, reply: @escaping Reply<MergeOutcome>) {
@@ -28,8 +30,11 @@ final class MergeRequest {
 
     /// Merges the rows of `range`, which follow the committed ones. May be called again after
     /// the transaction was rolled back.
-    func run(_ range: Range<Int>, _ writer: RowWriter, _ connection: borrowing Connection) throws(StoreError) {
-        part = MergeOutcome(isNews: [])
+    func run(_ range: Range<Int>, _ writer: RowWriter, _ connection: borrowing Connection, path: String)
+        throws(StoreError)
+    {
+        (part, refusal) = (MergeOutcome(isNews: []), nil)
+        let isBulk: Bool = self.isBulk && writer.room?.admitsMerges != false
         part.isNews.reserveCapacity(range.count)
         let (wall, trust) = (writer.wallReading, writer.fence.trust(in: floor))
         if isBulk, let last = range.last { writer.changes.lastBulkKey = rows[last].key }
@@ -53,6 +58,7 @@ final class MergeRequest {
                 part.isNews.append(true)
                 part.noteNews(header.latestStamp, over: stored, at: wall)
             case .known: part.isNews.append(false)
+            case .lacksRoom: refusal = .diskFull(path: path)
             case .refused:
                 part.isNews.append(false)
                 part.refused.append(header)
@@ -66,6 +72,7 @@ final class MergeRequest {
 
     /// Notes the commit of a part. After the last part it sends the result.
     func answer() {
+        if let refusal { return fail(refusal) }
         outcome.isNews += part.isNews
         outcome.refused += part.refused
         outcome.aheadCount += part.aheadCount

@@ -28,12 +28,17 @@ final class RowWriter {
         var recordVersion: UInt8 = 0
         /// See `Store.conflictCount`.
         var conflictCount: Int = 0
+
+        /// Whether the transaction is so large that it keeps further rows `packed`.
+        var packsRows: Bool { touchedBytes > 1 << 20 }
     }
 
     /// Replaced when the database is written anew.
     var table: RowTable
     /// The wall time at which the running request arrived: see `WallReading.forWrite`.
     var arrival: Int64?
+    /// As the latest transaction began; `nil`: the disk has ample room.
+    var room: DiskRoom?
     let nodeID: NodeID
     private var hasher: RowHasher
     private let wallClock: @Sendable () -> WallReading
@@ -165,6 +170,8 @@ final class RowWriter {
         /// replaced; `nil`: there was none.
         case news(over: Stamp?)
         case known, passedOver, refused
+        /// The row is news and no delete, and the disk is nearly full.
+        case lacksRoom
     }
 
     /// Merges one row. A spoilt row stays as it is: an operator has to repair it. `isNew`: the file is known to lack its key.
@@ -185,6 +192,7 @@ final class RowWriter {
         guard !fence.refuses(header, over: stored, trust) else { return .refused }
         let (theirs, isWritten): (EncodedRow, Bool) = encoded.meeting(old?.encoded, at: wall)
         let merged: EncodedRow = old?.encoded.merged(with: theirs) ?? theirs
+        if room?.admitsMerges == false, !merged.header.isDeleted, merged.body != old?.encoded.body { return .lacksRoom }
         if let old { try keepConflicts(of: old.encoded, with: theirs, in: merged) }
         guard merged.body != old?.encoded.body else { return .known }
         noteMerge(of: header, over: stored, trust, at: wall)
@@ -292,7 +300,7 @@ final class RowWriter {
         if let old = old?.encoded.header, old.presenceStamp != row.header.presenceStamp {
             fence.bury(old, at: wallClock())
         }
-        if broadcasts { changes.local.append(row) }
+        if broadcasts { changes.local.append(changes.packsRows ? row.packed : row) }
         return reference
     }
 
@@ -341,6 +349,8 @@ final class RowWriter {
             }
         }
         let bytes: Int = (old?.encoded.bytes.count ?? 0) + (new?.encoded.bytes.count ?? 0)
-        changes.visible.note(from: before, to: after, origin: origin, bytes: bytes)
+        let entryCount: Int = (before?.record?.entries.count ?? 0) + (after?.record?.entries.count ?? 0)
+        let entryBytes: Int = entryCount * MemoryLayout<UserRecord.Field>.stride
+        changes.visible.note(from: before, to: after, origin: origin, bytes: bytes + entryBytes)
     }
 }

@@ -28,7 +28,8 @@ final class WriteQueue: @unchecked Sendable {
         func run(_ core: WriterCore) throws(StoreError) {
             switch self {
             case .local(let request), .chore(let request): try request.run(core)
-            case .merge(let request, let range): try request.run(range, core.rows, core.database.connection)
+            case .merge(let request, let range):
+                try request.run(range, core.rows, core.database.connection, path: core.database.files.path)
             }
         }
 
@@ -44,6 +45,14 @@ final class WriteQueue: @unchecked Sendable {
             switch self {
             case .local(let request), .chore(let request): request.fail(error)
             case .merge(let request, _): request.fail(error)
+            }
+        }
+
+        /// See `LocalRequest.needsRoom`.
+        var needsRoom: Bool {
+            switch self {
+            case .local(let request), .chore(let request): request.needsRoom
+            case .merge(let request, let range): request.rows[range].contains { !$0.header.isDeleted }
             }
         }
 
@@ -141,7 +150,8 @@ final class WriteQueue: @unchecked Sendable {
     }
 
     /// Waits for work; `nil`: the queue is closed and empty. For the writer alone.
-    func next() -> [Work]? {
+    /// `maxCount`: a further limit of requests, and of merged rows.
+    func next(maxCount: Int) -> [Work]? {
         noteFinished()
         condition.lock()
         defer { condition.unlock() }
@@ -151,7 +161,7 @@ final class WriteQueue: @unchecked Sendable {
             condition.wait()
             isWriterWaiting = false
         }
-        taken = take(Self.maxLocalRequests, Self.maxMergeRows)
+        taken = take(min(maxCount, Self.maxLocalRequests), min(maxCount, Self.maxMergeRows))
         return taken
     }
 

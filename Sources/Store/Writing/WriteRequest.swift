@@ -4,6 +4,8 @@ internal import ACSReplication
 struct WriteRequest<Value: Sendable>: Sendable {
     /// The size of their keys and values.
     let bytes: Int
+    /// See `LocalRequest.needsRoom`.
+    let needsRoom: Bool
     let body: @Sendable (WriterCore) throws(StoreError) -> Value
 
     /// Throws `tooLarge` for a key or a text that no row can hold.
@@ -17,20 +19,25 @@ struct WriteRequest<Value: Sendable>: Sendable {
     }
 
     static func todo(_ write: TodoWrite) throws(StoreError) -> Self where Value == TodoOutcome {
-        Self(bytes: try bytes(of: write)) { (core) throws(StoreError) in try core.rows.write(write) }
+        Self(bytes: try bytes(of: write), needsRoom: write.action != .delete) { (core) throws(StoreError) in
+            try core.rows.write(write)
+        }
     }
 
     static func todos(_ writes: [TodoWrite]) throws(StoreError) -> Self where Value == Int {
-        Self(bytes: try writes.map(bytes).reduce(0, +)) { (core) throws(StoreError) in
+        Self(bytes: try writes.map(bytes).reduce(0, +), needsRoom: writes.contains { $0.action != .delete }) {
+            (core) throws(StoreError) in
             try core.database.expect(rowCount: writes.count)
             return try core.rows.write(writes, core.database.connection)
         }
     }
 
     static func records(_ writes: [RecordWrite], mode: RecordWrite.Mode) -> Self where Value == [RecordOutcome] {
-        Self(bytes: writes.reduce(0) { $0 + $1.bytes }) { (core) throws(StoreError) in
+        let needsRoom: Bool = mode != .dryRun && writes.contains { $0.action != .delete }
+        return Self(bytes: writes.reduce(0) { $0 + $1.bytes }, needsRoom: needsRoom) { (core) throws(StoreError) in
             try core.database.expect(rowCount: mode == .separate ? writes.count : 0)
-            return try core.rows.write(writes, mode: mode, core.database.connection)
+            let outcomes: [RecordOutcome] = try core.rows.write(writes, mode: mode, core.database.connection)
+            return core.rows.changes.packsRows ? outcomes.map { $0.packed } : outcomes
         }
     }
 }

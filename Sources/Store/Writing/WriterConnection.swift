@@ -21,6 +21,7 @@ final class WriterConnection {
     var dataVersion: DataVersion
     private let logPath: String
     private var isLogCut = false
+    private var gauge: DiskGauge = DiskGauge()
     /// During an import: the calls of `relax` that its settings still last for, and the usual `wal_autocheckpoint`.
     private var largeWrites: (turnCount: Int, checkpointPages: Int64)?
 
@@ -68,6 +69,7 @@ final class WriterConnection {
         let isDue = free >= used && used <= 32 << 20
         guard isDue || isRepeated, !isLogCut else { return true }
         do throws(StoreError) { if isDue { try connection.execute("VACUUM") } } catch {
+            if case .diskFull = error { noteFullDisk() }
             // Only the program that has the function can build its index anew. The free pages stay for later writes.
             guard error.lacksFunction else { throw error }
         }
@@ -135,6 +137,53 @@ final class WriterConnection {
             usleep(4_000)
         }
         return false
+    }
+
+    /// As the transaction under way sees it; `nil`: there is ample room.
+    func room() throws(StoreError) -> DiskRoom? {
+        guard let capacity = gauge.capacity(for: files) else { return nil }
+        let pageBytes: Int64 = try connection.integer("PRAGMA page_size")
+        return DiskRoom(
+            capacity: capacity, fileBytes: try connection.integer("PRAGMA page_count") * pageBytes,
+            freePageBytes: try connection.integer("PRAGMA freelist_count") * pageBytes)
+    }
+
+    /// Empties a log that takes much of the remaining room. Call this between transactions.
+    func makeRoom(in room: DiskRoom) {
+        guard room.isCrowded(byLog: max(vitals.logBytes.value, connection.committedLogBytes)), !seemsLogCut else {
+            return
+        }
+        dropUncommittedLog()
+        checkpoint()
+    }
+
+    /// Throws `diskFull` if the commit would leave no room for a checkpoint. Only a checkpoint frees the room of the log, so
+    /// the node could never write again. `old`, `logBytes`: as the transaction began.
+    func checkRoomForCommit(after old: DiskRoom, logBytes: Int64) throws(StoreError) {
+        guard let new = try room(), !new.allowsCheckpoint(ofLog: vitals.logBytes.value + Int64(Self.largeCacheBytes))
+        else { return }
+        // The size of the log tells nothing while changed pages are in the cache.
+        let code: Int32 = sqlite3_db_cacheflush(connection.handle)
+        guard code == SQLITE_OK else { throw StoreError(code: code, connection: connection.handle) }
+        let bytes: Int64 = measureLog()
+        guard bytes > logBytes || new.fileBytes > old.fileBytes, !new.allowsCheckpoint(ofLog: bytes) else { return }
+        if new.fileBytes > files.system.size(of: files.path) { throw .diskFull(path: files.path) }
+    }
+
+    /// Call this after the rollback of a transaction that found no room.
+    func noteFullDisk() {
+        gauge = DiskGauge()
+        dropUncommittedLog()
+    }
+
+    /// SQLite leaves the pages of a failed transaction in the log, where they take the room that a checkpoint needs. No
+    /// connection reads beyond the last commit, and the transaction here keeps other writers out.
+    private func dropUncommittedLog() {
+        guard files.system.vfsName == nil, files.fault == nil, !isLogCut else { return }
+        try? connection.transaction { () throws(StoreError) in
+            let bytes: Int64 = connection.committedLogBytes
+            if bytes > 0, measureLog() > bytes { _ = Glibc.truncate(logPath, off_t(bytes)) }
+        }
     }
 
     private func measureLog() -> Int64 {

@@ -151,7 +151,7 @@ final class WriterCore {
 
     /// Works until the queue is closed and empty, then leaves a database without a log.
     func run() {
-        while let work = queue.next() { process(work) }
+        while let work = queue.next(maxCount: rows.room?.rowsPerTransaction ?? .max) { process(work) }
         finish()
     }
 
@@ -183,7 +183,7 @@ final class WriterCore {
         }
         do throws(StoreError) {
             news.publish(try transactionWithRoom(work))
-            noteSuccess()
+            if rows.room?.admitsWrites == false { noteFailure(.diskFull(path: path)) } else { noteSuccess() }
             for piece in work { piece.answer() }
             saveTreeIfDue()
             database.checkpointAfterAnswers()
@@ -194,9 +194,16 @@ final class WriterCore {
                 process(Array(work.dropFirst(work.count / 2)))
             } else {
                 noteFailure(error)
-                for piece in work { piece.fail(error) }
+                fail(work, with: error)
             }
         }
+    }
+
+    /// On a nearly full disk, deletes get another try without the writes that shared their transaction.
+    private func fail(_ work: [WriteQueue.Work], with error: StoreError) {
+        let retries: Bool = DiskFault(error) == .full && rows.room != nil && work.contains { $0.needsRoom }
+        for piece in work where !retries || piece.needsRoom { piece.fail(error) }
+        if retries, case let rest = work.filter({ !$0.needsRoom }), !rest.isEmpty { process(rest) }
     }
 
     private func noteFailure(_ error: StoreError) {
@@ -337,7 +344,7 @@ final class WriterCore {
         } catch {
             switch error {
             case .diskFull:
-                database.checkpoint()
+                if rows.room == nil { database.checkpoint() } else { _ = database.emptyLogAfterQuickReads() }
                 return try transaction(work, upkeep)
             case .corrupt, .rowChanged: return try transactionReadingAnew(work, upkeep, after: error)
             default: throw error
@@ -457,12 +464,15 @@ final class WriterCore {
             database.checkpoint()
             throw database.files.error(fault)
         }
+        if let room = rows.room { database.makeRoom(in: room) }
         try database.begin.run()
         // The time starts only now, since BEGIN waits for other programs that have locked the database.
         let (start, fence) = (ContinuousClock.now, rows.fence)
         do throws(StoreError) {
             // A large transaction writes pages before its commit, which would make a truncated log long again.
             try database.checkLogLength()
+            let logBytes: Int64 = database.vitals.logBytes.value
+            rows.room = try database.room()
             let version = try database.dataVersion.current()
             var keeper = keeper
             isUnreadable = version != database.dataVersion.known
@@ -496,6 +506,9 @@ final class WriterCore {
             isUnreadable = false
             for piece in work { try piece.run(self) }
             try rows.finishDrops(database.connection)
+            if let bytes = rows.room?.historyBytesToFree, bytes > 0, !work.isEmpty, !rows.changes.tree.isEmpty {
+                try rows.table.records.history.trimOldest(bytes: bytes, database.connection)
+            }
             // The header names the version of the schema.
             if try finishTables(upkeep), !readsAll { try keeper.renewHeader(cluster, database.connection) }
             rows.changes.outside.dropped +=
@@ -537,6 +550,7 @@ final class WriterCore {
             let bound = rows.reserveTime()
             if bound != database.clockBound.durable || readsAll { try database.clockBound.store(bound) }
             try database.checkLogLength()
+            if let room = rows.room, !isStarting { try database.checkRoomForCommit(after: room, logBytes: logBytes) }
             try database.commit.run()
             database.clockBound.durable = bound
             database.dataVersion.known = version
@@ -553,6 +567,7 @@ final class WriterCore {
             database.connection.rollBack()
             // The cache must not keep a bad page after the disk has recovered.
             if error.isDamage { database.connection.dropCache() }
+            if case .diskFull = error { database.noteFullDisk() }
             rows.rollBack(to: cluster, fence, news.shared.tableWork.value)
             adoption = nil
             throw error

@@ -1,0 +1,28 @@
+internal import Glibc
+
+/// Measures `DiskRoom.capacity`, and asks the system only a few times a second.
+struct DiskGauge {
+    private static let interval: Duration = .milliseconds(100)
+    /// Neither one transaction nor the writes of one interval get from here to the reserve.
+    private static let ampleBytes: Int64 = 2 << 30
+
+    private var last: (time: ContinuousClock.Instant, capacity: Int64?)?
+
+    /// `nil`: the disk has ample room, does not tell its size, or is simulated.
+    mutating func capacity(for files: WatchedFiles) -> Int64? {
+        guard files.system.vfsName == nil else { return nil }
+        let now: ContinuousClock.Instant = .now
+        if let last, now - last.time < Self.interval { return last.capacity }
+        let measured: Int64? = Self.measure(files)
+        last = (now, measured)
+        return measured
+    }
+
+    private static func measure(_ files: WatchedFiles) -> Int64? {
+        var status: statvfs = .init()
+        guard statvfs(files.path, &status) == 0, status.f_blocks > 0 else { return nil }
+        let free: Double = Double(status.f_bavail) * Double(status.f_frsize)
+        guard free < Double(ampleBytes) else { return nil }
+        return Int64(free) + files.system.size(of: files.path) + files.system.size(of: files.path + "-wal")
+    }
+}

@@ -1,0 +1,54 @@
+import ACSReplication
+import Testing
+
+@testable import ACSStore
+
+@Suite("What callers share")
+struct SharingTests {
+    private func begun(_ jobs: inout LongJobs<Int>) -> [Int] {
+        var all: [Int] = []
+        while let (job, _) = jobs.begin() { all.append(job) }
+        return all.sorted()
+    }
+
+    @Test("A caller with many slow lists leaves a slot of each kind to another one, until it is alone again")
+    func slots() {
+        var jobs = LongJobs<Int>(threadCount: 6, maxQuickCount: 2, maxSlowCount: 2)
+        for job in [10, 11, 12] { jobs.append(job, .slow, of: 1) }
+        for job in [13, 14, 20] { jobs.append(job, .quick, of: job / 10) }
+        let first = begun(&jobs)
+        let states = [1, 2].map { jobs.advance(from: .quick, of: $0) }
+        #expect(first == [10, 13, 20])
+        #expect(states == [.postponed, .slow])
+        jobs.end(.slow, of: 2)
+        #expect(!jobs.canBegin)
+        for _ in 0..<5 { jobs.fadeUsage() }
+        let later = begun(&jobs)
+        #expect(later == [11, 14])
+    }
+
+    @Test("Only the caller that has its share of waiting writes is refused")
+    func writes() async throws {
+        let shop = try Shop()
+        let store = shop.store
+        func write(as id: Int) async -> StoreError? {
+            await failure { try await ListCaller(id: id).run { _ = try await store.write([product(.put, "a")]) } }
+        }
+        #expect(store.writeShares.begin(WriteShares.maxWriteCount, of: 1))
+        #expect(await write(as: 1) == .overloaded)
+        #expect(await write(as: 2) == nil)
+        store.writeShares.end(1, of: 1)
+        for _ in 0..<2 { #expect(await write(as: 1) == nil) }
+        await store.close()
+    }
+
+    @Test("As a disk fills, clients stop first, then merges, and then history gives way; free pages count as room")
+    func disk() {
+        let rooms = [128, 127, 63, 31].map { (free: Int64) in
+            DiskRoom(capacity: 1_000 << 20, fileBytes: 990 << 20, freePageBytes: (free - 10) << 20)
+        }
+        #expect(rooms.map(\.admitsWrites) == [true, false, false, false])
+        #expect(rooms.map(\.admitsMerges) == [true, true, false, false])
+        #expect(rooms.map(\.historyBytesToFree) == [0, 0, 0, 1_048_576])
+    }
+}
