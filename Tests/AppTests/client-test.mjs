@@ -1,5 +1,5 @@
 // The JavaScript client against servers that fail on purpose. Run by PageScriptTests, or: node client-test.mjs
-// test_shop.py and test_proxy.py in Tests/Acceptance run it against real nodes.
+// test_client.py, test_shop.py and test_proxy.py in Tests/Acceptance run it against real nodes.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -9,7 +9,7 @@ import { test } from "node:test";
 
 // Node.js takes a file in `.js` for a module only beside a package.json.
 const source = readFileSync(new URL("../../Sources/Web/client/client.js", import.meta.url));
-const { Client } = await import(`data:text/javascript;base64,${source.toString("base64")}`);
+const { Client, newRecordID } = await import(`data:text/javascript;base64,${source.toString("base64")}`);
 
 const json = (status, value, headers = {}) => (response) => {
     response.writeHead(status, { "Content-Type": "application/json", ...headers }).end(JSON.stringify(value));
@@ -23,11 +23,14 @@ const event = (name, value, id) => `${id ? `id: ${id}\n` : ""}event: ${name}\nda
 const snapshot = (...ids) => event("reset", {}, "snapshot")
     + ids.map((id) => event("created", { record: { id } })).join("");
 
-/** A node that passes every probe. It gives the `answers` in turn, and repeats the last one. */
+const declarations = json(200, [{ name: "c" }, { name: "likes", key: ["article"] }]);
+
+/** A node that passes every probe, and has the `declarations`. It gives the `answers` in turn, and repeats the last. */
 async function node(context, ...answers) {
     const requests = [];
     const server = createServer((request, response) => {
         if (request.url === "/health/ready") return ok(response);
+        if (request.url === "/api") return declarations(response);
         request.resume().on("end", () => {
             requests.push({ line: `${request.method} ${request.url}`, ...request.headers, response });
             answers[Math.min(requests.length, answers.length) - 1](response);
@@ -61,7 +64,7 @@ test("ids and parameters stay text, and a page has its cursor and its count", as
     const page = json(200, [], { "Link": '</api/c?limit=1&cursor=a%2Bb>; rel="next"', "X-Total-Count": "0" });
     const one = await node(context, page, ok);
     const records = new Client(`${one.url}/`).collection("c");
-    assert.deepEqual(await records.page({ kind: ["a&b", "c"], none: undefined, limit: 1 }),
+    assert.deepEqual(await records.page({ kind: ["a&b", "c"], cursor: undefined, limit: 1 }),
         { records: [], next: "a+b", total: 0 });
     await records.get("a/b?c");
     for (const id of ["", ".", "..", undefined]) await assert.rejects(records.delete(id), TypeError);
@@ -93,6 +96,8 @@ test("a write that may have arrived is repeated only if that changes nothing", a
         [0, (client) => client.request("patch", "/api/c/a", { body: { stock: { $add: 1 } } })],
         [0, (client) => client.collection("c").put("a", {}, { headers: { "if-match": '"1"' } })],
         [0, (client) => client.collection("c").create({ id: "a" })],
+        [0, (client) => client.collection("c").create({})],
+        [0, (client) => client.collection("likes").create({ article: "a", votes: { $add: 1 } })],
         [0, (client) => client.batch([])],
     ];
     for (const failure of [broken, badGateway, json(503, { detail: "the node cannot read or write its disk" })]) {
@@ -202,4 +207,89 @@ test("a live list follows the writes to another node, and ends at its close", as
     assert.equal(second.requests[1]["sync-token"], "t");
     list.close();
     await once(second.requests[1].response, "close");
+});
+
+test("a query that cannot be sent as it is throws, and reaches no node", async (context) => {
+    const one = await node(context, ok);
+    const client = clientOf([one]);
+    const records = client.collection("c");
+    const values = [undefined, [undefined], Array(1), ["a", null], [[]], {}, new Set(), NaN, new Date(NaN)];
+    const queries = [
+        ...values.flatMap((value) => [{ id: value }, { "id:in": value }, { "id:ne": value }, { group: value }]),
+        { "n:lt": null }, { "tags:has": [] }, { q: [] }, { "a:in": ["x,y"], "a:eq": "z" },
+        new Map([["id", "a"]]), new URLSearchParams("id=a"), Promise.resolve({}), [], "", 7, null,
+    ];
+    for (const query of queries) {
+        await assert.rejects(records.list(query), { name: "TypeError", message: /^query/ });
+        assert.throws(() => records.live(query, silent).close(), { name: "TypeError", message: /^query/ });
+    }
+    assert.throws(() => records.live({ snapshot: false }, silent).close(), TypeError);
+    await assert.rejects(records.list({}, { query: { id: "a" } }), TypeError);
+    for (const completed of [[], null, undefined]) {
+        await assert.rejects(client.request("GET", "/todos", { query: { completed } }), TypeError);
+    }
+    assert.equal(one.requests.length, 0);
+});
+
+test("a parameter that is no condition may be missing, or a list of names", async (context) => {
+    const one = await node(context, ok);
+    const records = clientOf([one]).collection("c");
+    await records.list({ q: undefined, cursor: null, expand: [], sort: ["-a", "b"] });
+    await records.get("a", { expand: ["x", "y"] });
+    await records.put("a", {}, { query: { w: undefined, ttl: "1h" } });
+    assert.deepEqual(sent(one, "line").map(decodeURIComponent),
+        ["GET /api/c?sort=-a,b", "GET /api/c/a?_expand=x,y", "PUT /api/c/a?ttl=1h"]);
+});
+
+test("a login that gives no token is asked again by the next request", async (context) => {
+    const one = await node(context, ok);
+    const answers = ["<html>\n502\n</html>", "Bad Gateway", '{"error":1}', "日", { token: "t" }, "good\n"];
+    const records = clientOf([one], { token: () => answers.shift() }).collection("c");
+    while (answers.length > 1) await assert.rejects(records.get("a"), /the login is no token/);
+    await records.get("a");
+    assert.deepEqual(sent(one, "authorization"), ["Bearer good"]);
+});
+
+test("the timeout and a signal end the wait for a login", async (context) => {
+    let count = 0;
+    const token = () => new Promise(() => count++);
+    const records = clientOf([await node(context, ok)], { token, timeout: 20 }).collection("c");
+    for (const _ of [1, 2]) await assert.rejects(records.get("a"), /no answer from the login/);
+    assert.equal(count, 2);
+    const control = new AbortController();
+    const request = records.get("a", { signal: control.signal });
+    control.abort();
+    await assert.rejects(request, { name: "AbortError" });
+});
+
+test("a failed login does not hide that a write may have arrived", async (context) => {
+    const [nodes, answers] = [[await node(context, broken), await node(context, json(401, {}))], ["t", "Bad Gateway"]];
+    await assert.rejects(clientOf(nodes, { token: () => answers.shift() }).collection("c").put("a", {}),
+        { isUnconfirmed: true });
+});
+
+test("a create with a key is repeated, and takes a 409 as its own only for the same values", async (context) => {
+    const like = { article: "a", stars: 5 };
+    const record = { id: "k", ...like };
+    const create = async (...answers) => clientOf([await node(context, ...answers)]).collection("likes").create(like);
+    assert.deepEqual(await create(broken, json(201, record)), record);
+    assert.deepEqual(await create(badGateway, json(409, { record })), record);
+    await assert.rejects(create(json(409, { record })), { status: 409, isUnconfirmed: false });
+    for (const second of [json(409, { record: { ...record, stars: 1 } }), json(409, {}), json(429, {}), broken]) {
+        await assert.rejects(create(broken, second, ok), { isUnconfirmed: true });
+    }
+});
+
+test("a 429 tells how long to wait, and is tried on no other node", async (context) => {
+    const nodes = [await node(context, json(429, {}, { "Retry-After": "7" })), await node(context, ok)];
+    await assert.rejects(clientOf(nodes).collection("c").put("a", {}),
+        { status: 429, retryAfter: 7, isUnconfirmed: false });
+    assert.deepEqual(nodes.map(({ requests }) => requests.length), [1, 0]);
+});
+
+test("a new id names its owner and its team", () => {
+    assert.equal(newRecordID({ owner: "a:b", team: "5%:x y", name: "n" }), "a:b:5%25%3Ax y:n");
+    assert.match(newRecordID({ team: "t" }), /^t:[0-9a-f]{32}$/);
+    assert.notEqual(newRecordID(), newRecordID());
+    for (const name of ["", "a:b"]) assert.throws(() => newRecordID({ name }), TypeError);
 });

@@ -2,8 +2,8 @@
 // The JavaScript client of auto-cluster-sync, for browsers and Node.js 18 or later. See docs/client.md. MIT licence.
 
 /**
- * @typedef {string | number | boolean | undefined} Parameter
- * @typedef {Record<string, Parameter | Parameter[]>} Query An array repeats a parameter, and `undefined` leaves it out.
+ * @typedef {string | number | bigint | boolean | Date} Parameter
+ * @typedef {Record<string, Parameter | readonly Parameter[] | null | undefined>} Query An undefined condition throws.
  * @typedef {{ location: string, message: string, value?: unknown }} Fault
  * @typedef {{ detail?: string, errors?: Fault[], index?: number, record?: any }} Problem See RFC 9457.
  * @typedef {{ method: string, url: string, body?: unknown, headers?: Record<string, string> }} BatchRequest
@@ -12,16 +12,18 @@
 /**
  * @typedef {object} ClientOptions
  * @property {string | (() => string | Promise<string>)} [token] A function is called at first, and after each 401.
- * @property {number} [timeout] The milliseconds for which a node may be silent in a request. By default 10,000.
+ * @property {number} [timeout] The milliseconds for which a node or the login may be silent. By default 10,000.
  */
 
 /**
  * @typedef {object} RequestOptions
  * @property {Query} [query]
+ * @property {string | readonly string[]} [expand] References whose records come in `_expand`.
  * @property {unknown} [body] Is sent as JSON.
  * @property {Record<string, string>} [headers]
  * @property {(text: string) => any} [parse] Reads a successful answer, in place of `JSON.parse`.
  * @property {AbortSignal} [signal]
+ * @property {RequestCache} [cache] As in `fetch`. `no-store` keeps the answer out of the browser's cache.
  * @property {boolean} [keepalive] Lets the request outlive its page.
  */
 
@@ -32,7 +34,7 @@
 
 /** The node sends a comment after 10 s of silence. A stream without two such comments is dead. */
 const streamSilenceMilliseconds = 25_000;
-const reconnectMilliseconds = { first: 200, longest: 5000 };
+const reconnectMilliseconds = { first: 200, longest: 5000, longestAsked: 60_000 };
 /** A node that has answered within this time gets an unrepeatable write without a probe. */
 const trustMilliseconds = 1000;
 
@@ -41,6 +43,11 @@ export class ClientError extends Error {
     name = "ClientError";
     /** The request was a write, and may have taken place. */
     isUnconfirmed = false;
+    /**
+     * The seconds that the node asks to wait, as after a 429.
+     * @type {number | undefined}
+     */
+    retryAfter;
 
     /**
      * @param {number} [status] `undefined` if no answer came.
@@ -83,7 +90,7 @@ export class Client {
         if (this.#urls.length === 0) throw new TypeError("a client needs the URL of a node");
         this.#url = this.#urls[0];
         this.#timeout = timeout;
-        this.#login = async () => (typeof token === "function" ? token() : token);
+        this.#login = async () => (typeof token === "function" ? tokenOfLogin(token, timeout) : token);
     }
 
     /** The node that gets the next request. */
@@ -142,7 +149,7 @@ export class Client {
     events(path, options, receive) {
         const control = new AbortController();
         const { signal } = control;
-        const request = new PreparedRequest("GET", path, { ...options, signal });
+        const request = new PreparedRequest("GET", path, { ...options, signal, cache: "no-store" });
         // An exception of `receive` is the caller's own, and must not count as a broken stream.
         this.#follow(request, options.resumes ?? true, (name, data) =>
             queueMicrotask(() => signal.aborted || receive(name, data)));
@@ -156,11 +163,20 @@ export class Client {
      */
     async #follow(request, resumes, emit) {
         const { signal, parse = JSON.parse } = request.options;
+        /** @type {Connection | undefined} */
+        let stream;
+        const claim = { url: () => this.#url, giveUp: () => stream?.close() };
+        streamSeats.add(claim, signal);
         for (let pause = reconnectMilliseconds.first; !signal?.aborted;) {
-            /** @type {Connection | undefined} */
-            let stream;
+            let leastPause = 0;
             try {
+                if (streamSeats.refuses(claim)) {
+                    emit("error", new Error(StreamSeats.refusal));
+                    await streamSeats.waitFor(claim);
+                    continue;
+                }
                 stream = await this.#send(request, async (connection) => connection);
+                if (streamSeats.refuses(claim)) continue;
                 this.#streams.add(stream);
                 await stream.readEvents(({ id, event, data }) => {
                     if (id && resumes) request.resumption = { id, token: stream?.token };
@@ -169,6 +185,8 @@ export class Client {
                 });
                 throw new ClientError();
             } catch (error) {
+                if (streamSeats.refuses(claim)) continue;
+                if (error instanceof ClientError && error.status === 429) leastPause = 1000 * (error.retryAfter ?? 0);
                 emit("error", error);
             } finally {
                 if (stream) this.#streams.delete(stream);
@@ -176,7 +194,8 @@ export class Client {
                 this.#answeredAt = -Infinity;
             }
             // The clients of a failed node must not all arrive at the next one at once.
-            if (!signal?.aborted) await new Promise((resolve) => setTimeout(resolve, pause * (0.5 + Math.random())));
+            await delayUnlessAborted(
+                Math.min(leastPause, reconnectMilliseconds.longestAsked) + pause * (0.5 + Math.random()), signal);
             pause = Math.min(2 * pause, reconnectMilliseconds.longest);
         }
     }
@@ -199,7 +218,11 @@ export class Client {
                     this.#stayAt(url);
                     return result;
                 } catch (error) {
-                    if (!(error instanceof ClientError)) throw error;
+                    if (!(error instanceof ClientError)) {
+                        if (!request.isUnconfirmed || request.options.signal?.aborted) throw error;
+                        // A failed login must not hide that an earlier attempt may have written.
+                        throw Object.assign(new ClientError(undefined, undefined, error), { isUnconfirmed: true });
+                    }
                     errors.push(error);
                     // A query that is too slow would hold up the lists of each node in turn.
                     const isRefusal = error.status !== undefined && error.status < 500
@@ -236,18 +259,21 @@ export class Client {
      * @returns {Promise<R>}
      */
     async #ask(url, request, syncToken, read) {
+        const { signal } = request.options;
         for (let isRenewed = false; ; isRenewed = true) {
             const login = this.#currentToken();
-            const connection = new Connection(url, await login, request.options.signal, this.#timeout);
+            const connection = new Connection(url, await unlessAborted(login, signal), signal, this.#timeout);
             const response = await connection.open(request, syncToken);
             this.syncToken = response.headers.get("Sync-Token") ?? this.syncToken;
             // An earlier attempt may have deleted the record.
             const isDeleted = response.status === 404 && request.method === "DELETE" && request.isUnconfirmed;
             if (response.ok || isDeleted) return read(connection, response);
             const error = new ClientError(response.status, problemOf(await connection.text()));
+            error.retryAfter = Number(response.headers.get("Retry-After")) || undefined;
+            // 431: the token may be too long for the node.
+            if ([401, 431].includes(response.status) && this.#token === login) this.#token = undefined;
             if (response.status !== 401) throw error;
-            if (this.#token === login) this.#token = undefined;
-            if (isRenewed || await this.#currentToken() === connection.token) throw error;
+            if (isRenewed || await unlessAborted(this.#currentToken(), signal) === connection.token) throw error;
         }
     }
 
@@ -270,7 +296,9 @@ export class Client {
      * @param {string} url
      */
     #moveTo(url) {
+        const hasMoved = url !== this.#url;
         this.#url = url;
+        if (hasMoved) streamSeats.announce();
         for (const stream of this.#streams) if (stream.url !== url) stream.close();
     }
 }
@@ -308,6 +336,7 @@ export class Collection {
      * @returns {Promise<{ records: Stored<T>[], next?: string, total?: number }>}
      */
     async page(query, options) {
+        if (options?.query) throw new TypeError("the query of a list is its first argument");
         const { value, headers } = await this.#client.request("GET", `/api/${this.#name}`, { ...options, query });
         const total = headers.get("X-Total-Count");
         return { records: value, next: nextCursor(headers) ?? undefined, total: total ? Number(total) : undefined };
@@ -322,12 +351,46 @@ export class Collection {
     }
 
     /**
+     * After a lost answer, the create is repeated only if the collection has a `key`, which rules out a second record.
      * @param {Partial<T> & { id?: string }} body
      * @param {RequestOptions} [options]
      * @returns {Promise<Stored<T>>}
      */
     async create(body, options) {
-        return (await this.#client.request("POST", `/api/${this.#name}`, { ...options, body })).value;
+        // A `body` that the caller changes meanwhile may have another key, and is not repeated.
+        const text = JSON.stringify(body);
+        const post = async () => (await this.#client.request("POST", `/api/${this.#name}`, { ...options, body })).value;
+        try {
+            return await post();
+        } catch (error) {
+            const mayRepeat = error instanceof ClientError && error.isUnconfirmed && !text?.includes('"$add":')
+                && await this.#hasKey(options) && JSON.stringify(body) === text;
+            if (!mayRepeat) throw error;
+        }
+        try {
+            return await post();
+        } catch (cause) {
+            if (options?.signal?.aborted) throw cause;
+            const error = cause instanceof ClientError ? cause : new ClientError(undefined, undefined, cause);
+            // A record with other values may be older than the first attempt. A problem has not passed `parse`.
+            const record = error.status === 409 && !options?.parse && error.problem?.record;
+            const isStored = record && Object.entries(JSON.parse(text))
+                .every(([name, value]) => JSON.stringify(record[name]) === JSON.stringify(value));
+            if (isStored) return record;
+            throw Object.assign(error, { isUnconfirmed: true });
+        }
+    }
+
+    /**
+     * `false` also if no node answers, or if the caller may not read the collection.
+     * @param {RequestOptions} [options]
+     */
+    async #hasKey(options = {}) {
+        const { headers, signal } = options;
+        const answer = await this.#client.request("GET", "/api", { headers, signal }).catch(() => undefined);
+        /** @type {{ name: string, key?: string[] }[]} */
+        const collections = Array.isArray(answer?.value) ? answer.value : [];
+        return collections.some(({ name, key }) => name === this.#name && key?.length);
     }
 
     /**
@@ -366,7 +429,10 @@ export class Collection {
      * @returns {LiveList<T>}
      */
     live(conditions, onChange, options) {
-        const query = { ...conditions, snapshot: true };
+        const query = Object.fromEntries(QueryText.entries(conditions));
+        if ("snapshot" in query) throw new TypeError('query.snapshot: write "snapshot:eq" for a field of this name');
+        if (options && "query" in options) throw new TypeError("the query of a list is its first argument");
+        query.snapshot = true;
         return new LiveList((receive) => this.#client.events(`/events/${this.#name}`, { ...options, query }, receive),
             onChange);
     }
@@ -386,7 +452,7 @@ export class Collection {
 
 /**
  * @template T
- * @typedef {T & { id: string, created_at?: string, expires_at?: string | null }} Stored
+ * @typedef {T & { id: string, created_at?: string, expires_at?: string | null, _expand?: Record<string, any> }} Stored
  */
 
 /** @template T */
@@ -453,6 +519,211 @@ export function nextCursor(headers) {
     return new URLSearchParams(/\?([^>]*)>; *rel="next"/.exec(headers.get("Link") ?? "")?.[1]).get("cursor");
 }
 
+/**
+ * An id that an owner or a member of a team may choose, so that `put` can create the record.
+ * @param {{ owner?: string, team?: string, name?: string }} [parts] `owner` is the token's `sub`. Give `owner` and
+ *     `team` if the collection declares them. `name` is random by default.
+ */
+export function newRecordID(parts = {}) {
+    const { owner, team } = parts;
+    // `crypto.randomUUID` needs TLS, and Node.js 18 has no global `crypto`.
+    const bytes = new Uint8Array(16);
+    const name = parts.name ?? Array.from(globalThis.crypto?.getRandomValues(bytes) ?? bytes.map(() => Math.random() * 256),
+        (byte) => byte.toString(16).padStart(2, "0")).join("");
+    if (!/^[^:]+$/.test(name)) throw new TypeError(`expected a name without a colon, found "${name}"`);
+    return [owner, team?.replace(/[%:]/g, encodeURIComponent), name].filter((part) => part !== undefined).join(":");
+}
+
+/** Writes a query for a URL. Each condition reaches the node with its meaning, or throws a `TypeError`. */
+class QueryText {
+    /** No field begins with `_`. `group`, `total` and `format` are likely names of fields, so they count as such. */
+    static #parameters = /^(_.*|sort|fields|limit|cursor|count|q|offset|expand)$/;
+    static #listsOfNames = /^(_?(sort|fields|expand)|_group|_total)$/;
+
+    /**
+     * @param {string} path
+     * @param {boolean} isRead The query of a write has no conditions.
+     * @param {RequestOptions} options
+     */
+    static of(path, isRead, { query, expand }) {
+        const isList = isRead && /^\/(api|events)\/[a-z]\w*\/?(\?|$)/.test(path);
+        const all = new URLSearchParams();
+        for (const [name, value] of [...this.entries(query), ...this.entries({ _expand: expand })]) {
+            const pairs = !isRead || this.#parameters.test(name) ? this.#parameter(name, value)
+                : isList ? this.#condition(name, value) : this.#repeated(name, value);
+            // The node would take the values of both conditions as alternatives.
+            const twice = pairs.find(([key]) => key.endsWith(":eq") && all.has(key));
+            if (twice) throw new TypeError(`query.${twice[0]}: cannot be combined with :in for values with commas`);
+            for (const [key, text] of pairs) all.append(key, text);
+        }
+        return all.toString();
+    }
+
+    /**
+     * A `Map`, a `Promise` or a `URLSearchParams` has no properties, and would pass for an empty query.
+     * @param {Query | undefined} query
+     */
+    static entries(query = {}) {
+        if (Object.prototype.toString.call(query) === "[object Object]") return Object.entries(query);
+        throw new TypeError("query: expected an object with a property for each condition");
+    }
+
+    /**
+     * @param {string} name
+     * @param {unknown} value
+     */
+    static #parameter(name, value) {
+        if (value === undefined || value === null) return [];
+        if (!Array.isArray(value) || !this.#listsOfNames.test(name)) return this.#repeated(name, value);
+        return value.length === 0 && name.endsWith("expand") ? [] : [[name, this.#texts(name, value).join(",")]];
+    }
+
+    /**
+     * @param {string} name `field` or `field:operator`.
+     * @param {unknown} value
+     */
+    static #condition(name, value) {
+        const [field, operator = "eq"] = name.split(/:(.*)/s);
+        if (value === null && ["eq", "ne"].includes(operator)) return [[`${field}:null`, String(operator === "eq")]];
+        if (!Array.isArray(value)) return this.#repeated(name, value);
+        if (value.length === 0 && operator === "ne") return [];
+        if (value.length === 0 && ["eq", "in"].includes(operator)) {
+            // No record meets both. An empty `:in` would find the empty text.
+            return [[`${field}:null`, "true"], [`${field}:null`, "false"]];
+        }
+        if (operator !== "in") return this.#repeated(name, value);
+        const texts = this.#texts(name, value);
+        const hasComma = texts.some((text) => text.includes(","));
+        return hasComma ? this.#repeated(`${field}:eq`, texts) : [[name, texts.join(",")]];
+    }
+
+    /**
+     * @param {string} name
+     * @param {unknown} value
+     */
+    static #repeated(name, value) {
+        const texts = this.#texts(name, Array.isArray(value) ? value : [value]);
+        if (texts.length === 0) throw new TypeError(`query.${name}: expected a value, found an empty array`);
+        return texts.map((text) => [name, text]);
+    }
+
+    /**
+     * @param {string} name
+     * @param {unknown[]} values
+     */
+    static #texts(name, values) {
+        // Unlike `map`, `from` visits the holes of an array.
+        return Array.from(values, (value) => {
+            if (["string", "boolean", "bigint"].includes(typeof value) || Number.isFinite(value)) return String(value);
+            if (value instanceof Date && !Number.isNaN(value.getTime())) return value.toISOString();
+            const found = Array.isArray(value) ? "an array" : String(value);
+            throw new TypeError(`query.${name}: expected a text, a number, a boolean or a Date, found ${found}`);
+        });
+    }
+}
+
+/** @typedef {{ url(): string, giveUp(): void }} SeatClaim A stream's claim to a connection. */
+
+/**
+ * Keeps a connection free for requests. Without TLS a browser speaks HTTP/1.1, and has six connections to a node for
+ * all of its pages. So the pages of an origin tell each other of their streams, and each computes the same five that
+ * may connect: those of the visible pages that were used last. Web Locks would be simpler, but need TLS.
+ */
+class StreamSeats {
+    static refusal = "this browser has too many live lists for a node without TLS: close one, or use https";
+    static #count = 5;
+    static #milliseconds = { look: 100, answer: 2000 };
+    #id = Math.random();
+    #usedAt = Date.now();
+    #askedAt = -Infinity;
+    /** A page that is frozen or left cannot give up its seats on request. */
+    #isAsleep = false;
+    /** @type {Set<SeatClaim>} */
+    #claims = new Set();
+    /** @type {Map<number, { id: number, rank: number, nodes: string[], owesAnswer?: boolean }>} */
+    #otherPages = new Map();
+    /** @type {BroadcastChannel | undefined} */
+    #channel;
+
+    /**
+     * @param {SeatClaim} claim
+     * @param {AbortSignal | undefined} signal Ends the claim.
+     */
+    add(claim, signal) {
+        if (!globalThis.document || !globalThis.BroadcastChannel) return;
+        this.#channel ??= this.#join();
+        this.#claims.add(claim);
+        signal?.addEventListener("abort", () => {
+            this.#claims.delete(claim);
+            this.announce();
+        });
+        this.announce(true);
+    }
+
+    /** @param {SeatClaim} claim */
+    refuses(claim) {
+        const place = [...this.#claims].indexOf(claim);
+        const { id, rank, nodes } = this.#ownPage;
+        if (!nodes[place]?.startsWith("http:")) return false;
+        const ahead = [...this.#otherPages.values()].filter((page) => (page.rank - rank || page.id - id) > 0)
+            .flatMap((page) => page.nodes).concat(nodes.slice(0, place));
+        return this.#isAsleep || ahead.filter((node) => node === nodes[place]).length >= StreamSeats.#count;
+    }
+
+    /**
+     * Returns when the claim has a seat, or has ended.
+     * @param {SeatClaim} claim
+     */
+    async waitFor(claim) {
+        for (; this.refuses(claim); await delayUnlessAborted(StreamSeats.#milliseconds.look)) {
+            if (performance.now() - this.#askedAt < StreamSeats.#milliseconds.answer) continue;
+            // A page that has crashed has not given up its seats.
+            for (const page of this.#otherPages.values()) {
+                if (page.owesAnswer) this.#otherPages.delete(page.id);
+                page.owesAnswer = true;
+            }
+            this.#askedAt = performance.now();
+            this.announce(true);
+        }
+    }
+
+    /** Tells the other pages of this page's claims. */
+    announce(wantsAnswer = false) {
+        this.#channel?.postMessage({ ...this.#ownPage, ...(this.#isAsleep && { nodes: [] }), wantsAnswer });
+        this.#enforce();
+    }
+
+    get #ownPage() {
+        const nodes = [...this.#claims].map((claim) => originOfNode(claim.url()));
+        return { id: this.#id, rank: globalThis.document?.hidden ? 0 : this.#usedAt, nodes };
+    }
+
+    #enforce() {
+        for (const claim of this.#claims) if (this.refuses(claim)) claim.giveUp();
+    }
+
+    #join() {
+        const channel = new BroadcastChannel("auto-cluster-sync stream seats");
+        channel.onmessage = ({ data }) => {
+            if (data.nodes.length > 0) this.#otherPages.set(data.id, data);
+            else this.#otherPages.delete(data.id);
+            if (data.wantsAnswer) this.announce();
+            else this.#enforce();
+        };
+        for (const type of ["focus", "visibilitychange", "pageshow", "resume", "pagehide", "freeze"]) {
+            addEventListener(type, () => {
+                if (["pagehide", "freeze"].includes(type)) this.#isAsleep = true;
+                if (["pageshow", "resume"].includes(type)) this.#isAsleep = false;
+                this.#usedAt = Date.now();
+                this.announce(!this.#isAsleep);
+            }, { capture: true });
+        }
+        return channel;
+    }
+}
+
+const streamSeats = new StreamSeats();
+
 /** What all attempts of a request share. */
 class PreparedRequest {
     /** An attempt of this write may have taken place. */
@@ -469,14 +740,13 @@ class PreparedRequest {
      * @param {RequestOptions} options
      */
     constructor(method, path, options) {
-        const query = new URLSearchParams(Object.entries(options.query ?? {}).flatMap(([name, values]) =>
-            [values].flat().filter((value) => value !== undefined).map((value) => [name, String(value)]))).toString();
         this.method = method.toUpperCase();
+        this.isRead = ["GET", "HEAD"].includes(this.method);
+        const query = QueryText.of(path, this.isRead, options);
         this.target = query ? `${path}${path.includes("?") ? "&" : "?"}${query}` : path;
         this.options = options;
         this.body = JSON.stringify(options.body);
         this.headers = new Headers({ ...(this.body && { "Content-Type": "application/json" }), ...options.headers });
-        this.isRead = ["GET", "HEAD"].includes(this.method);
         // A second attempt would count an increment again, and would fail a condition that the first has met.
         this.isRepeatable = this.isRead || (["PUT", "PATCH", "DELETE"].includes(this.method)
             && !this.body?.includes('"$add":') && !this.headers.has("If-Match") && !this.headers.has("If-None-Match"));
@@ -523,8 +793,12 @@ class Connection {
         if (resumption && resumption.token === this.token) headers.set("Last-Event-ID", resumption.id);
         if (this.#signal?.aborted) throw this.#signal.reason;
         this.#signal?.addEventListener("abort", this.close);
+        // With `no-store`, Chromium repeats the preflight of each request to another origin. A node lets no cache use
+        // an answer without asking, so the default is never stale.
+        const isCrossOrigin = globalThis.location && originOfNode(this.url) !== location.origin;
+        const cache = options.cache ?? (isCrossOrigin ? "default" : "no-store");
         const response = await this.#watched(fetch(this.url + target, {
-            method, headers, body, cache: "no-store", keepalive: options.keepalive, signal: this.#control.signal,
+            method, headers, body, cache, keepalive: options.keepalive, signal: this.#control.signal,
         }));
         this.#reader = response.body?.getReader();
         return response;
@@ -570,6 +844,61 @@ class Connection {
             clearTimeout(timer);
         }
     }
+}
+
+/**
+ * Empty for a malformed URL, which `fetch` reports.
+ * @param {string} url
+ */
+function originOfNode(url) {
+    try {
+        return new URL(url, location.href).origin;
+    } catch {
+        return "";
+    }
+}
+
+/**
+ * Throws unless the login gives a token, or none, in time. An error page in place of a token could not be sent, so no
+ * 401 would ever replace it.
+ * @param {() => string | Promise<string>} login
+ * @param {number} timeout
+ */
+async function tokenOfLogin(login, timeout) {
+    const control = new AbortController();
+    const timer = setTimeout(() => control.abort(new Error("no answer from the login")), timeout);
+    try {
+        const token = await unlessAborted(Promise.resolve(login()), control.signal) || "";
+        if (typeof token === "string" && /^(?![<{])[!-~]*$/.test(token.trim())) return token.trim();
+        throw new Error("the answer of the login is no token");
+    } finally {
+        clearTimeout(timer);
+    }
+}
+
+/**
+ * @template R
+ * @param {Promise<R>} promise
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<R>}
+ */
+function unlessAborted(promise, signal) {
+    return new Promise((resolve, reject) => {
+        const abort = () => reject(signal?.reason);
+        if (signal?.aborted) abort();
+        signal?.addEventListener("abort", abort);
+        promise.then(resolve, reject).finally(() => signal?.removeEventListener("abort", abort));
+    });
+}
+
+/**
+ * @param {number} milliseconds
+ * @param {AbortSignal} [signal]
+ */
+async function delayUnlessAborted(milliseconds, signal) {
+    let timer;
+    await unlessAborted(new Promise((resolve) => (timer = setTimeout(resolve, milliseconds))), signal).catch(() => {});
+    clearTimeout(timer);
 }
 
 /**
