@@ -15,6 +15,19 @@ export function row(text, ...rest) {
     return make("li", {}, make("span", {}, text), ...rest);
 }
 
+/** Totals, views and references have no live query. A failed read leaves the last state on the screen. */
+export async function keepReading(read) {
+    for (;;) {
+        if (!document.hidden) await read().catch(() => {});
+        await new Promise((resolve) => setTimeout(resolve, 1000));
+    }
+}
+
+function reasonOf(error) {
+    if (error.status === 429) return `too many at once, try again in ${error.retryAfter} s`;
+    return error.problem?.errors?.[0]?.location.endsWith(".stock") ? "not enough in stock" : error.message;
+}
+
 export class Screen {
     #element;
 
@@ -31,6 +44,8 @@ export class Screen {
     showLink(liveLists, words = "Live") {
         const isLive = liveLists.every((list) => list.isLive);
         this.part(".link").textContent = isLive ? words : "Connecting…";
+        // A browser may have no connection left for a list, or the login may fail.
+        this.part(".outage").textContent = liveLists.find((list) => list.error)?.error.message ?? "";
         this.part(".link").classList.toggle("bad", !isLive);
     }
 
@@ -47,9 +62,8 @@ export class Screen {
     /** Returns whether the write has succeeded. Its result comes by the live lists, as all other changes do. */
     async report(write, advice = "Try again.") {
         const error = await write.then(() => undefined, (error) => error);
-        const reason = error?.problem?.errors?.[0].location.endsWith(".stock") ? "not enough in stock" : error?.message;
         this.part(".fault").textContent = !error ? ""
-            : error.isUnconfirmed ? `Not confirmed. ${advice}` : `Refused: ${reason}.`;
+            : error.isUnconfirmed ? `Not confirmed. ${advice}` : `Refused: ${reasonOf(error)}.`;
         return !error;
     }
 }

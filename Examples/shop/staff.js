@@ -1,6 +1,6 @@
 // A till or the kitchen display. It talks to its own node only, since only that node is sure to have its receipts.
 
-import { make, money, oldestFirst, row, Screen } from "./screen.js";
+import { keepReading, make, money, oldestFirst, row, Screen } from "./screen.js";
 
 const emptyBasket = () => ({ id: crypto.randomUUID(), items: {} });
 
@@ -9,7 +9,7 @@ export function showStaffScreen(name, client) {
     const isKitchen = name === "kitchen";
     screen.part(isKitchen ? ".checkout" : ".kitchen").style.display = "none";
 
-    const today = { "created_at:gte": new Date(new Date().setHours(0, 0, 0, 0)).toISOString() };
+    const today = { "created_at:gte": new Date(new Date().setHours(0, 0, 0, 0)) };
     const products = client.collection("products").live({}, draw);
     const sales = client.collection("sales").live(today, draw);
     const orders = isKitchen && client.collection("orders").live(today, draw);
@@ -17,17 +17,17 @@ export function showStaffScreen(name, client) {
     let basket = emptyBasket();
     let conflicts = [];
 
-    /** Totals and conflicts have no live query. A failed read leaves the last figures. */
     async function poll() {
-        try {
-            const [day] = await client.collection("sales").list({ ...today, _total: "count,sum:total" });
-            screen.part(".revenue").textContent = `Sales today: ${day.count}, revenue: ${money(day.sum_total ?? 0)}`;
-            const { value } = await client.request("GET", "/api/_conflicts?collection=products&limit=20");
-            conflicts = value.filter(({ field }) => field === "price");
-        } catch {
-            return;
-        }
+        const [day] = await client.collection("sales").list({ ...today, _total: ["count", "sum:total"] });
+        screen.part(".revenue").textContent = `Sales today: ${day.count}, revenue: ${money(day.sum_total ?? 0)}`;
+        const { value } = await client.request("GET", "/api/_conflicts?collection=products&limit=20");
+        conflicts = value.filter(({ field }) => field === "price");
         draw();
+        if (!isKitchen) return;
+        const latest = { sort: "-created_at", limit: 10 };
+        const ratings = await client.collection("ratings").list({ ...latest, expand: "product" });
+        screen.showRows(".ratings", ratings.map(ratingRow));
+        screen.showRows(".messages", (await client.collection("messages").list(latest)).map(messageRow));
     }
 
     const totalOf = (items) => Object.entries(items)
@@ -35,13 +35,15 @@ export function showStaffScreen(name, client) {
     const itemsText = (items) => Object.entries(items ?? {}).sort()
         .map(([id, count]) => `${count} ${products.records.get(id)?.name ?? id}`).join(", ");
 
-    /** The node takes the sale and lowers the stock, or does neither. */
+    /** The node takes the sale, lowers the stock and prices a customer's order, or does none of these. */
     function sell(sale) {
+        const total = totalOf(sale.items);
         const batch = client.batch([
-            { method: "POST", url: "/api/sales", body: { ...sale, till: name, total: totalOf(sale.items) } },
+            { method: "POST", url: "/api/sales", body: { ...sale, till: name, total } },
             ...Object.entries(sale.items).map(([id, count]) => ({
                 method: "PATCH", url: `/api/products/${encodeURIComponent(id)}`, body: { stock: { $add: -count } },
             })),
+            ...(sale.customer ? [{ method: "PATCH", url: `/api/orders/${sale.id}`, body: { total } }] : []),
         ]);
         return screen.report(batch.catch((error) => {
             // If the sale exists, an earlier attempt has arrived.
@@ -68,7 +70,8 @@ export function showStaffScreen(name, client) {
         if (price !== undefined) await client.collection("products").patch(id, { price });
         const body = { collection: "products", id, field: "price" };
         await client.request("POST", "/api/_conflicts/dismiss", { body });
-        await poll();
+        conflicts = conflicts.filter((conflict) => conflict.id !== id);
+        draw();
     }
 
     function conflictRow({ id, lost, origin }) {
@@ -88,8 +91,9 @@ export function showStaffScreen(name, client) {
             make("button", { ...action, value: id, ariaLabel: `${action.textContent} ${name}` }));
     }
 
-    function saleRow({ customer, till, items }, last) {
-        return row(`${customer ?? till}: ${itemsText(items)}`, last);
+    function saleRow({ id, customer, till, items }, last) {
+        const isToGo = orders && orders.records.get(id)?.to_go;
+        return row(`${customer ?? till}: ${itemsText(items)}${isToGo ? ", to go" : ""}`, last);
     }
 
     function orderRow({ id, customer, product }) {
@@ -101,6 +105,21 @@ export function showStaffScreen(name, client) {
     function queueRow(sale) {
         const serve = () => screen.report(client.collection("sales").patch(sale.id, { status: "served" }));
         return saleRow(sale, make("button", { value: sale.id, onclick: serve }, "Served"));
+    }
+
+    function unpaidRow({ id, customer, total }) {
+        const pay = () => screen.report(client.collection("orders").patch(id, { paid: true }));
+        return row(`${customer}: ${money(total)}`, make("button", { value: id, onclick: pay }, "Paid"));
+    }
+
+    /** A reference is not enforced, so its product may be missing. */
+    function ratingRow({ customer, stars, _expand }) {
+        return row(`${customer}: ${_expand.product?.name ?? "unknown product"}`, make("span", {}, "★".repeat(stars)));
+    }
+
+    function messageRow({ id, email, text }) {
+        const remove = () => screen.report(client.collection("messages").delete(id));
+        return row(`${email}: ${text}`, make("button", { value: id, onclick: remove }, "Done"));
     }
 
     function draw() {
@@ -116,6 +135,8 @@ export function showStaffScreen(name, client) {
         if (!isKitchen) return;
         screen.showRows(".waiting", oldestFirst(orders).filter(({ id }) => !sales.records.has(id)).map(orderRow));
         screen.showRows(".queue", sold.filter(({ status }) => status === "open").map(queueRow));
+        const unpaid = oldestFirst(orders).filter(({ total, paid }) => total !== null && !paid);
+        screen.showRows(".unpaid", unpaid.map(unpaidRow));
     }
 
     screen.part(".clear").onclick = () => setBasket(emptyBasket());
@@ -124,6 +145,6 @@ export function showStaffScreen(name, client) {
         setBasket(emptyBasket());
         if (!await sell(sold)) setBasket(sold);
     };
-    setInterval(() => document.hidden || poll(), 1000);
+    keepReading(poll);
     draw();
 }

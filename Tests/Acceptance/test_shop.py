@@ -3,12 +3,13 @@ import functools
 import json
 import os
 import pathlib
+import re
 import subprocess
 from typing import Any
 
 import pytest
-from harness.browser import PATIENCE_SECONDS, Tab
-from harness.checks import MARKUP, check, check_looks, expect
+from harness.browser import PATIENCE_SECONDS, Tab, element
+from harness.checks import MARKUP, check, check_looks, check_names, expect
 from harness.live_page import DESK
 from harness.nodes import ROOT, Endpoint, executable, keep_logs
 from harness.ports import free_port
@@ -48,10 +49,14 @@ def test_the_shop_trades_through_a_cut_and_a_kill(stage: Any) -> None:
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment) as script:
         try:
             until_prompt(script)
+            check_configuration(next(pathlib.Path(stage.directory).glob("shop-*/kitchen.yaml")))
             page = Tab(stage.browser)
             page.size(*DESK)
             page.open(f"http://127.0.0.1:{port}/")
             trade(stage, page, script, port)
+            household(page, port)
+            ratings(page, port)
+            contact(stage, page, port)
             customers(stage, page, script, port)
             page.close()
             print(file=script.stdin, flush=True)
@@ -61,12 +66,31 @@ def test_the_shop_trades_through_a_cut_and_a_kill(stage: Any) -> None:
             script.terminate()
 
 
+def check_configuration(path: pathlib.Path) -> None:
+    result = subprocess.run([executable(), "check-config", "-config", str(path)], capture_output=True, text=True)
+    output = result.stdout + result.stderr
+    check("check-config has no warning", result.returncode == 0 and "warn" not in output.lower(), output)
+
+
+def lose_answer(page: Any, path: str) -> None:
+    """The next POST to this path arrives, but its answer does not."""
+    page.run(f"""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) =>
+        options.method === "POST" && url.endsWith("{path}")
+            ? (window.fetch = realFetch, Promise.reject(new TypeError())) : answer)""")
+
+
 def texts_of(page: Any, selector: str) -> Any:
     return page.run(f"[...document.querySelectorAll({json.dumps(selector)})].map(one => one.textContent)")
 
 
+def choose(page: Any, selector: str, value: str) -> None:
+    page.middle(selector)
+    page.run(f"Object.assign({element(selector)}, {{ value: '{value}' }}).dispatchEvent(new Event('change'))")
+
+
 def log_in(page: Any, name: str) -> None:
-    page.run(f"((choice) => (choice.value = '{name}', choice.onchange()))(document.querySelector('select'))")
+    choose(page, "#customer header select", name)
+    expect(f"the lists of {name} are live", lambda: page.text("#customer .link"), "on till-1")
 
 
 def client_of(user: str, port: int) -> Endpoint:
@@ -92,8 +116,7 @@ def trade(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> No
         page.click(f"#{till} .sell")
 
     expect("three screens show the stock", cakes, ["3 left"] * 3)
-    page.run("""window.realFetch = fetch, window.fetch = (url, options) => realFetch(url, options).then((answer) =>
-        url.endsWith("_batch") ? (window.fetch = realFetch, Promise.reject(new TypeError())) : answer)""")
+    lose_answer(page, "/api/_batch")
     sell("till-2", "tea", "tea")
     expect("a lost answer is named", lambda: page.text("#till-2 .fault"), "Not confirmed. Try again.")
     page.click("#till-2 .sell")
@@ -117,6 +140,10 @@ def trade(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> No
     page.click("#till-2 .clear")
     page.click("#kitchen .stock [value=cake]")
     expect("a delivery reaches one side", cakes, ["10 left", "0 left", "10 left"])
+    anna = client_of("anna", port)
+    statuses = [status_of(side, "POST", "/api/ratings", {"product": "tea", "stars": 2})
+                for side in [anna, Endpoint(port + 2, "till-2", anna.token)]]
+    check("both sides take a rating of the same customer", statuses == [201, 201], statuses)
     stage.picture(page, "shop-cut")
 
     report = next_step(script)
@@ -143,16 +170,77 @@ def trade(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> No
           len(logged) == 2 and "status of 409" in logged[0] and "status of 422" in logged[1], logged)
 
 
+def household(page: Any, port: int) -> None:
+    def wishes() -> Any:
+        return texts_of(page, ".wishes span")
+
+    page.fill(".wish input", "Milk")
+    page.press("Enter")
+    expect("a customer adds to her list", wishes, ["Milk (anna)"])
+    ben, cleo = client_of("ben", port), client_of("cleo", port)
+    expect("her household has it on another node", lambda: len(cleo.ask("GET", "/api/wishes")), 1)
+    cleo.ask("POST", "/api/wishes", {"text": "Jam"})
+    expect("the list is live", wishes, ["Milk (anna)", "Jam (cleo)"])
+    log_in(page, "ben")
+    status = status_of(ben, "POST", "/api/wishes", {"household": "Elm Street", "text": "Beer"})
+    check("another household neither reads nor writes it", (wishes(), status) == ([], 403), (wishes(), status))
+    log_in(page, "cleo")
+    page.click(".wishes button")
+    expect("a member removes the item of another", wishes, ["Jam (cleo)"])
+
+
+def ratings(page: Any, port: int) -> None:
+    tea = ".offers li:has([value=tea])"
+    expect("the two ratings of the cut are one", lambda: page.text(f"{tea} small"), "★ 2.0 (1)")
+    choose(page, f"{tea} select", "5")
+    expect("another customer adds a vote", lambda: page.text(f"{tea} small"), "★ 3.5 (2)")
+    log_in(page, "anna")
+    expect("a customer sees her own rating", lambda: page.run(f"{element(tea + ' select')}.value"), "2")
+    choose(page, f"{tea} select", "4")
+    expect("her next rating replaces it", lambda: page.text(f"{tea} small"), "★ 4.5 (2)")
+    expect("the kitchen has the products' names", lambda: texts_of(page, "#kitchen .ratings li"),
+           ["cleo: Tea★★★★★", "anna: Tea★★★★"])
+    check("no other customer sees who voted", client_of("ben", port).ask("GET", "/api/ratings") == [])
+
+
+def contact(stage: Any, page: Any, port: int) -> None:
+    def send(text: str) -> None:
+        page.fill("#contact input", "dora@example.com")
+        page.fill("#contact textarea", text)
+        page.click("#contact button")
+
+    lose_answer(page, "/api/messages")
+    send("Open on Sunday?")
+    expect("a lost answer is named", lambda: page.text("#contact .fault"), "Not confirmed. Try again.")
+    page.click("#contact button")
+    expect("a second click succeeds", lambda: page.text(".thanks"), "Thank you. We have your message.")
+    expect("the kitchen has it once", lambda: texts_of(page, ".messages span"), ["dora@example.com: Open on Sunday?"])
+    visitor = Endpoint(port + 1, "till-1")
+    path = "/api/messages/" + client_of("staff", port).ask("GET", "/api/messages")[0]["id"]
+    statuses = [status_of(visitor, "GET", path), status_of(visitor, "PATCH", path, {"text": "No"}),
+                status_of(visitor, "DELETE", path), status_of(visitor, "GET", "/todos")]
+    check("a visitor can do nothing else", statuses == [401] * 4, statuses)
+    for ticket in "abcd":
+        status_of(visitor, "POST", "/api/messages", {"ticket": ticket, "email": "dora@example.com", "text": "Hello?"})
+    send("Anyone there?")
+    expect("the sixth message has to wait", lambda: page.text("#contact .fault"),
+           lambda text: re.fullmatch(r"Refused: too many at once, try again in \d+ s\.", text))
+    check_names(page, "shop")
+    stage.picture(page, "shop-contact")
+
+
 def customers(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -> None:
     texts = functools.partial(texts_of, page)
 
     def orders() -> Any:
-        return texts("#customer .orders span")
+        return page.run("""[...document.querySelectorAll(".orders span")]
+            .flatMap(one => [...one.childNodes].map(part => part.textContent))""")
 
     page.fill("#customer input", "CREME cafe")
     expect("a search ignores case and accents", lambda: texts(".offers span"), ["Café crème 3.00"])
+    lose_answer(page, "/api/orders")
     page.click(".offers [value=coffee]")
-    expect("a customer sees her order", orders, ["coffee", "waiting"])
+    expect("a customer sees her order, once", orders, ["coffee", "waiting"])
     page.fill("#customer input", "")
     log_in(page, "ben")
     page.click(".offers [value=tea]")
@@ -162,22 +250,28 @@ def customers(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -
     expect("an accepted order counts", lambda: texts(".revenue"), ["Sales today: 6, revenue: 43.00"] * 3)
     ben, hers = client_of("ben", port), client_of("staff", port).ask("GET", "/api/orders?customer=anna")[0]["id"]
     statuses = [status_of(ben, "GET", f"/api/orders/{hers}"), status_of(ben, "GET", f"/api/sales/{hers}"),
-                status_of(ben, "DELETE", f"/api/orders/{hers}"),
+                status_of(ben, "PATCH", f"/api/orders/{hers}", {"to_go": True}),
                 status_of(ben, "PATCH", "/api/products/tea", {"price": 1})]
     check("the node keeps him from her records, and from the prices", statuses == [404, 404, 404, 403], statuses)
 
     log_in(page, "anna")
     expect("her order is accepted", orders, ["coffee", "accepted, 3.00"])
-    expect("her screen is on the first node", lambda: page.text("#customer .link"), "on till-1")
+    anna = client_of("anna", port)
+    statuses = [status_of(anna, "PATCH", f"/api/orders/{hers}", change)
+                for change in [{"paid": True}, {"total": 1}, {"product": "cake"}]]
+    statuses.append(status_of(anna, "DELETE", f"/api/orders/{hers}"))
+    check("she cannot mark, price, swap or delete it", statuses == [403, 403, 422, 403], statuses)
+    page.click(".orders button")
+    expect("but she can take it along", lambda: texts(".queue li:last-child span"), ["anna: 1 Café crème, to go"])
     next_step(script)
     page.click(".offers [value=tea]")
     expect("after that node's kill, her next order arrives", orders, ["tea", "waiting", "coffee", "accepted, 3.00"])
     expect("on the next node", lambda: texts(".link"), ["on till-2", "Connecting…", "Live", "Live"])
     check("without an error", page.text("#customer .fault") == "", page.text("#customer .fault"))
     expect("the kitchen has it once", lambda: texts(".waiting span"), ["ben: 1 Tea", "anna: 1 Tea"])
-    page.click(".queue li:last-child button")
-    expect("her lists stay live", orders, ["tea", "waiting", "coffee", "served, 3.00"])
+    page.click(".unpaid button")
+    expect("her lists stay live", orders, ["tea", "waiting", "coffee", "paid, 3.00"])
     stage.picture(page, "shop-killed")
     check("no script failed", page.events_named("Runtime.exceptionThrown") == [])
     page.open(f"http://127.0.0.1:{port}/?screen=customer")
-    expect("the page also loads without that node", orders, ["tea", "waiting", "coffee", "served, 3.00"])
+    expect("the page also loads without that node", orders, ["tea", "waiting", "coffee", "paid, 3.00"])
