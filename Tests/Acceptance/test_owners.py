@@ -316,7 +316,8 @@ def test_owners_never_create_the_same_id() -> None:
         ann.expect(409, "POST /api/notes", {"id": "ann:a"})
         for author in ["bob", "", None]:
             ann.expect(403, "PATCH /api/notes/ann:a", {"author": author})
-        office.expect(422, "POST /api/notes", {})
+        same(office.expect(201, "POST /api/notes", {}).json["author"], "eve", "the owner of a wider role's record")
+        Client(node, login.token(None, "office")).expect(422, "POST /api/notes", {})
         office.expect(201, "PUT /api/notes/ann:taken", {"author": "bob", "text": "secret"})
         require("secret" not in ann.expect(404, "POST /api/notes", {"id": "ann:taken"}).text, "the record shows")
         ann.expect(404, "PUT /api/notes/ann:taken", {})
