@@ -2,6 +2,7 @@
 
 ideal.py is one node. Nodes that reach each other must answer exactly as the ideal node with their writes. When nodes
 meet again, merging.py says what they may show, and names a row of docs/differences.md for each exception.
+rights.py says which records a caller reaches. entries.py has the records whose ids the node chooses.
 
 A new verb is a function in writes.py, reads.py, history.py or admin.py. Its turn has a node, a caller and a key:
 

@@ -133,7 +133,7 @@ def reload(turn: Turn) -> None:
     "GET /admin/rescued", "POST /admin/rescued/restore", "POST /admin/rescued/drop", weight=2,
 )
 def decide_on_rescued(turn: Turn) -> None:
-    turn.host = turn.pick([host for host in turn.world.side(turn.host) if rescued(host)])
+    turn.host = turn.pick([host for host in turn.world.side(turn.host) if rescued(host).keys() & KEYS])
     lines = rescued(turn.host)
     turn.aim_at(lambda key: key in lines)
     require(turn.id in turn.command("rescued", "list"), f"the command does not list {turn.key}")

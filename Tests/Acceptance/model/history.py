@@ -10,6 +10,7 @@ from .hosts import Host
 from .ideal import KEYS, TEXTS, Change, Key, Write, fields, keys_of, texts, unexpired
 from .losses import logs_without_forgotten_lives, logs_without_silent_losses
 from .merging import outcomes, undone
+from .rights import GUARDED, USERS, reaches
 from .steps import Skipped, Turn, step
 from .world import World, read, shown
 
@@ -25,7 +26,8 @@ def without_repeats(records: list[Record | None]) -> list[Record | None]:
 
 def judge_version(turn: Turn, record: Record | None) -> None:
     if record:
-        require(turn.owner in [None, record["author"]], f"{turn.caller} got a version of {turn.key}: {record}")
+        is_readable = reaches(turn.caller, "read", turn.collection, record)
+        require(is_readable, f"{turn.caller} got a version of {turn.key}: {record}")
         require(texts(record) <= turn.ideal.kept_texts(turn.key), f"{turn.key} has a dropped version: {record}")
 
 
@@ -113,8 +115,15 @@ def dismissed_writes(turn: Turn, key: Key, to: str) -> list[Write]:
 
 def undo_record(turn: Turn, body: Record, refusals: list[int]) -> Record | None:
     statuses = admitted(turn) + refusals + ([403, 410] if turn.owner else [])
+    statuses += [] if turn.may("update") and turn.may("delete") else [404]
     found = fields(turn.send(f"POST {turn.path}/undo", body, expect=statuses).json)
     judge_version(turn, found)
+    if turn.owner and found != turn.record:
+        verb = "delete" if not found else "update" if turn.record else "create"
+        is_allowed = reaches(turn.caller, verb, turn.collection, turn.record or found)
+        require(is_allowed, f"{turn.caller} may not {verb} {turn.key}, but an undo did")
+        for name in GUARDED if verb == "update" else []:
+            same(found[name], turn.record[name], f"{name} of {turn.key} after the undo of {turn.caller}")
     return found
 
 
@@ -188,7 +197,7 @@ def judge_conflicts(world: World, host: Host, caller: str) -> None:
             world.excuse(Row.OLD_CONFLICT, name)
         if conflict["field"] in TEXTS:
             values = {conflict["lost"], conflict["kept"]} - {None}
-            require(caller == "office" or values <= world.owned[caller], complaint % "has the text of another owner")
+            require(caller not in USERS or values <= world.owned[caller], complaint % "has the text of another owner")
 
 
 def require_conflicts(host: Host) -> None:

@@ -6,24 +6,41 @@ import shlex
 import subprocess
 
 import jwt
-from harness.clients import Client
+from harness.clients import Client, Record
 from harness.nodes import PATIENCE_SECONDS, Node, executable, run
 
 from .ideal import Ideal
+from .rights import ACCESS, USERS
 
 # A file system in memory, which ends with the namespaces.
 WORK = pathlib.Path("/run")
 NUMBERS = [1, 2, 3]
-OWNERS = ["ann", "ben"]
 SECRET = "the secret of the model's login service"
 TOKENS = {name: f"the-token-of-the-{name}" for name in ["admin", "office"]}
-TOKENS |= {name: jwt.encode({"sub": name}, SECRET, "HS256") for name in OWNERS}
-NOTES = {
-    "fields": {"author": "string", "title": "string", "text": "string", "hits": "counter", "tags": "set"},
-    "owner": "author", "access": {"read": ["owner", "office"], "write": ["owner", "office"]}, "history": "1d",
+TOKENS |= {name: jwt.encode(vars(user), SECRET, "HS256") for name, user in USERS.items()}
+# The collection that the field `link` refers to.
+TARGETS = {"notes": "cards", "sessions": "notes", "cards": "sessions"}
+FIELDS = {"author": "string", "title": "string", "text": "string", "hits": "counter", "tags": "set"}
+PAID = {"type": "boolean", "default": False, "write": ["office"]}
+ENTRY = {
+    "fields": {"author": "string", "item": "string", "stars": "integer", "paid": PAID},
+    "owner": "author", "access": {"read": ["office"], "create": ["owner"], "update": ["office"]},
 }
+ENTRIES = {"ratings": {**ENTRY, "key": ["author", "item"]}, "messages": ENTRY}
+
+
+def declaration(name: str, **more_fields: object) -> Record:
+    fields = {**FIELDS, "link": {"type": "string", "references": TARGETS[name]}, **more_fields}
+    return {"fields": fields, "owner": "author", "access": ACCESS[name], "history": "1d"}
+
+
 DECLARATIONS = {
-    "collections": {"notes": {**NOTES, "search": True}, "sessions": {**NOTES, "ttl": "never"}},
+    "collections": {
+        "notes": declaration("notes") | {"search": True},
+        "sessions": declaration("sessions") | {"ttl": "never"},
+        "cards": declaration("cards", board="string", paid=PAID) | {"team": {"field": "board", "claim": "groups"}},
+        **ENTRIES,
+    },
     "views": {"scores": {
         "sql": "SELECT author AS id, sum(hits) AS hits FROM sessions GROUP BY author",
         "owner": "id", "access": {"read": ["owner", "office"]},

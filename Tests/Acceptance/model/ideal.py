@@ -7,11 +7,15 @@ from typing import Any
 
 from harness.clients import Record
 
+from .rights import reaches
+
 # `notes/ann:1` is a collection and an id.
 Key = str
-KEYS: list[Key] = [f"notes/{owner}:{number}" for owner in ["ann", "ben"] for number in [1, 2, 3]]
-KEYS += ["sessions/ann:1", "sessions/ann:2", "sessions/ben:1"]
-EMPTY: Record = {"author": None, "title": None, "text": None, "hits": 0, "tags": [], "expires_at": None}
+KEYS: list[Key] = [f"{table}/{name}" for table in ["notes", "sessions"] for name in ["ann:1", "ann:2", "ben:1"]]
+KEYS += ["cards/ann:red:1", "cards/ben:red:1", "cards/ben:blue:1"]
+EMPTY: Record = {"author": None, "title": None, "text": None, "hits": 0, "tags": [], "link": None, "expires_at": None}
+# Only cards declare these.
+EMPTY |= {"board": None, "paid": False}
 # The test never writes the same text twice, except by feeding an answer back. So a text names its write.
 TEXTS = ["title", "text"]
 
@@ -49,8 +53,8 @@ class Change:
     values: Record = dataclasses.field(default_factory=dict)
     add: int = 0
     elements: dict[str, bool] = dataclasses.field(default_factory=dict)
-    # The owner that a new record gets.
-    creator: str | None = None
+    # The owner and the team that a user's new record gets.
+    creator: Record = dataclasses.field(default_factory=dict)
     deletes: bool = False
     # One of api, sql, undo, import, compact and drop.
     by: str = "api"
@@ -60,7 +64,7 @@ class Change:
     def applied(self, record: Record | None) -> Record | None:
         if self.deletes:
             return None
-        record = {**(record or {**EMPTY, "author": self.creator}), **self.values}
+        record = {**(record or EMPTY | self.creator), **self.values}
         elements = dict.fromkeys(record["tags"], True) | self.elements
         return {**record, "hits": record["hits"] + self.add, "tags": sorted(filter(elements.get, elements))}
 
@@ -103,6 +107,11 @@ class Ideal:
         }
         # The key, field, time and origin of each dismissed conflict.
         self.dismissed: set[tuple[str, ...]] = set().union(*(source.dismissed for source in sources))
+        # The records of entries.py.
+        self.entries: dict[Key, Record] = {}
+        for key, entry in [item for source in sources for item in source.entries.items()]:
+            other = self.entries.get(key, entry)
+            self.entries[key] = {name: max(value, other[name]) for name, value in entry.items()}
 
     def take(self, key: Key, write: Write) -> None:
         self.writes[key] |= {write}
@@ -113,9 +122,9 @@ class Ideal:
     def record(self, key: Key) -> Record | None:
         return unexpired(self.stored[key])
 
-    def records(self, collection: str, owner: str | None = None) -> dict[Key, Record]:
+    def records(self, collection: str, caller: str = "office") -> dict[Key, Record]:
         found = {key: self.record(key) for key in keys_of(collection)}
-        return {key: record for key, record in found.items() if record and owner in [None, record["author"]]}
+        return {key: record for key, record in found.items() if reaches(caller, "read", collection, record)}
 
     def log(self, key: Key) -> list[Write]:
         return sorted(self.writes[key], key=lambda write: write.number)

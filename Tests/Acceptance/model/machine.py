@@ -15,7 +15,7 @@ import pytest
 from hypothesis import stateful, strategies
 from hypothesis.configuration import set_hypothesis_home_dir
 
-from . import admin, history, reads, writes  # noqa: F401 (they add their steps)
+from . import admin, entries, history, reads, writes  # noqa: F401 (they add their steps)
 from .differences import Row, rows_of_manual
 from .hosts import WORK, Host
 from .pasts import PASTS

@@ -152,8 +152,8 @@ def candidates(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tu
     found: list[Any] = []
     passed: set[Excuse] = set()
     for write in [*(write for write in reversed(life) if name in written(write, chosen)[0]), None]:
-        creator = next((old.change.creator for old in life if old.creates and old.change.creator), None)
-        values, replaced = written(write, chosen) if write else ({**EMPTY, "author": creator}, EMPTY)
+        creator = next((old.change.creator for old in life if old.creates and old.change.creator), {})
+        values, replaced = written(write, chosen) if write else (EMPTY | creator, EMPTY)
         value, excuses = values[name], set()
         if name == "hits":
             increments = uncounted(life, write)

@@ -10,8 +10,9 @@ from harness.nodes import await_equal, eventually, executable, require, run
 
 from .admin import Backup, exported
 from .history import judge_conflicts, require_conflicts
-from .hosts import OWNERS, Host
+from .hosts import Host
 from .ideal import Ideal
+from .rights import USERS
 from .steps import Skipped, Step
 from .world import COLLECTIONS, World, patiently
 
@@ -66,7 +67,7 @@ def rejoin(world: World, host: Host) -> None:
     world.settle()
     for member in world.running:
         patiently(require_conflicts, member)
-        for caller in ["office", *OWNERS]:
+        for caller in ["office", *USERS]:
             judge_conflicts(world, member, caller)
 
 

@@ -6,6 +6,7 @@ import json
 from harness.clients import Record, Stream, same
 from harness.nodes import require
 
+from .hosts import ENTRIES, TARGETS
 from .ideal import Key, by_key, fields, texts
 from .steps import Turn, step
 from .world import COLLECTIONS, patiently
@@ -18,14 +19,14 @@ def some_query(turn: Turn) -> tuple[str, dict[Key, Record]]:
         ("author=ben", lambda record: record["author"] == "ben"),
         ("hits:gte=40", lambda record: record["hits"] >= 40),
         ("tags:has=a", lambda record: "a" in record["tags"]),
-        ("q=1", lambda record: any("1" in text for text in texts(record))),
-        ("q=BEN", lambda record: record["author"] == "ben"),
+        ("q=1", lambda record: any("1" in text for text in [*texts(record), record["link"] or ""])),
+        ("q=BEN", lambda record: record["author"] == "ben" or "ben" in (record["link"] or "")),
     ])
-    return query, {key: one for key, one in turn.ideal.records(turn.collection, turn.owner).items() if holds(one)}
+    return query, {key: one for key, one in turn.ideal.records(turn.collection, turn.caller).items() if holds(one)}
 
 
 def scores(turn: Turn, collection: str) -> dict[str, int]:
-    records = turn.ideal.records(collection, turn.owner).values()
+    records = turn.ideal.records(collection, turn.caller).values()
     authors = {record["author"] for record in records}
     return {author: sum(record["hits"] for record in records if record["author"] == author) for author in authors}
 
@@ -64,9 +65,40 @@ def list_pages(turn: Turn) -> None:
 def search(turn: Turn) -> None:
     """Looks for a text that the record has, or once had."""
     word = turn.pick(sorted({text for write in turn.ideal.writes[turn.key] for text in texts(write.after)}) or ["t10"])
-    records = turn.ideal.records(turn.collection, turn.owner)
+    records = turn.ideal.records(turn.collection, turn.caller)
     expected = {key: one for key, one in records.items() if any(word in text for text in texts(one))}
     same(by_key(turn.collection, turn.send(f"GET /api/{turn.collection}?q={word}").json), expected, "the search")
+
+
+def read_expanded(turn: Turn, is_list: bool, tag: str | None = None, cached: object = None) -> None:
+    """The answer may be 304 only if the cached one is still right."""
+    target = TARGETS[turn.collection]
+    targets, records = (turn.ideal.records(name, turn.caller) for name in [target, turn.collection])
+    expected = {
+        key: (one, targets.get(f"{target}/{one['link']}")) for key, one in records.items() if is_list or key == turn.key
+    }
+    path = f"/api/{turn.collection}" if is_list else turn.path
+    statuses = [404] if not is_list and not expected else [200, 304] if expected == cached else [200]
+    answer = turn.send(f"GET {path}?expand=link", None, {"If-None-Match": tag} if tag else None, expect=statuses)
+    if answer.status == 200:
+        rows = answer.json if is_list else [answer.json]
+        found = {f"{turn.collection}/{row['id']}": (fields(row), fields(row["_expand"]["link"])) for row in rows}
+        same(found, expected, "the expanded records")
+        turn.world.outputs["expanded"].append((turn.key, turn.caller, is_list, answer.headers["ETag"], found))
+
+
+@step(weight=2)
+def expand(turn: Turn) -> None:
+    turn.aim_at(lambda key: (turn.ideal.record(key) or {}).get("link"))
+    read_expanded(turn, is_list=turn.one_in(2))
+
+
+@step()
+def revalidate_expanded(turn: Turn) -> None:
+    key, caller, *request = turn.pick(turn.world.outputs["expanded"][-2:])
+    turn.aim(key)
+    turn.caller = turn.pick([caller, turn.caller])
+    read_expanded(turn, *request)
 
 
 @step("GET /api", "GET /api/{view}", "GET /api/{view}/{id}")
@@ -74,7 +106,9 @@ def totals(turn: Turn) -> None:
     table = turn.send(f"GET /api/{turn.collection}?group=author&total=sum:hits&format=csv").text.splitlines()
     same({author: int(hits) for author, hits in csv.reader(table[1:])}, scores(turn, turn.collection), "the totals")
     counts = {one["name"]: one["count"] for one in turn.send("GET /api").json if not one.get("view")}
-    same(counts, {name: len(turn.ideal.records(name, turn.owner)) for name in COLLECTIONS}, "the counts")
+    readable = {name: len(turn.ideal.records(name, turn.caller)) for name in COLLECTIONS}
+    readable |= {name: sum(key.startswith(name) for key in turn.ideal.entries) for name in ENTRIES if not turn.owner}
+    same(counts, readable, "the counts")
     expected = scores(turn, "sessions")
     same({row["id"]: row["hits"] for row in turn.send("GET /api/scores").json}, expected, "the view")
     row = turn.send("GET /api/scores/ann", expect=200 if "ann" in expected else 404).json

@@ -11,8 +11,9 @@ from harness.clients import Answer, Record
 from harness.nodes import NO_ANSWER, await_equal, require
 
 from .differences import Row
-from .hosts import OWNERS, Host
+from .hosts import Host
 from .ideal import KEYS, Change, Key, keys_of, now
+from .rights import USERS, reaches
 from .world import COLLECTIONS, World, read
 
 
@@ -62,7 +63,7 @@ class Turn:
         # The keys that the step may change.
         self.reach = [key]
         rightful = self.record["author"] if self.record else self.id.split(":")[0]
-        self.caller = self.chance.choice(["office"] * 4 + [rightful] * 3 + OWNERS)
+        self.caller = self.chance.choice(["office"] * 5 + ["admin"] + [rightful] * 4 + list(USERS))
 
     def aim_at(self, condition: Callable[[Key], object]) -> None:
         self.aim(self.pick([key for key in KEYS if condition(key)]))
@@ -72,7 +73,12 @@ class Turn:
 
     @property
     def owner(self) -> str | None:
-        return self.caller if self.caller in OWNERS else None
+        return USERS[self.caller].sub if self.caller in USERS else None
+
+    @property
+    def team(self) -> str | None:
+        """The team that the id of a card names."""
+        return self.id.split(":")[1] if self.collection == "cards" else None
 
     @property
     def record(self) -> Record | None:
@@ -80,7 +86,10 @@ class Turn:
 
     @property
     def visible(self) -> Record | None:
-        return self.ideal.records(self.collection, self.owner).get(self.key)
+        return self.ideal.records(self.collection, self.caller).get(self.key)
+
+    def may(self, verb: str) -> bool:
+        return reaches(self.caller, verb, self.collection, self.record)
 
     def pick(self, among: list[Any]) -> Any:
         if not among:

@@ -14,11 +14,12 @@ from harness.clients import Answer, Record, same
 from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_whole
 
 from .differences import Row
-from .hosts import DECLARATIONS, NUMBERS, WORK, Host
+from .hosts import ENTRIES, ENTRY, NUMBERS, WORK, Host
 from .ideal import KEYS, Change, Ideal, Key, Write, by_key, now, texts, unexpired
 from .merging import Outcome, has_old_values, outcomes
+from .rights import ACCESS, USERS, reaches
 
-COLLECTIONS = list(DECLARATIONS["collections"])
+COLLECTIONS = list(ACCESS)
 
 
 class Spent(Exception):
@@ -47,6 +48,13 @@ def shown(host: Host, collection: str) -> dict[Key, Record]:
     return by_key(collection, read(host, f"/api/{collection}").json)
 
 
+def shown_entries(host: Host) -> dict[Key, Record]:
+    return {
+        f"{collection}/{record['id']}": {name: record[name] for name in ENTRY["fields"]}
+        for collection in ENTRIES for record in read(host, f"/api/{collection}").json
+    }
+
+
 def rescued(host: Host) -> dict[Key, Record]:
     lines = map(json.loads, read(host, "/admin/rescued", "admin").text.splitlines())
     return {f"{line['_collection']}/{line['id']}": line for line in lines}
@@ -64,8 +72,10 @@ class World:
         self.rescued_until: dict[Key, int] = collections.defaultdict(int)
         # The writes that nodes had when they were restored or evicted.
         self.old_copies = Ideal()
-        # The texts that each owner's records have had.
+        # The texts that records have had while each user could read them.
         self.owned: dict[str, set[str]] = collections.defaultdict(set)
+        # For each author and item.
+        self.rating_keys: dict[tuple[str, str], Key] = {}
 
     def open(self) -> None:
         for host in self.hosts:
@@ -106,20 +116,37 @@ class World:
 
     def note(self, key: Key, record: Record | None) -> None:
         self.tell(f"    {key} = {record and list(record.values())}")
-        if record:
-            self.owned[record["author"]] |= texts(record)
+        self.note_readers(key, record)
 
-    def note_handovers(self, log: list[Write], known: frozenset[Write]) -> None:
+    def note_readers(self, key: Key, record: Record | None) -> None:
+        for user in USERS:
+            if reaches(user, "read", key.split("/")[0], record):
+                self.owned[user] |= texts(record)
+
+    def note_handovers(self, key: Key, log: list[Write], known: frozenset[Write]) -> None:
         """Missed writes may arrive one by one. So a new owner gets texts that a later one of them replaces."""
         for write in set(log) - known:
             arrived = known | write.seen | {write}
-            if record := next(outcomes([one for one in log if one in arrived], 0)).stored:
-                self.owned[record["author"]] |= texts(record)
+            self.note_readers(key, next(outcomes([one for one in log if one in arrived], 0)).stored)
 
     def compare(self, host: Host, collection: str, unknown: tuple[Key, ...] = ()) -> None:
         found, expected = shown(host, collection), host.ideal.records(collection)
         for key in sorted({*found, *expected} - {*unknown}):
             same(found.get(key), expected.get(key), f"{key} on {host.name}")
+
+    def compare_entries(self, host: Host) -> None:
+        found, expected = shown_entries(host), host.ideal.entries
+        for key in sorted({*found, *expected}):
+            same(found.get(key), expected.get(key), f"{key} on {host.name}")
+
+    def excuse_rescued_entries(self, host: Host, merged: Ideal) -> None:
+        found = shown_entries(host)
+        for key, entry in list(merged.entries.items()):
+            if self.rescued_until[key] and found.get(key) != entry:
+                self.excuse(Row.RESCUED, key)
+                del merged.entries[key]
+                if key in found:
+                    merged.entries[key] = entry | {name: found[key][name] for name in ["stars", "paid"]}
 
     def explain(self, key: Key, log: list[Write], found: object, view: Callable[[Any], object]) -> Outcome:
         """The outcome of these writes whose `view` is what a node shows."""
@@ -161,9 +188,11 @@ class World:
                     merged.stored[key], is_spent = found[key], True
                 self.note(key, merged.stored[key])
                 for host in hosts:
-                    self.note_handovers(merged.log(key), host.ideal.writes[key])
+                    self.note_handovers(key, merged.log(key), host.ideal.writes[key])
+        self.excuse_rescued_entries(hosts[0], merged)
         for host in hosts:
             host.ideal, host.is_outside = merged, False
+            self.compare_entries(host)
             for name in COLLECTIONS:
                 self.compare(host, name)
         if is_spent:

@@ -9,8 +9,9 @@ import time
 from harness.clients import Record, same
 from harness.nodes import PATIENCE_SECONDS, require
 
-from .hosts import OWNERS, Host
-from .ideal import TEXTS, Change, fields, keys_of, now
+from .hosts import TARGETS, Host
+from .ideal import EMPTY, TEXTS, Change, fields, keys_of, now
+from .rights import GUARDED, OWNERS, TEAMS, USERS
 from .steps import Refused, Skipped, Turn, step
 from .world import patiently
 
@@ -36,37 +37,78 @@ def some_values(turn: Turn) -> Record:
         values["tags"] = sorted(turn.chance.sample(TAGS, 2))
     if not turn.owner and (not turn.record or turn.one_in(2)):
         values["author"] = turn.pick(OWNERS)
-    return values
+    if turn.one_in(2):
+        values["link"] = turn.pick(keys_of(TARGETS[turn.collection])).split("/")[1]
+    if turn.team and turn.one_in(4 if turn.owner else 2):
+        values["paid"] = not turn.one_in(3)
+    if turn.team and not turn.owner and (not turn.record or turn.one_in(3)):
+        values["board"] = turn.pick(TEAMS)
+    return values if turn.may("update") else values | named_team(turn)
+
+
+def named_team(turn: Turn) -> Record:
+    """A user's create names the team of its id. A user with only that team may leave it out."""
+    if not turn.team or not turn.owner or (USERS[turn.caller].groups == [turn.team] and turn.one_in(2)):
+        return {}
+    return {"board": turn.team}
+
+
+def creator(turn: Turn) -> Record:
+    return {"author": turn.owner, "board": turn.team} if turn.owner else {}
 
 
 def change_of(turn: Turn, values: Record) -> Change:
-    named = {name: value for name, value in values.items() if name != "author" or not turn.owner}
-    return Change({**named, "expires_at": None}, creator=turn.owner)
+    named = {name: value for name, value in values.items() if name not in GUARDED or not turn.owner}
+    return Change({**named, "expires_at": None}, creator=creator(turn))
+
+
+def is_of_other_team(turn: Turn) -> bool:
+    return bool(turn.owner and turn.team) and turn.team not in USERS[turn.caller].groups
 
 
 def may_name(turn: Turn) -> bool:
-    return not turn.owner or turn.id.startswith(f"{turn.owner}:")
+    return not turn.owner or (turn.id.startswith(f"{turn.owner}:") and not is_of_other_team(turn))
 
 
-def upsert_statuses(turn: Turn) -> list[int]:
-    return [200] if turn.visible else [201] if not turn.record and may_name(turn) else [404]
+def is_forbidden(turn: Turn, values: Record, stored: Record | None) -> bool:
+    """Whether a user changes a guarded field of the stored record, or of a new one."""
+    before = stored or EMPTY | creator(turn)
+    changes = any(values[name] != before[name] for name in GUARDED if name in values)
+    return bool(turn.owner) and (changes or (not stored and is_of_other_team(turn)))
+
+
+def write_statuses(turn: Turn, values: Record, creates: bool = True) -> list[int]:
+    """For a PUT or a PATCH. A request with two faults may get the status of either."""
+    if turn.may("update"):
+        return [403 if is_forbidden(turn, values, turn.record) else 200]
+    if is_forbidden(turn, values, None):
+        return [403, 404]
+    return [201 if creates and not turn.record and may_name(turn) else 404]
 
 
 def plan_post(turn: Turn) -> Plan:
-    values = some_values(turn)
-    statuses = [409] * bool(turn.record) + [422] * (not may_name(turn)) + [404] * (turn.record != turn.visible)
-    body = {"id": turn.id, **values}
-    return Plan("POST", f"/api/{turn.collection}", body, statuses or [201], change_of(turn, values))
+    values = some_values(turn) | named_team(turn)
+    faults = {
+        409: turn.record, 422: not may_name(turn), 404: turn.record and not turn.may("create"),
+        403: is_forbidden(turn, values, None),
+    }
+    statuses = [status for status, applies in faults.items() if applies] or [201]
+    return Plan("POST", f"/api/{turn.collection}", {"id": turn.id, **values}, statuses, change_of(turn, values))
 
 
 def plan_put(turn: Turn) -> Plan:
-    values = {"author": turn.owner or turn.pick(OWNERS), **some_values(turn)}
-    cleared = {"title": None, "text": None, "tags": []} if turn.record else {}
-    return Plan("PUT", turn.path, values, upsert_statuses(turn), change_of(turn, cleared | values))
+    guarded = {"author": turn.owner or turn.pick(OWNERS)}
+    if turn.team:
+        guarded = {} if turn.owner else guarded | {"board": turn.pick(TEAMS), "paid": turn.one_in(2)}
+    values = guarded | some_values(turn)
+    cleared = {"title": None, "text": None, "tags": [], "link": None} if turn.record else {}
+    return Plan("PUT", turn.path, values, write_statuses(turn, values), change_of(turn, cleared | values))
 
 
 def plan_patch(turn: Turn) -> Plan:
     body = some_values(turn) | ({"title": None} if turn.one_in(8) else {})
+    if turn.team and turn.owner and turn.one_in(5):
+        body |= turn.pick([{"author": turn.pick(OWNERS)}, {"board": turn.pick(TEAMS)}])
     change = change_of(turn, body)
     if "hits" not in body and not turn.one_in(3):
         change.add = turn.chance.randrange(-30, 100) or 1
@@ -76,12 +118,12 @@ def plan_patch(turn: Turn) -> Plan:
         change.elements = {added: True, removed: False}
         body["tags"] = {"$add": [added], "$remove": [removed]}
     if turn.one_in(3):
-        return Plan("PATCH", turn.path, body, [200 if turn.visible else 404], change)
-    return Plan("PATCH", f"{turn.path}?create=true", body, upsert_statuses(turn), change)
+        return Plan("PATCH", turn.path, body, write_statuses(turn, body, creates=False), change)
+    return Plan("PATCH", f"{turn.path}?create=true", body, write_statuses(turn, body), change)
 
 
 def plan_delete(turn: Turn) -> Plan:
-    return Plan("DELETE", turn.path, None, [204 if turn.visible else 404], Change(deletes=True))
+    return Plan("DELETE", turn.path, None, [204 if turn.may("delete") else 404], Change(deletes=True))
 
 
 def carry_out(turn: Turn, plan: Plan, headers: dict[str, str] | None = None) -> None:
@@ -123,9 +165,7 @@ def put_back(turn: Turn) -> None:
     """Writes a body that some node gave earlier, with its tag or without."""
     key, body, tag = turn.pick(turn.world.outputs["bodies"][-4:])
     turn.aim(key)
-    plan = Plan("PUT", turn.path, body, upsert_statuses(turn), change_of(turn, fields(body)))
-    if turn.owner not in [None, body["author"]]:
-        plan.statuses = [403] if turn.visible else [403, 404]
+    plan = Plan("PUT", turn.path, body, write_statuses(turn, body), change_of(turn, fields(body)))
     if turn.one_in(2):
         return carry_out(turn, plan)
     plan.statuses = [412, *(status for status in plan.statuses if status >= 400 or turn.record == fields(body))]
@@ -157,8 +197,8 @@ def write_with_ttl(turn: Turn) -> None:
     """A short life ends within the step, so that no other step races with it."""
     turn.aim(turn.pick(keys_of("sessions")))
     plan, seconds = plan_patch(turn), turn.pick([0.1, 0.1, 86_400])
-    earliest = now(seconds - 2)
-    answer = turn.send(f"PATCH {turn.path}?create=true&ttl={seconds}", plan.body, expect=upsert_statuses(turn))
+    earliest, statuses = now(seconds - 2), write_statuses(turn, plan.body)
+    answer = turn.send(f"PATCH {turn.path}?create=true&ttl={seconds}", plan.body, expect=statuses)
     end = plan.change.values["expires_at"] = answer.json["expires_at"]
     require(earliest <= end <= now(seconds + 2), f"{turn.key} expires at {end}")
     turn.wrote(plan.change)
@@ -173,7 +213,7 @@ def write_with_ttl(turn: Turn) -> None:
 
 @step("records put", "records rm")
 def write_by_command(turn: Turn) -> None:
-    plan = plan_delete(turn) if turn.visible and turn.one_in(2) else plan_put(turn)
+    plan = plan_delete(turn) if turn.may("delete") and turn.one_in(2) else plan_put(turn)
     words = ["put", turn.collection, turn.id, json.dumps(plan.body)] if plan.body else ["rm", turn.collection, turn.id]
     is_allowed = plan.statuses[0] < 400
     turn.command("records", *words, caller=turn.caller, refusal=None if is_allowed else "")
@@ -209,15 +249,14 @@ def sql(turn: Turn) -> None:
     table, row, text, author = turn.collection, f"WHERE id = '{turn.id}'", turn.text(), turn.pick(OWNERS)
     add = turn.chance.randrange(1, 100)
     count = f"UPDATE {table} SET hits = hits + {add} {row}"
-    insert = f"INSERT OR IGNORE INTO {table} (id, author%s) VALUES ('{turn.id}', '{author}'%s); {count}"
+    new = {"author": author} | ({"board": turn.pick(TEAMS), "paid": False} if turn.team else {})
+    new |= turn.pick([{}, {"hits": 0}])
+    insert = f"INSERT OR IGNORE INTO {table} (id, {', '.join(new)}) VALUES {(turn.id, *new.values())}; {count}"
     statements, change = turn.pick([
         (count, Change(add=add)),
         (f"UPDATE {table} SET text = '{text}', tags = '[\"a\"]' {row}", Change({"text": text, "tags": ["a"]})),
         (f"DELETE FROM {table} {row}", Change(deletes=True)),
-    ] if turn.record else [
-        (insert % ("", ""), Change({"author": author, "expires_at": None}, add)),
-        (insert % (", hits", ", 0"), Change({"author": author, "expires_at": None, "hits": 0}, add)),
-    ])
+    ] if turn.record else [(insert, Change({**new, "expires_at": None}, add))])
     turn.world.tell(f"{turn.host.name} {statements}")
     run_sql(turn.host, statements)
     turn.wrote(dataclasses.replace(change, by="sql"))

@@ -1,0 +1,34 @@
+"""The callers, and the records that each of them reaches."""
+
+import dataclasses
+
+from harness.clients import Record
+
+
+@dataclasses.dataclass
+class User:
+    sub: str
+    groups: list[str]
+
+
+OWNERS = ["ann", "ben"]
+TEAMS = ["red", "blue"]
+# The holders of JWTs. The last two have left the team red. The callers `office` and `admin` reach all records.
+USERS = {
+    "ann": User("ann", ["red"]), "ben": User("ben", TEAMS),
+    "former-ann": User("ann", []), "former-ben": User("ben", ["blue"]),
+}
+OF_OWNERS = {"read": ["owner", "office"], "write": ["owner", "office"]}
+ACCESS = {
+    "notes": OF_OWNERS, "sessions": OF_OWNERS,
+    "cards": {"read": ["owner", "team", "office"], "write": ["team", "office"], "delete": ["owner", "office"]},
+}
+# No user changes these fields.
+GUARDED = ["author", "board", "paid"]
+
+
+def reaches(caller: str, verb: str, collection: str, record: Record | None) -> bool:
+    if not record or caller not in USERS:
+        return bool(record)
+    user, roles = USERS[caller], ACCESS[collection].get(verb, ACCESS[collection]["write"])
+    return ("owner" in roles and record["author"] == user.sub) or ("team" in roles and record["board"] in user.groups)
