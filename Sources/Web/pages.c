@@ -11,6 +11,7 @@ static const unsigned char frame_style[] = {
     0};
 static const unsigned char frame_script[] = {
 #embed "frame/page.js" suffix(,)
+#embed "frame/tokens.js" suffix(,)
     0};
 const acs_page acs_frame_page = {frame_body, frame_style, frame_script};
 
@@ -25,6 +26,7 @@ static const unsigned char docs_script[] = {
 #embed "docs/docs-request.js" suffix(,)
 #embed "docs/docs-view.js" suffix(,)
 #embed "docs/docs-answer.js" suffix(,)
+#embed "docs/docs-lock.js" suffix(,)
 #embed "docs/docs-try.js" suffix(,)
 #embed "docs/docs-page.js" suffix(,)
     0};
@@ -35,6 +37,7 @@ static const unsigned char live_body[] = {
     0};
 static const unsigned char live_style[] = {
 #embed "live/live.css" suffix(,)
+#embed "live/live-records.css" suffix(,)
     0};
 static const unsigned char live_script[] = {
 #embed "client/client.js" suffix(,)
@@ -48,14 +51,20 @@ static const unsigned char live_script[] = {
 #embed "live/live-editor.js" suffix(,)
 #embed "live/live-todos.js" suffix(,)
 #embed "live/live-record-access.js" suffix(,)
+#embed "live/live-record-names.js" suffix(,)
 #embed "live/live-record-requests.js" suffix(,)
 #embed "live/live-record-fields.js" suffix(,)
+#embed "live/live-record-picker.js" suffix(,)
+#embed "live/live-record-reference.js" suffix(,)
 #embed "live/live-record-history.js" suffix(,)
 #embed "live/live-record-conflicts.js" suffix(,)
 #embed "live/live-record-form.js" suffix(,)
 #embed "live/live-record-filters.js" suffix(,)
 #embed "live/live-record-widths.js" suffix(,)
+#embed "live/live-record-selection.js" suffix(,)
+#embed "live/live-record-schema.js" suffix(,)
 #embed "live/live-record-table.js" suffix(,)
+#embed "live/live-record-sidebar.js" suffix(,)
 #embed "live/live-record-tabs.js" suffix(,)
 #embed "live/live-page.js" suffix(,)
     0};

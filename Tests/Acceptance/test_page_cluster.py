@@ -204,9 +204,11 @@ def test_only_the_token_opens_a_locked_page(stage):
         page.expect_live()
         page.add("Another secret")
         expect("the token opens reads, writes and events", page.todos, ["Another secret", "A secret"])
-        kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage, sessionStorage,
+        kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage,
             document.documentElement.outerHTML, document.getElementById("page-token").value])""")
-        check("the token is only in the memory of the script", TOKEN not in kept)
+        check("the token is only in the storage of the tab", TOKEN not in kept)
+        page.reload()
+        expect("a reload keeps it", page.todos, ["Another secret", "A secret"])
         page.expect("a node without a cluster says so", "#page-verdict", "This node is alone")
         page.check_quiet("status of 401")
         page.close()

@@ -51,7 +51,7 @@ def values(node: Any, path: str, *names: str) -> list[Any]:
 
 
 def counters_and_sets(page: Any, node: Any) -> None:
-    expect("the table has the records", lambda: page.shown(IDS), ["cake", "tea"])
+    expect("the table has the records", lambda: sorted(page.shown(IDS)), ["cake", "tea"])
     page.fill('[aria-label="Filter by tags"]', "new")
     expect("a set is filtered by an element", lambda: page.shown(IDS), ["tea"])
     page.click(IDS)

@@ -44,8 +44,8 @@ def widths(page: Any) -> None:
         page.size(*size)
         cut = page.run(f"{cells}.filter(cell => cell.scrollWidth > cell.clientWidth).map(cell => cell.textContent)")
         check(f"{device}: no value is cut", cut == [], cut)
-        key, name = page.run(f"{cells}.slice(0, 2).map(cell => cell.offsetWidth)")
-        check(f"{device}: a short id leaves the room to a long name", 2 * key < name, (key, name))
+    key, name = page.run(f"{cells}.slice(0, 2).map(cell => cell.offsetWidth)")
+    check("a short id leaves the room to a long name", 2 * key < name, (key, name))
 
 
 def failed_read(page: Any) -> None:

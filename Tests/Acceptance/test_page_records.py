@@ -137,7 +137,7 @@ def test_a_record_goes_when_it_expires(stage: Any) -> None:
         page.expect("the table shows the expiry", "#page-grid-rows .timestamp", record["expires_at"])
         page.expect_live()
         node.ask("PUT", "/api/carts/brief", {"name": "Ben"})
-        expect("a new record comes", lambda: page.shown(IDS), ["brief", "kept"])
+        expect("a new record comes", lambda: sorted(page.shown(IDS)), ["brief", "kept"])
         look(stage, page, "expiry")
         node.ask("PATCH", "/api/carts/brief?ttl=1s", {"name": "Benno"})
         expect("and goes when it expires", lambda: page.shown(IDS), ["kept"])
@@ -189,16 +189,16 @@ def test_the_token_of_a_role_opens_its_collections(stage: Any) -> None:
         page.click(IDS)
         page.fill("#page-field-name", "Coffee")
         page.press("Enter")
-        page.expect("a missing right is named", "#page-record-fault", "role may not write orders")
+        page.expect("a missing right is named", "#page-record-fault", "records of orders. That is for: office")
         look(stage, page, "forbidden")
         page.click("#page-record-fault button")
         enter(page, "#page-role-token", "office")
         expect("another token opens more", lambda: page.shown(TABS), list(GUARDED))
         page.click("#page-record-form .primary")
         page.expect("and saves the draft", "#page-grid-rows .string", "Coffee")
-        kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage, sessionStorage,
+        kept = page.run("""JSON.stringify([location.href, document.cookie, localStorage,
             document.documentElement.outerHTML, document.getElementById("page-role-token").value])""")
-        check("the tokens are only in the memory of the script", "the-token-of" not in kept)
+        check("the tokens are only in the storage of the tab", "the-token-of" not in kept)
         pathlib.Path(stage.directory, "office.tokens").write_text(TOKENS["nobody"])
         node.process.send_signal(signal.SIGHUP)
         # Each new order makes the page read, and so meet the refusal. On this line the reads overlap.
@@ -233,7 +233,7 @@ def test_a_locked_page_takes_the_token_of_a_role(stage: Any) -> None:
         expect("the general one opens the todos", page.todos, ["A secret"])
         page.click('#page-tabs [href="#/orders"]')
         node.ask("PUT", "/api/orders/second", {"name": "Tea"})
-        expect("the role's still opens its collection", lambda: page.shown(IDS), ["first", "second"])
+        expect("the role's still opens its collection", lambda: sorted(page.shown(IDS)), ["first", "second"])
         page.check_quiet("status of 401", "status of 403")
         page.close()
 

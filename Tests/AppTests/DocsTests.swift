@@ -45,10 +45,10 @@ struct DocsTests {
         #expect(html.firstRange(of: #/\sstyle="|\son[a-z]+="/#) == nil, "the policy forbids these")
     }
 
-    @Test("it makes no markup or script of text, and keeps nothing in the browser")
+    @Test("it makes no markup or script of text, and keeps nothing beyond the life of its tab")
     func forbiddenCalls() {
         for forbidden in [
-            "innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "localStorage", "sessionStorage",
+            "innerHTML", "outerHTML", "insertAdjacentHTML", "document.write", "eval(", "localStorage",
             "document.cookie",
         ] { #expect(!html.contains(forbidden), "\(forbidden)") }
     }

@@ -20,7 +20,7 @@ const nasty = [
 ];
 
 test("all parts are one script without a fault of syntax", () => {
-    assert.ok(new Script(["model", "request", "view", "answer", "try", "page"].map(read).join("")));
+    assert.ok(new Script(["model", "request", "view", "answer", "lock", "try", "page"].map(read).join("")));
 });
 
 test("references are followed, with what stands beside them, and end", () => {

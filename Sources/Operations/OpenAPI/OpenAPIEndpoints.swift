@@ -9,7 +9,8 @@ extension Operation {
     private static func openAPI(id: String, path: String) -> Self {
         Operation(
             id: id, method: .get, path: path, summary: "This description",
-            answer: Answer(status: .ok, note: "An OpenAPI 3.1 document."), isAlwaysServed: true)
+            answer: Answer(status: .ok, note: "An OpenAPI 3.1 document."), isAlwaysServed: true
+        ).alsoForAdmins
     }
 }
 

@@ -6,12 +6,21 @@ internal import NIOCore
 extension Operation {
     static let docs = Operation(
         id: "docs", method: .get, path: "/docs", summary: "The reference of this API, for people",
-        parameters: [.ifNoneMatch], answer: Answer(status: .ok, note: "A page."), isAlwaysServed: true)
+        parameters: [.ifNoneMatch], answer: Answer(status: .ok, note: "A page."), isAlwaysServed: true
+    ).alsoForAdmins
+
+    /// An admin token opens all collections, so it also opens their description.
+    var alsoForAdmins: Operation {
+        var operation: Operation = self
+        operation.admitsAdmin = true
+        return operation
+    }
 }
 
 /// Serves the reference page.
 struct DocsEndpoint: Sendable {
     static let page: HTMLPage = HTMLPage(title: "API reference", files: acs_docs_page)
+    private static let emptyPage: ByteBuffer = page.content(document: ByteBuffer(staticString: "null"))
 
     let content: ByteBuffer
     let headers: HTTPFields
@@ -29,6 +38,17 @@ struct DocsEndpoint: Sendable {
     }
 
     var endpoint: Endpoint { Endpoint(.docs) { try answer(to: try Preconditions($0)) } }
+
+    /// Gives a browser's 401 the page without its document as the body. A link cannot carry a token, but that page can
+    /// read the document with one.
+    static func askForToken(in response: inout Response, to request: HTTPRequest) {
+        guard response.status == .unauthorized, request.headerFields[.accept]?.hasPrefix("text/html") == true else {
+            return
+        }
+        var headers: HTTPFields = page.headers
+        headers[.wwwAuthenticate] = response.headers[.wwwAuthenticate]
+        response = Response(status: .unauthorized, headers: headers, body: ResponseBody(byteBuffer: emptyPage))
+    }
 
     private func answer(to preconditions: Preconditions) throws -> Response {
         try preconditions.answer(for: entityTag, headers)

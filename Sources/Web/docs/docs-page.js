@@ -1,6 +1,7 @@
 // Builds the page: the content of the document in its order, and the navigation.
 
-import { byID, embeddedDocument, make, onShortcut } from "../frame/page.js";
+import { button, byID, embeddedDocument, make, onShortcut } from "../frame/page.js";
+import { docsTokens, unlockedDocument } from "./docs-lock.js";
 import { bearerSchemes, groupsOf, operationsOf, resolve } from "./docs-model.js";
 import { DocumentView, methodBadge, pathNodes, prose } from "./docs-view.js";
 import { Session, TryPanel } from "./docs-try.js";
@@ -31,6 +32,7 @@ class Page {
         byID("title").textContent = title;
         byID("version").textContent = version;
         if (home) Object.assign(byID("home"), { href: `${this.session.base}/`, hidden: false });
+        byID("lock").remove();
         const main = byID("main");
         main.append(this.intro(title), ...this.groups.map((group) => this.group(group)));
         if (this.schemas.length) {
@@ -60,14 +62,20 @@ class Page {
         const scheme = resolve(this.root, this.root.components.securitySchemes[name]);
         // Browsers want a form around a password field. The form is never submitted.
         const attributes = { class: "field token", autocomplete: "off", onsubmit: (event) => event.preventDefault() };
+        const input = make("input", { id: "page-token", type: "password", autocomplete: "off", spellcheck: "false" });
+        const use = (token) => {
+            input.value = token;
+            docsTokens.set("docs", token);
+            this.session.set({ token });
+        };
+        input.value = this.session.token;
+        input.addEventListener("input", () => use(input.value.trim()));
+        const [own, role] = [docsTokens.get("node"), docsTokens.get("role")];
         return make("form", attributes,
-            make("label", { for: "page-token" }, "Bearer token"),
-            make("input", {
-                id: "page-token", type: "password", autocomplete: "off", spellcheck: "false",
-                oninput: (event) => this.session.set({ token: event.target.value.trim() }),
-            }),
-            prose(scheme.description),
-            make("p", { class: "note" }, "Kept in this page's memory, until it is closed."));
+            make("label", { for: "page-token" }, "Bearer token"), input, prose(scheme.description),
+            make("p", { class: "note" }, "This tab keeps the token until you close the tab."),
+            own && role && make("div", { class: "buttons" },
+                button("Use the node's token", () => use(own)), button("Use your other token", () => use(role))));
     }
 
     group(group) {
@@ -176,4 +184,9 @@ class Page {
     }
 }
 
-new Page(embeddedDocument()).show();
+async function startDocs() {
+    docsTokens.reloadWhenOutdated();
+    new Page(embeddedDocument() ?? await unlockedDocument()).show();
+}
+
+startDocs();

@@ -1,6 +1,7 @@
 // Sends requests from the page.
 
 import { button, make } from "../frame/page.js";
+import { docsTokens } from "./docs-lock.js";
 import { flatten, listOf } from "./docs-model.js";
 import { RequestFault, curlCommand, keyOf, makeRequest } from "./docs-request.js";
 import { exampleText } from "./docs-view.js";
@@ -8,8 +9,7 @@ import { AnswerView, readBody } from "./docs-answer.js";
 
 /** The values that all forms of the page share. The event `change` reports a new token or entity tag. */
 export class Session extends EventTarget {
-    /** Kept in memory only. */
-    token = "";
+    token = docsTokens.get("docs") ?? docsTokens.get("role") ?? docsTokens.get("node") ?? "";
     /** From the last answer that had an entity tag: `{ tag, source }`. */
     entityTag = undefined;
 

@@ -23,8 +23,6 @@ export class ScrollingList {
     constructor(source, scroller, body) {
         Object.assign(this, { source, scroller, body });
         this.loader = new ListLoader(source, () => this.drawSoon());
-        this.rowPixels = parseInt(getComputedStyle(body).getPropertyValue("--row"), 10);
-        this.maximumRows = Math.floor(maximumPixels / this.rowPixels);
         new ResizeObserver(() => this.draw()).observe(scroller);
         scroller.addEventListener("scroll", () => this.draw());
         body.addEventListener("keydown", (event) => this.#moveFocus(event));
@@ -51,6 +49,7 @@ export class ScrollingList {
 
     draw() {
         const { source, loader } = this;
+        this.#measure();
         const { items, total = 0, isComplete } = loader;
         const places = new Map();
         items.forEach((item, index) => {
@@ -69,6 +68,16 @@ export class ScrollingList {
         if (focused && control !== document.activeElement) this.#refocus(control, focused.index, items.length);
         source.onDraw(items, this.#top);
         loader.load(first - spareRows, end + spareRows);
+    }
+
+    /** Rows become cards on a narrow screen. The top row stays the same. */
+    #measure() {
+        const before = this.rowPixels;
+        this.rowPixels = parseInt(getComputedStyle(this.body).getPropertyValue("--row"), 10);
+        this.maximumRows = Math.floor(maximumPixels / this.rowPixels);
+        if (this.rowPixels === before || this.scroller.scrollTop === 0) return;
+        this.body.style.height = `${maximumPixels}px`;
+        this.scroller.scrollTop = this.#top * this.rowPixels;
     }
 
     /** Scrolls by the rows that came or went above the reader: by the least that any row in sight has moved. */
@@ -114,6 +123,6 @@ export class ScrollingList {
         event.preventDefault();
         const [controls, others] = [row, neighbour].map((element) => [...element.querySelectorAll("input, button")]);
         const control = others[controls.indexOf(event.target)];
-        (control.disabled ? others.at(-1) : control).focus();
+        (!control || control.disabled ? others.at(-1) : control)?.focus();
     }
 }

@@ -1,9 +1,12 @@
 // Talks to the node of the page: requests, the polls of its health, and the stream of its events.
 
 import { Client, ClientError } from "../client/client.js";
+import { TabTokens } from "../frame/tokens.js";
 
 /** The page is the root of the API, with a trailing slash or without. */
 export const apiRoot = location.origin + location.pathname.replace(/\/+$/, "");
+
+export const tabTokens = new TabTokens(apiRoot);
 
 export const todoEvents = "/events";
 
@@ -38,6 +41,10 @@ class NodeFault extends Error {
         this.status = status;
         this.errors = problem?.errors;
         this.isDenial = status === 401 || status === 403;
+        /** Other denials are about a field, a team or a limit. */
+        this.lacksRight = status === 401 || (status === 403 && reason.includes("no role with this right"));
+        /** The request of a batch that has failed. */
+        this.index = problem?.index;
     }
 }
 
@@ -93,10 +100,15 @@ export class NodeLink extends EventTarget {
     /** `state` is the document of the page. */
     constructor(state) {
         super();
+        if (state) tabTokens.set("node");
+        this.#headers = bearer(tabTokens.get("node"));
+        const contact = state || this.hasToken ? "connecting" : "locked";
         /** `contact` is connecting, answering, away or locked. `heardAt` is the time of `info`. */
-        this.health = {
-            contact: state ? "connecting" : "locked", info: state?.info, rates: state?.rates, heardAt: Date.now(),
-        };
+        this.health = { contact, info: state?.info, rates: state?.rates, heardAt: Date.now() };
+    }
+
+    get hasToken() {
+        return "Authorization" in this.#headers;
     }
 
     on(name, listener) {
@@ -125,7 +137,7 @@ export class NodeLink extends EventTarget {
 
     /** Returns the status with which the node refuses the token, if it does: 403 for the token of a role. */
     async unlock(token) {
-        this.#headers = bearer(token);
+        this.#useToken(token);
         this.#closeStream();
         await this.#poll();
         return this.health.contact === "locked" ? this.health.refusal : undefined;
@@ -140,6 +152,12 @@ export class NodeLink extends EventTarget {
         } catch (error) {
             throw new NodeFault(error instanceof ClientError ? error : {});
         }
+    }
+
+    #useToken(token) {
+        this.#headers = bearer(token);
+        tabTokens.set("node", token);
+        tabTokens.set("docs");
     }
 
     get #followsTodos() {
@@ -190,7 +208,7 @@ export class NodeLink extends EventTarget {
             if (!this.isLive && hasChanged) this.#emit(this.#followsTodos ? "reset" : "records");
         } catch (fault) {
             this.health = { ...before, contact: fault.isDenial ? "locked" : "away", refusal: fault.status };
-            if (fault.isDenial) this.#headers = {};
+            if (fault.isDenial) this.#useToken();
             this.#closeStream();
         }
         this.#emit("health");

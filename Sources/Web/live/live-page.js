@@ -3,7 +3,7 @@
 import { byID, embeddedDocument, onShortcut } from "../frame/page.js";
 import { clusterState, memberLink, showCluster } from "./live-cluster.js";
 import { TodoEditor } from "./live-editor.js";
-import { apiRoot, NodeLink } from "./live-node.js";
+import { apiRoot, bearer, NodeLink, tabTokens } from "./live-node.js";
 import { showRates } from "./live-rates.js";
 import { RecordTabs } from "./live-record-tabs.js";
 import { TodoList } from "./live-todos.js";
@@ -37,13 +37,13 @@ function contactWord({ health: { contact, info }, isLive }) {
         return document.body.classList.contains("on-collection") ? ["plain", "Polling"] : ["calm", "Locked"];
     }
     if (contact === "away") return ["bad", "No answer"];
-    if (!info.ready) return ["warn", "Not ready"];
+    if (info && !info.ready) return ["warn", "Not ready"];
     if (isLive) return ["good", "Live"];
     return contact === "connecting" ? ["calm", "Connecting"] : ["plain", "Polling"];
 }
 
 function banner({ contact, info, heardAt }) {
-    if (!info) return notice("bad", "The node does not answer.", "The page keeps trying.");
+    if (!info) return contact === "away" && notice("bad", "The node does not answer.", "The page keeps trying.");
     const links = info.members.map((member) => memberLink(member, info)).filter(Boolean).slice(0, 5);
     const others = links.length > 0 && [" Other nodes: ", links];
     if (contact === "away") {
@@ -79,16 +79,18 @@ function startPage(state) {
         patch(byID("refusal"));
         const token = byID("token").value.trim();
         const status = await node.unlock(token);
-        const refusal = status === 403 ? await tabs.openAsRole(token)
+        // The health refuses an admin token as it does a wrong one, and public collections take both.
+        const opensCollections = status === 403 || (status === 401
+            && await node.request("HEAD", "/docs", undefined, bearer(token)).then(() => true, () => false));
+        const refusal = opensCollections ? await tabs.openAsRole(token)
             : status && "The node does not accept this token.";
         if (!refusal) byID("token").value = "";
-        patch(byID("refusal"), refusal ?? (status === 403 && "Your token is a role's, and opens collections only. "
+        patch(byID("refusal"), refusal ?? (opensCollections && "Your token opens collections only. "
             + "The cluster and the todos need the node's own token."));
     });
     onShortcut("/", () => byID(tabs.table.collection ? "search" : "filter").focus());
     byID("docs").href = `${apiRoot}/docs`;
-    // A link cannot carry a token.
-    byID("docs").hidden = !state;
+    tabTokens.reloadWhenOutdated();
     showHealth(node);
     connectTodos(node, state);
     node.run();

@@ -1,8 +1,15 @@
-// The collections and views that the reader may see, and the token of the reader's role.
+// The collections and views that the reader may see, and the token of the reader's role. An admin token counts as one.
 
 import { button, byID } from "../frame/page.js";
-import { bearer } from "./live-node.js";
+import { bearer, tabTokens } from "./live-node.js";
 import { onSubmit, patch } from "./live-view.js";
+
+const deeds = { create: "create records in", update: "change records of", delete: "delete records of" };
+
+/** The roles that a declaration gives "read", "create", "update" or "delete". */
+export function rolesFor({ access }, verb) {
+    return access?.[verb] ?? (verb in deeds ? access?.write : undefined) ?? [];
+}
 
 export class RecordAccess {
     /** `undefined` until the node has answered. */
@@ -13,7 +20,9 @@ export class RecordAccess {
     wasRevoked = false;
     /** The last attempt to read the collections has failed. */
     isStale = false;
-    #token;
+    #token = tabTokens.get("role");
+    /** The number of records by collection, at the last read. The node leaves out slow counts. */
+    counts = new Map();
     /** The names of the collections that the role may read. The others get the node's general token. */
     #ofRole = new Set();
     /** How many reads of the collections have begun, and the latest one whose answer counts. */
@@ -39,6 +48,28 @@ export class RecordAccess {
         return this.#token !== undefined;
     }
 
+    find(name) {
+        return this.collections?.find((collection) => collection.name === name);
+    }
+
+    /** Each `field` of a `source` that refers to this collection. */
+    referrers({ name }) {
+        return this.collections.filter(({ isView }) => !isView).flatMap((source) => Object.keys(source.fields)
+            .filter((field) => source.fields[field].references === name).map((field) => ({ source, field })));
+    }
+
+    /** The reader's teams, if the token is a JWT. They are only suggestions, so the signature does not matter. */
+    teams({ team }) {
+        try {
+            const payload = atob(this.#token.split(".")[1].replaceAll("-", "+").replaceAll("_", "/"));
+            const claims = JSON.parse(new TextDecoder().decode(Uint8Array.from(payload, (one) => one.charCodeAt(0))));
+            const claim = claims[team.claim] ?? team.claim.split(".").reduce((value, name) => value[name], claims);
+            return [claim].flat().filter((value) => typeof value === "string");
+        } catch {
+            return [];
+        }
+    }
+
     ask() {
         patch(byID("role-refusal"));
         byID("role").showModal();
@@ -50,8 +81,7 @@ export class RecordAccess {
         if (fault?.status === 401) return "The node does not accept this token.";
         if (fault?.status === 403) return "The node knows this token, but it may not read any collection.";
         if (fault) return fault.message;
-        this.#token = token;
-        this.wasRevoked = false;
+        this.#keep(token);
         await this.read();
     }
 
@@ -67,11 +97,12 @@ export class RecordAccess {
         this.#takenRead = read;
         this.isStale = [general, role].some((list) => list?.fault && !list.fault.isDenial);
         if (this.isStale) return;
-        if (role?.fault?.status === 401) [this.#token, this.wasRevoked] = [undefined, true];
+        if (role?.fault?.status === 401) this.#keep();
         this.#ofRole = new Set(role?.collections.map(({ name }) => name));
         const others = general.collections.filter(({ name }) => !this.#ofRole.has(name));
-        this.collections = [...others, ...role?.collections ?? []]
-            .map(({ name, fields, ttl, history, view }) => ({ name, fields, ttl, history, isView: Boolean(view) }))
+        const all = [...others, ...role?.collections ?? []];
+        this.counts = new Map(all.map(({ name, count }) => [name, count]));
+        this.collections = all.map(({ count, view, ...declaration }) => ({ ...declaration, isView: Boolean(view) }))
             .sort((a, b) => a.isView - b.isView || (a.name < b.name ? -1 : 1));
         this.hasMore = general.hasMore && (role?.hasMore ?? true);
         this.onChange();
@@ -85,10 +116,14 @@ export class RecordAccess {
         return this.node.request(method, path, body, this.headers(collection), parse);
     }
 
-    /** Words for a 401 or a 403. `action` is "read", "write" or "read and write". */
-    denial({ name }, action, { status }) {
-        if (!this.#ofRole.has(name)) return `To ${action} ${name}, you need the token of a role that may do so.`;
-        if (status === 403) return `Your token's role may not ${action} ${name}.`;
+    /** Words for a 401 or a 403. `action` is "read", "create", "update", "delete" or "read and write". */
+    denial(collection, action, { status, lacksRight, message }) {
+        if (!lacksRight) return message;
+        const [deed, roles] = [`${deeds[action] ?? action} ${collection.name}`, rolesFor(collection, action)];
+        const others = roles.length > 0 ? ` That is for: ${roles.join(", ")}.` : "";
+        const isOfRole = this.#ofRole.has(collection.name);
+        if (!isOfRole) return `To ${deed}, you need the token of a role that may do so.${others}`;
+        if (status === 403) return `Your token's role may not ${deed}.${others}`;
         return "The node no longer accepts your token.";
     }
 
@@ -96,6 +131,13 @@ export class RecordAccess {
     explain(collection, action, fault) {
         if (!fault.isDenial) return fault.message;
         return [this.denial(collection, action, fault), " ", button("Enter a token", () => this.ask())];
+    }
+
+    /** Without `token`, the node has refused the present one. */
+    #keep(token) {
+        [this.#token, this.wasRevoked] = [token, !token];
+        tabTokens.set("role", token);
+        tabTokens.set("docs");
     }
 
     async #list(token) {

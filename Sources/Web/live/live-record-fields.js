@@ -25,7 +25,10 @@ export class FieldInput {
     /** A set is edited with one element on each line, unless lines cannot hold its elements. */
     #hasLines;
 
-    /** `isStored`: the value is that of a record, and not the default for a new one. */
+    /**
+     * `isStored`: the value is that of a record, and not the default for a new one. Besides the declared keys, the
+     * `rule` may have `isFixed`, `remarks` for the label, and `suggestions`.
+     */
     constructor(name, rule, value, isStored) {
         Object.assign(this, { name, rule, isStored });
         this.#value = value;
@@ -38,8 +41,16 @@ export class FieldInput {
         const isLong = ["json", "set"].includes(rule.type) || text.includes("\n");
         this.element = options ? make("select", attributes, options) : make(isLong ? "textarea" : "input", attributes);
         this.element.value = text;
+        if (rule.isFixed) this.element[options ? "disabled" : "readOnly"] = true;
+        else if (rule.type === "timestamp") this.element.placeholder = "YYYY-MM-DDThh:mm:ssZ";
+        if (rule.suggestions) this.element.setAttribute("list", `page-suggestions-${name}`);
         // A browser changes line ends, which must not count as an edit.
         this.#shown = this.element.value;
+    }
+
+    get nodes() {
+        const options = this.rule.suggestions?.map((value) => make("option", { value }));
+        return [this.element, options && make("datalist", { id: `page-suggestions-${this.name}` }, options)];
     }
 
     get isChanged() {
@@ -48,7 +59,9 @@ export class FieldInput {
 
     get kindText() {
         const form = this.rule.type === "set" && (this.#hasLines ? "one element on each line" : "as JSON");
-        return [this.rule.type, this.rule.required && "required", form].filter(Boolean).join(", ");
+        const { type, references, required, remarks = [] } = this.rule;
+        return [references ? `→ ${references}` : type, required && "required", form, ...remarks]
+            .filter(Boolean).join(", ");
     }
 
     /** What a save adds to a stored counter, as a `BigInt`; `undefined` unless the text is an integer. */

@@ -1,6 +1,7 @@
 // What the reader asks of a table: the search, a filter above each column, and the order. The URL keeps all of it.
 
 import { button, byID, make } from "../frame/page.js";
+import { RecordPicker } from "./live-record-picker.js";
 
 const signs = { "<=": "lte", ">=": "gte", "!=": "ne", "<": "lt", ">": "gt", "=": "eq" };
 const textTypes = ["string", "json"];
@@ -33,24 +34,24 @@ export class RecordFilters {
 
     constructor(onChange) {
         this.onChange = onChange;
-        byID("records").addEventListener("input", () => {
+        byID("records").addEventListener("input", ({ target }) => {
+            if (target.type !== "search") return;
             clearTimeout(this.#typingTimer);
             this.#typingTimer = setTimeout(() => this.#change(), typingMilliseconds);
         });
+        byID("filters-open").addEventListener("click", () => {
+            byID("filters-open").ariaExpanded = `${byID("grid").classList.toggle("filtering")}`;
+            byID("grid").scrollTop = 0;
+        });
     }
 
-    /** Makes the head of the table. */
-    showColumns(name, columns) {
-        [this.#name, this.#query] = [name, undefined];
-        const controls = (name, type) => [
-            button(name, () => this.#toggleSort(name), { class: "quiet", title: `${name}: ${type}` }),
-            make("input", {
-                type: "search", name, "data-type": type, "aria-label": `Filter by ${name}`, autocomplete: "off",
-                placeholder: type === "set" ? "has" : textTypes.includes(type) ? "text" : "= < >",
-            }),
-        ];
-        byID("grid-head").replaceChildren(...columns.map(({ name, type, isFixed }) => make("div",
-            { role: "columnheader", class: type }, isFixed ? make("span", {}, name) : controls(name, type))));
+    /** Makes the head of the table. `tick` stands before the first column. */
+    showColumns(requests, columns, tick) {
+        [this.#name, this.#query] = [requests.collection.name, undefined];
+        byID("grid-head").replaceChildren(...columns.map((column, index) => make("div",
+            { role: "columnheader", class: column.type }, index === 0 && tick,
+            column.isFixed ? make("span", {}, column.name)
+                : this.#controls(column, requests.referredBy(column.name)))));
     }
 
     /** Takes the query of the URL. Returns whether the table asks for other records afterwards. */
@@ -68,7 +69,22 @@ export class RecordFilters {
 
     /** The search comes first. */
     get #inputs() {
-        return [...byID("records").querySelectorAll("input")];
+        return [...byID("records").querySelectorAll("[type=search]")];
+    }
+
+    /** `target` has the requests of the collection that the column refers to. */
+    #controls({ name, type }, target) {
+        const input = make("input", {
+            id: `page-filter-${name}`, type: "search", name, "data-type": target ? "reference" : type,
+            "aria-label": `Filter by ${name}`, autocomplete: "off",
+            placeholder: target ? "choose" : type === "set" ? "has" : textTypes.includes(type) ? "text" : "= < >",
+        });
+        const picker = target && new RecordPicker(input, target, ({ id }) => {
+            input.value = `= ${id}`;
+            this.#change();
+        });
+        const title = `${name}: ${target ? `id in ${target.collection.name}` : type}`;
+        return [button(name, () => this.#toggleSort(name), { class: "quiet", title }), input, picker?.list];
     }
 
     #toggleSort(name) {
@@ -78,7 +94,7 @@ export class RecordFilters {
 
     #change() {
         // The reader may have left the tab meanwhile.
-        if (location.hash.split("?")[0] !== `#/${this.#name}`) return;
+        if (location.hash.split(/[/?]/)[1] !== this.#name) return;
         const typed = [...this.#inputs.map(({ name, value }) => [name, value]), ["_sort", this.sort]];
         const query = this.#query = `${new URLSearchParams(typed.filter(([, value]) => value))}`;
         history.replaceState(null, "", `#/${this.#name}${query && "?"}${query}`);
@@ -91,5 +107,6 @@ export class RecordFilters {
             parentElement.ariaSort = this.sort === name ? "ascending" : this.sort === `-${name}` ? "descending" : null;
         }
         this.conditions = Object.fromEntries(this.#inputs.map(condition).filter(Boolean));
+        byID("filters-open").classList.toggle("plain", Object.keys(this.conditions).some((name) => name !== "_q"));
     }
 }

@@ -2,7 +2,9 @@
 
 import { byID, make } from "../frame/page.js";
 import { FieldInput } from "./live-record-fields.js";
-import { durationText, onSubmit, patch } from "./live-view.js";
+import { idTwin, matchesURL, recordName } from "./live-record-names.js";
+import { ReferenceInput } from "./live-record-reference.js";
+import { durationText, onSubmit, patch, timeElement } from "./live-view.js";
 
 function expiryText({ ttl }, record) {
     return [
@@ -16,18 +18,54 @@ function incrementText(increment) {
     return increment < 0 ? `subtracts ${-increment}` : `adds ${increment}`;
 }
 
+/** The declared rule of a field, with what follows from the collection's key, owner and team. */
+function formRule({ access, collection }, name, isStored) {
+    const { fields: { [name]: rule }, key, owner, team } = collection;
+    const [isKey, teams] = [key?.includes(name), name === team?.field ? access.teams(collection) : undefined];
+    const remarks = [
+        isKey && (isStored ? "key, cannot change" : "key"), rule.auto && "set by the node",
+        name === owner && (isStored ? "owner" : "owner: a login fills it in"), teams && "team",
+        rule.write && `only for ${rule.write.join(", ") || "the admin"}`,
+    ];
+    const isFixed = (isKey && isStored) || Boolean(rule.auto);
+    return { ...rule, ...(teams?.length === 1 && { default: teams[0] }), remarks, isFixed, suggestions: teams };
+}
+
+function formFields(requests, record, presets) {
+    const { collection } = requests;
+    const twin = idTwin(collection);
+    const fields = Object.keys(collection.fields).sort((a, b) => (a === twin) - (b === twin)).map((name) => {
+        const [rule, target] = [formRule(requests, name, Boolean(record)), requests.referredBy(name)];
+        const value = (record ? record[name] : presets?.get(name) ?? rule.default) ?? null;
+        return target && !rule.enum
+            ? new ReferenceInput(name, { ...rule, suggestions: undefined }, value, Boolean(record), target)
+            : new FieldInput(name, rule, value, Boolean(record));
+    });
+    if (record || collection.key) return fields;
+    return [...fields, new FieldInput("id", { type: "string", remarks: ["the node makes one if empty"] }, null, false)];
+}
+
+function referrerLinks({ access, collection }, { id }) {
+    const links = access.referrers(collection).map(({ source, field }) =>
+        make("a", { class: "element", href: matchesURL(source, field, id) }, `${source.name} · ${field}`));
+    return links.length > 0 && ["Records that refer to this one:", links];
+}
+
 export class RecordForm {
+    /** The fragment of the URL under which the form was opened. */
+    url;
     #requests;
     #record;
     #fields = [];
     /** The `#fields` of the request that is under way. A second press must not add to a counter again. */
     #sending;
 
-    /** `history` is the `RecordHistory`. `onWritten` gets the answer, and the id after a delete. */
+    /** `history` is the `RecordHistory`. `onWritten` gets the answer, and the ids after a delete. */
     constructor(history, onWritten) {
         this.onWritten = onWritten;
         onSubmit("record-form", () => this.#save());
         byID("record-fields").addEventListener("input", () => this.#showHints());
+        byID("record-body").addEventListener("click", (event) => this.#guardDraft(event));
         byID("record-delete").addEventListener("click", () => this.#delete());
         byID("record-cancel").addEventListener("click", () => byID("record").close());
         byID("record-history").addEventListener("click", () => {
@@ -36,25 +74,37 @@ export class RecordForm {
         });
     }
 
-    /** Without `record`, for a new one. */
-    open(requests, record) {
+    /** Without `record`, for a new one. `presets` is a map with values for its fields. */
+    open(requests, record, presets) {
         const { collection } = this.#requests = requests;
-        this.#record = record;
-        const rules = [...(record ? [] : [["id", { type: "string" }]]), ...Object.entries(collection.fields)];
-        this.#fields = rules.map(([name, rule]) =>
-            new FieldInput(name, rule, record ? record[name] : rule.default ?? null, Boolean(record)));
-        byID("record-fields").replaceChildren(...this.#fields.flatMap(({ name, kindText, element }) => [
-            make("label", { for: element.id }, name, " ", make("span", { class: "note" }, kindText)), element,
+        [this.#record, this.url] = [record, location.hash];
+        this.#fields = formFields(requests, record, presets);
+        byID("record-fields").replaceChildren(...this.#fields.map(({ name, kindText, element, nodes }) => make("div",
+            {}, make("label", { for: element.id }, name, " ", make("span", { class: "note" }, kindText)), nodes,
             make("p", { id: `page-hint-${name}`, class: "note" }),
-            make("p", { id: `page-fault-${name}`, class: "fault" }),
-        ]));
-        patch(byID("record-title"), record ? record.id : `New record in ${collection.name}`);
+            make("p", { id: `page-fault-${name}`, class: "fault" }))));
+        const [title, place] = [recordName(collection, record), record && `${collection.name} ${record.id}`];
+        patch(byID("record-title"), title ?? place ?? `New record in ${collection.name}`);
+        patch(byID("record-place"), record && [title && `${place} · `, "created ", timeElement(record.created_at)]);
+        patch(byID("record-referrers"), record && referrerLinks(requests, record));
         patch(byID("record-expiry"), expiryText(collection, record));
         patch(byID("record-fault"));
         patch(byID("record-delete"), "Delete");
         byID("record-delete").hidden = !record;
         byID("record-history").hidden = !record || !collection.history;
         byID("record").showModal();
+        byID("record-body").scrollTop = 0;
+        // The keyboard of a telephone would cover a record that the reader only wants to see.
+        const first = !record && this.#fields.find(({ rule }) => !rule.isFixed)?.element;
+        (first || byID("record-title")).focus();
+    }
+
+    /** A link leads away from the form. */
+    #guardDraft(event) {
+        if (!event.target.closest("a") || event.ctrlKey || event.metaKey) return;
+        if (!this.#fields.some((field) => field.isChanged)) return byID("record").close();
+        event.preventDefault();
+        patch(byID("record-fault"), "Save or cancel your changes before you follow a link.");
     }
 
     #showHints() {
@@ -66,14 +116,16 @@ export class RecordForm {
 
     /** Sends only the fields that the reader has changed, so that other writes to the record stay. */
     async #save() {
-        const changes = this.#fields.filter((field) => field.isChanged)
-            .map((field) => ({ name: field.name, ...field.read() }));
+        const fields = this.#fields;
+        const changes = await Promise.all(fields.filter((field) => field.isChanged)
+            .map(async (field) => ({ name: field.name, ...await field.read() })));
+        if (fields !== this.#fields || !byID("record").open) return;
         const faults = changes.filter(({ fault }) => fault)
             .map(({ name, fault }) => ({ location: `body.${name}`, message: fault }));
         if (faults.length > 0) return this.#showFaults(faults);
         const values = Object.fromEntries(changes.map(({ name, value }) => [name, value]));
         const counters = this.#fields.filter(({ increment }) => increment);
-        const fault = await this.#send(() =>
+        const fault = await this.#send(this.#record ? "update" : "create", () =>
             (this.#record ? this.#requests.change(this.#record.id, values) : this.#requests.create(values)));
         if (!fault || fault.status < 500) return;
         // The increments may have counted, so another press of Save must not send them again.
@@ -89,26 +141,36 @@ export class RecordForm {
             patch(byID("record-delete"), this.#requests.collection.history ? "Really delete?" : "Delete for good?");
             return byID("record-delete").scrollIntoView({ block: "nearest" });
         }
-        await this.#send(() => this.#requests.delete(this.#record.id), this.#record.id);
+        await this.#send("delete", () => this.#requests.delete(this.#record.id), [this.#record.id]);
     }
 
     /** Returns the fault, if the form shows one. */
-    async #send(request, deletedID) {
+    async #send(verb, request, deletedIDs) {
         if (this.#sending === this.#fields) return;
         const fields = this.#sending = this.#fields;
         try {
             const answer = await request();
             if (fields === this.#fields) byID("record").close();
-            this.onWritten(answer, deletedID);
+            this.onWritten(answer, deletedIDs);
         } catch (fault) {
             if (fields !== this.#fields) return;
-            const { access, collection } = this.#requests;
-            const isTaken = !this.#record && fault.status === 409;
-            this.#showFaults(isTaken ? [{ location: "body.id", message: fault.message }] : fault.errors,
-                access.explain(collection, "write", fault));
+            this.#showRefusal(verb, fault);
             return fault;
         } finally {
             if (fields === this.#sending) this.#sending = undefined;
+        }
+    }
+
+    #showRefusal(verb, fault) {
+        const { access, collection } = this.#requests;
+        if (verb === "create" && fault.status === 409) {
+            const key = collection.key && new Intl.ListFormat("en").format(collection.key);
+            if (key) this.#showFaults([], `A record with this ${key} already exists.`);
+            else this.#showFaults([{ location: "body.id", message: fault.message }]);
+        } else if (verb !== "create" && fault.status === 404 && (collection.owner || collection.team)) {
+            this.#showFaults([], `Your token may not ${verb} this record, or the record is gone.`);
+        } else {
+            this.#showFaults(fault.errors, access.explain(collection, verb, fault));
         }
     }
 

@@ -1,12 +1,52 @@
 // The requests about single records, their history and their conflicts.
 
 import { nextCursor } from "../client/client.js";
+import { idTwin } from "./live-record-names.js";
+
+/** Without an index on `created_at`, each page of the newest records scans the whole collection. */
+const maximumScannedRecords = 20_000;
+/** Proxies refuse longer URLs than about 8 kB. */
+const idQueryLength = 4000;
 
 /** Each method throws a `NodeFault`. Writes return the node's answer. */
 export class RecordRequests {
     /** `access` is the `RecordAccess`. */
     constructor(access, collection) {
         Object.assign(this, { access, collection });
+    }
+
+    /** The `sort` for "newest first", or "" where only the order of ids is cheap. An import gives many equal times. */
+    get firstOrder() {
+        const { name, isView, indexes = [] } = this.collection;
+        const isCheap = this.access.counts.get(name) <= maximumScannedRecords;
+        if (isView || !(isCheap || indexes.some(([first]) => first === "created_at"))) return "";
+        const twin = isCheap && idTwin(this.collection);
+        return twin ? `-created_at,-${twin}` : "-created_at";
+    }
+
+    /** The requests of the collection that a field refers to; `undefined` if there is none that the reader may read. */
+    referredBy(field) {
+        const target = this.access.find(this.collection.fields[field]?.references);
+        return target && new RecordRequests(this.access, target);
+    }
+
+    async search(words, limit) {
+        const sort = this.firstOrder;
+        const query = new URLSearchParams({ limit, ...(words && { _q: words }), ...(sort && { sort }) });
+        return (await this.#send("GET", `${this.#path()}?${query}`)).value;
+    }
+
+    /** The set of those `ids` that have a record. */
+    async existing(ids) {
+        const [found, rest] = [new Set(), [...ids]];
+        while (rest.length > 0) {
+            const query = new URLSearchParams({ fields: "id" });
+            while (rest.length > 0 && query.size < 100 && `${query}`.length < idQueryLength) {
+                query.append("id", rest.pop());
+            }
+            for (const { id } of (await this.#send("GET", `${this.#path()}?${query}`)).value) found.add(id);
+        }
+        return found;
     }
 
     /** `undefined` if there is no such record. */
@@ -36,6 +76,11 @@ export class RecordRequests {
 
     delete(id) {
         return this.#send("DELETE", this.#path(id));
+    }
+
+    /** Deletes all or none. */
+    deleteAll(ids) {
+        return this.#batch(ids.map((id) => ({ method: "DELETE", url: this.#path(id) })));
     }
 
     /** A page of `versions`, the latest first, and the cursor `next` if older ones follow. */

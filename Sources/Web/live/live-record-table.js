@@ -8,14 +8,21 @@ import { valueNodes } from "./live-record-fields.js";
 import { RecordFilters } from "./live-record-filters.js";
 import { RecordForm } from "./live-record-form.js";
 import { RecordHistory } from "./live-record-history.js";
+import { idTwin, recordName, referenceLink } from "./live-record-names.js";
 import { RecordRequests } from "./live-record-requests.js";
+import { showSchema } from "./live-record-schema.js";
+import { RecordSelection } from "./live-record-selection.js";
 import { ColumnWidths } from "./live-record-widths.js";
 import { counted, notice, patch, quoted, valueText } from "./live-view.js";
 
-/** The `name` and the `type` of each column. A list can neither filter nor sort by one that `isFixed`. */
-function columnsOf({ fields, ttl, isView }) {
+/**
+ * The `name` and the `type` of each column, and the `target` of a reference. A list can neither filter nor sort by a
+ * column that `isFixed`.
+ */
+function columnsOf({ fields, ttl, isView }, access) {
     const types = { id: { type: "string" }, ...fields, ...(!isView && { created_at: { type: "timestamp" } }) };
-    const columns = Object.entries(types).map(([name, { type }]) => ({ name, type }));
+    const columns = Object.entries(types)
+        .map(([name, { type, references }]) => ({ name, type, target: access.find(references) }));
     return ttl ? [...columns, { name: "expires_at", type: "timestamp", isFixed: true }] : columns;
 }
 
@@ -25,45 +32,89 @@ export class RecordTable {
     /** `undefined` while the page shows the todos. */
     collection;
     #columns;
-    #requests;
+    requests;
+    /** The declarations that the columns were made of, as JSON. */
+    #declarations;
+    /** A field that has no column, since it has only repeated the ids so far. */
+    #twin;
+    /** Stays as it is between restarts, since a cursor belongs to one order. */
+    #sort;
     #filters = new RecordFilters(() => this.#restart());
     #widths = new ColumnWidths(byID("grid"));
     #pollsSinceFault = 0;
 
     constructor(node, access) {
         Object.assign(this, { node, access, list: new ScrollingList(this, byID("grid"), byID("grid-rows")) });
-        const onWritten = (answer, deletedID) => this.#showWritten(answer, deletedID);
+        const onWritten = (answer, deletedIDs) => this.showWritten(answer, deletedIDs);
+        this.selection = new RecordSelection(this);
         this.history = new RecordHistory(onWritten);
         this.conflicts = new RecordConflicts(node, onWritten);
         this.form = new RecordForm(this.history, onWritten);
         // Only the node can tell the place of a record in any order, so its events are not applied one by one.
         node.on("records", () => this.list.loader.refresh());
         node.on("health", () => this.#retry());
-        byID("record-new").addEventListener("click", () => this.form.open(this.#requests));
-        byID("history-open").addEventListener("click", () => this.history.open(this.#requests));
+        byID("record-new").addEventListener("click", () => this.#create());
+        byID("schema-open").addEventListener("click", () => showSchema(this.collection));
+        byID("schema-close").addEventListener("click", () => byID("schema").close());
+        byID("history-open").addEventListener("click", () => this.history.open(this.requests));
         byID("csv").addEventListener("click", () => this.#download());
     }
 
     /** `query` is that of the URL. An unchanged declaration and query keep their place, also with another token. */
     show(collection, query) {
-        const isSame = JSON.stringify(collection) === JSON.stringify(this.collection);
+        const declarations = JSON.stringify(collection && [collection, columnsOf(collection, this.access)]);
+        const isSame = declarations === this.#declarations && !this.#isNamed(this.#twin, query);
+        this.#declarations = declarations;
         this.collection = collection;
-        this.#requests = collection && new RecordRequests(this.access, collection);
-        this.conflicts.show(this.#requests);
+        this.requests = collection && new RecordRequests(this.access, collection);
+        this.conflicts.show(this.requests);
         if (!collection) return this.node.follow(todoEvents);
         if (!isSame) {
-            this.#columns = columnsOf(collection);
-            this.#filters.showColumns(collection.name, this.#columns);
-            this.#widths.restart(this.#columns);
+            this.#showColumns(this.#isNamed(idTwin(collection), query) ? undefined : idTwin(collection));
             byID("history-open").hidden = !collection.history;
             byID("record-new").hidden = collection.isView;
-            byID("grid-rows").classList.toggle("view", collection.isView);
+            byID("grid").classList.toggle("view", collection.isView);
             byID("grid").scrollLeft = 0;
             patch(byID("records-title"), collection.name);
             patch(byID("records-remark"));
         }
         if (this.#filters.take(query) || !isSame) this.#restart();
         else this.#follow();
+    }
+
+    /** Opens the form of a record that a link names. */
+    async open(id) {
+        const [{ requests }, { hash }] = [this, location];
+        const title = `${quoted(id)} cannot be shown.`;
+        try {
+            const record = await requests.find(id);
+            if (location.hash !== hash) return;
+            if (record) this.form.open(requests, record);
+            else this.#remark(notice("warn", title, "The record is missing, or your token may not read it."));
+        } catch (fault) {
+            this.#remark(notice("bad", title, this.access.explain(requests.collection, "read", fault)));
+        }
+    }
+
+    /** The ids of the first matching records; `undefined` after a fault, which the table shows. */
+    async firstIDs(limit) {
+        try {
+            return (await this.#list({ limit, fields: "id" })).value.map(({ id }) => id);
+        } catch (fault) {
+            this.#remark(notice("bad", "The records cannot be selected.", fault.message));
+        }
+    }
+
+    showWritten({ status }, deletedIDs = []) {
+        const reason = "Fewer nodes have confirmed the write than the collection asks for.";
+        const [id, isOne] = [deletedIDs[0], deletedIDs.length === 1];
+        const deleted = isOne ? `${quoted(id)} is deleted.` : `${counted(deletedIDs.length, "record")} are deleted.`;
+        const undo = isOne && this.collection?.history !== undefined
+            && button("Undo in its history", () => this.history.open(this.requests, id));
+        this.#remark(status === 202 && notice("warn", "Saved on this node.", reason),
+            deletedIDs.length > 0 && notice("plain", deleted, undo));
+        this.selection.drop(id);
+        this.list.loader.refresh();
     }
 
     /** Each read of a view runs its SQL. */
@@ -76,7 +127,14 @@ export class RecordTable {
     }
 
     async read(page) {
-        const answer = await this.#list({ count: true, ...page });
+        const [columns, twin] = [this.#columns, this.#twin];
+        const _expand = columns.filter(({ target }) => target).map(({ name }) => name).join(",");
+        const answer = await this.#list({ count: true, ...page, ...(_expand && { _expand }) });
+        const differs = (record) => record[twin] !== null && valueText(record[twin]) !== record.id;
+        if (twin && this.collection && columns === this.#columns && answer.value.some(differs)) {
+            this.#showColumns();
+            this.#filters.take(new URLSearchParams(location.hash.split("?")[1]));
+        }
         // The id of a view's row may be a number, which is an object here and so no key.
         return { ...answer, value: answer.value.map((record) => ({ ...record, id: valueText(record.id) })) };
     }
@@ -86,12 +144,12 @@ export class RecordTable {
         const show = (record, index) => {
             const { isView } = this.collection ?? {};
             element.ariaRowIndex = index + 2;
-            element.onclick = isView ? null : () => this.form.open(this.#requests, record);
-            patch(element, this.#columns.map(({ name, type }) => make("div",
-                // No form shows the whole text of a view's cell.
-                { role: "cell", class: type, title: isView && valueText(record[name], type).slice(0, 1000) },
-                name === "id" && !isView
-                    ? button(record.id, undefined, { class: "quiet" }) : valueNodes(record[name], type, 100))));
+            element.onclick = ({ target, shiftKey }) => {
+                if (target.matches("input")) this.selection.toggle(record.id, shiftKey);
+                else if (!isView && !target.closest("a, .tick")) this.form.open(this.requests, record);
+            };
+            patch(element, this.#columns.map((column) => this.#cell(record, column, isView)));
+            if (!isView) element.querySelector("input").checked = this.selection.has(record.id);
         };
         return { element, show };
     }
@@ -103,14 +161,51 @@ export class RecordTable {
         const noun = this.collection.isView ? "row" : "record";
         const rest = total > this.list.maximumRows ? "; filter to see the last ones" : "";
         patch(byID("records-count"), total !== undefined && counted(total, noun) + rest);
+        const isFiltered = Object.keys(this.#filters.conditions).length > 0;
+        patch(byID("records-empty"), total === 0 && (isFiltered ? `No ${noun} matches.` : `No ${noun}s yet.`));
+        this.selection.draw(total);
         const column = /^query\.(\w+):/.exec(fault?.errors?.[0]?.location)?.[1];
         const message = fault?.isDenial ? this.access.denial(this.collection, "read", fault) : fault?.message;
         patch(byID("records-fault"), message && notice("bad", (column ? `Filter by ${column}: ` : "") + message));
     }
 
+    #isNamed(field, query) {
+        return field !== undefined && (query.has(field) || [field, `-${field}`].includes(query.get("_sort")));
+    }
+
+    #showColumns(twin) {
+        this.#twin = twin;
+        this.#columns = columnsOf(this.collection, this.access).filter(({ name }) => name !== twin);
+        const tick = !this.collection.isView && make("label", { class: "tick" }, this.selection.allBox);
+        this.#filters.showColumns(this.requests, this.#columns, tick);
+        this.#widths.restart(this.#columns);
+    }
+
+    /** A card shows `data-title` before the content. */
+    #cell(record, column, isView) {
+        const { name, type, target } = column;
+        const attributes = { role: "cell", class: type, "data-title": name };
+        if (name === "id" && !isView) {
+            const box = make("input", { type: "checkbox", "aria-label": `Select ${record.id}` });
+            attributes["data-title"] = recordName(this.collection, record) ?? this.collection?.name;
+            return make("div", attributes,
+                make("label", { class: "tick" }, box), button(record.id, undefined, { class: "quiet" }));
+        }
+        // No form shows the whole text of a view's cell.
+        if (isView) attributes.title = valueText(record[name], type).slice(0, 1000);
+        return make("div", attributes, target ? referenceLink(record, column) : valueNodes(record[name], type, 100));
+    }
+
+    /** Among the albums of one artist, a new album is of that artist. */
+    #create() {
+        const presets = this.#columns.filter(({ target }) => target)
+            .map(({ name }) => [name, this.#filters.conditions[`${name}:eq`]]);
+        this.form.open(this.requests, undefined, new Map(presets));
+    }
+
     #list(parameters, parse) {
         const { collection } = this;
-        const { conditions, sort } = this.#filters;
+        const [{ conditions }, sort] = [this.#filters, this.#sort];
         const query = new URLSearchParams({ ...conditions, ...(sort && { sort }), ...parameters });
         const path = `/api/${collection.name}?${query}`;
         return this.access.request(collection, "GET", path, undefined, parse).catch((fault) => {
@@ -131,20 +226,13 @@ export class RecordTable {
             setTimeout(() => URL.revokeObjectURL(href), 60_000);
         } catch (fault) {
             const reason = this.access.explain(collection, "read", fault);
-            byID("records-remark").replaceChildren(notice("bad", `${collection.name}.csv is not saved.`, reason));
+            this.#remark(notice("bad", `${collection.name}.csv is not saved.`, reason));
         }
         byID("csv").disabled = false;
     }
 
-    #showWritten({ status }, deletedID) {
-        const reason = "Fewer nodes have confirmed the write than the collection asks for.";
-        const offer = deletedID !== undefined && this.collection?.history !== undefined;
-        const open = () => this.history.open(this.#requests, deletedID);
-        byID("records-remark").replaceChildren(...[
-            status === 202 && notice("warn", "Saved on this node.", reason),
-            offer && notice("plain", `${quoted(deletedID)} is deleted.`, button("Undo in its history", open)),
-        ].filter(Boolean));
-        this.list.loader.refresh();
+    #remark(...notices) {
+        byID("records-remark").replaceChildren(...notices.filter(Boolean));
     }
 
     /** Repeats a failed read after 1, 2, 4… polls, since the read may be too slow for the node. */
@@ -155,6 +243,11 @@ export class RecordTable {
     }
 
     #restart() {
+        const { firstOrder } = this.requests;
+        // Ids are texts, and would sort as 1, 10, 100.
+        const idField = this.#twin && firstOrder.endsWith(this.#twin) ? this.#twin : "id";
+        this.#sort = this.#filters.sort.replace(/^(-?)id$/, `$1${idField}`) || firstOrder;
+        this.selection.clear();
         this.#follow();
         this.list.restart();
     }

@@ -1,20 +1,34 @@
-// A tab for each collection and view that the reader may see.
+// Shows what the URL names: `#/` for the cluster, `#/albums?…` for a table, and `#/albums/7` for a record.
 
-import { button, byID, make } from "../frame/page.js";
+import { button, byID } from "../frame/page.js";
 import { declarationDigest } from "./live-cluster.js";
 import { RecordAccess } from "./live-record-access.js";
+import { Sidebar } from "./live-record-sidebar.js";
 import { RecordTable } from "./live-record-table.js";
 import { notice, patch } from "./live-view.js";
+
+function decodedID(text) {
+    try {
+        return decodeURIComponent(text);
+    } catch {
+        return text;
+    }
+}
 
 export class RecordTabs {
     /** A URL that names no tab leads to the first collection, but only before the reader has seen the todos. */
     #hasLanded = false;
+    /** The form of the record that the URL names has been opened. */
+    #hasOpened = false;
 
     constructor(node) {
         this.node = node;
         this.access = new RecordAccess(node, () => this.#choose());
         this.table = new RecordTable(node, this.access);
-        document.body.classList.toggle("is-landing", !location.hash && Boolean(declarationDigest(node.health.info)));
+        this.sidebar = new Sidebar(this.access);
+        const mayDeclare = Boolean(declarationDigest(node.health.info)) || node.hasToken || this.access.hasToken;
+        document.body.classList.toggle("is-landing", mayDeclare && location.hash !== "#/");
+        document.body.classList.toggle("has-sidebar", mayDeclare);
         let before;
         const onHealth = () => {
             const { contact, info } = node.health;
@@ -28,7 +42,16 @@ export class RecordTabs {
         onHealth();
         // A locked page has no health, so only a new stream tells it that the declarations may have changed.
         node.on("query", () => before === "locked" && this.access.read());
-        addEventListener("hashchange", () => this.#choose());
+        addEventListener("hashchange", () => {
+            for (const name of ["record", "schema", "history"]) byID(name).close();
+            this.#hasOpened = false;
+            this.#choose();
+        });
+        byID("record").addEventListener("close", () => {
+            // This event comes late. By then a link may have led to another record.
+            if (byID("record").open || this.table.form.url !== location.hash) return;
+            history.replaceState(null, "", location.hash.replace(/^(#\/\w+)\/[^?]*/, "$1"));
+        });
     }
 
     /** Takes the token of a role, and shows a collection. Returns the reason if the token is of no use. */
@@ -41,25 +64,18 @@ export class RecordTabs {
 
     #choose() {
         const { collections = [], hasMore, hasToken, wasRevoked } = this.access;
-        if (this.access.collections && !this.#hasLanded && this.node.health.contact !== "locked") {
+        if (this.access.collections && !this.#hasLanded && (hasToken || this.node.health.contact !== "locked")) {
             this.#hasLanded = true;
             if (!location.hash && collections[0]) history.replaceState(null, "", `#/${collections[0].name}`);
         }
         document.body.classList.remove("is-landing");
-        const [, named, query] = /^#\/(\w+)(?:\?(.*))?$/s.exec(location.hash) ?? [];
+        const [, named, id, query] = /^#\/(\w+)(?:\/([^?]+))?(?:\?(.*))?$/s.exec(location.hash) ?? [];
         const shown = collections.find(({ name }) => name === named);
-        const tab = (title, href, isShown, isView) =>
-            make("a", { href, "aria-current": isShown && "page", class: isView && "view" }, title);
         const ask = (title) => button(title, () => this.access.ask());
         // The form of a locked page takes the token of a role too.
         const offersToken = hasToken || (hasMore && (collections.length > 0 || this.node.health.contact !== "locked"));
-        patch(byID("tabs"), (collections.length > 0 || offersToken) && [
-            collections.map(({ name, isView }) => tab(name, `#/${name}`, name === shown?.name, isView)),
-            tab("Cluster and todos", "#/", !shown),
-            offersToken && ask(hasToken ? "Change the token" : "More with a token"),
-        ]);
-        const current = byID("tabs").querySelector("[aria-current]");
-        if (current) byID("tabs").scrollLeft = current.offsetLeft - (innerWidth - current.offsetWidth) / 2;
+        const offer = offersToken && (hasToken ? "Change the token" : "More with a token");
+        this.sidebar.show(collections, shown, { offer, isSignedIn: hasToken || this.node.hasToken });
         const wanted = !shown && hasMore && named;
         const reason = hasToken ? "Your token's role may not read it" : "It needs the token of a role";
         const denial = wasRevoked ? ["The node no longer accepts your token."]
@@ -67,5 +83,8 @@ export class RecordTabs {
         patch(byID("denied"), denial ? notice("warn", ...denial, ask("Enter a token")) : undefined);
         document.body.classList.toggle("on-collection", Boolean(shown));
         this.table.show(shown, new URLSearchParams(query));
+        if (!shown || shown.isView || !id || this.#hasOpened) return;
+        this.#hasOpened = true;
+        this.table.open(decodedID(id));
     }
 }

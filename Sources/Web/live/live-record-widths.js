@@ -1,10 +1,13 @@
 // Gives each column of a table the width of its content. Rows are grids of their own, so the browser cannot do that.
 
+import { referenceText } from "./live-record-names.js";
 import { valueText } from "./live-view.js";
 
 const measuredRows = 100;
 /** In pixels. A cell has `padding`, and a column is at least as wide as the `filter` above it. */
-const cellPixels = { padding: 18, filter: 66, element: 18, usualText: 240, longestText: 640 };
+const cellPixels = { padding: 18, filter: 66, element: 18, usualText: 200, longestText: 640 };
+/** On a narrow screen a row is a card: a `frame` with the id, and a `line` for each other column. */
+const cardPixels = { frame: 62, line: 24 };
 /** Where room is scarce, this share of a column's texts still fits. */
 const fittingShare = 0.9;
 
@@ -21,6 +24,7 @@ export class ColumnWidths {
 
     restart(columns) {
         this.#columns = columns;
+        this.grid.style.setProperty("--card", `${cardPixels.frame + cardPixels.line * (columns.length - 1)}px`);
         this.#useFont("600 13px");
         // The arrow of the order stands before the name.
         this.#widths = columns.map(({ name }) => Math.max(cellPixels.filter, this.#width(`↑${name}`)))
@@ -35,12 +39,14 @@ export class ColumnWidths {
         this.#measured = items[first];
         const records = items.slice(first, first + measuredRows).filter(Boolean);
         this.#useFont("500 13.5px");
-        this.#columns.forEach(({ name, type }, index) => {
-            const all = records.map((record) => this.#valueWidth(record[name], type)).sort((a, b) => a - b);
+        this.#columns.forEach((column, index) => {
+            const { name, type, target } = column;
+            const all = records.map((record) => (target ? referenceText(record, column) : record[name]))
+                .map((value) => this.#valueWidth(value, type)).sort((a, b) => a - b);
             const [usual, longest] = [all[Math.floor(fittingShare * all.length)], all.at(-1)];
             // A number or a time that is cut would mislead.
             const isText = ["string", "json", "set"].includes(type);
-            const limit = Math.min(cellPixels.usualText, innerWidth / (name === "id" ? 4 : 2));
+            const limit = cellPixels.usualText / (name === "id" ? 2 : 1);
             const width = this.#widths[index];
             width.needs = Math.max(width.needs, isText ? Math.min(usual, limit) : longest);
             width.wants = Math.max(width.wants, width.needs, Math.min(longest, cellPixels.longestText));
@@ -68,6 +74,6 @@ export class ColumnWidths {
         const tracks = this.#widths.map(({ needs, wants }) => `minmax(${needs}px, ${wants}px)`);
         const least = this.#widths.reduce((sum, { needs }) => sum + needs, 0);
         this.grid.style.setProperty("--columns", tracks.join(" "));
-        this.grid.style.setProperty("--least-width", `calc(var(--pad) + ${least}px)`);
+        this.grid.style.setProperty("--least-width", `calc(var(--lead) + ${least + 8}px)`);
     }
 }

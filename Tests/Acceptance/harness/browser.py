@@ -138,6 +138,17 @@ class Tab:
         self.call("Page.navigate", url=url)
         self.wait("document.readyState === 'complete'")
 
+    def reload(self, by="location.reload()"):
+        """Runs a script that loads a page, and waits for that page. No script can run between the two pages."""
+        def loads():
+            self.browser.call("Browser.getVersion", {})
+            return sum(event.get("method") == "Page.loadEventFired" for event in self.happened)
+
+        before = len(self.events_named("Page.loadEventFired"))
+        self.call("Runtime.evaluate", expression=by)
+        if not eventually(lambda: loads() > before):
+            raise Failure(f"{by} loads no page")
+
     def middle(self, selector):
         """Waits until an element is visible, and brings the element into view."""
         place = eventually(lambda: self.run(f"""(() => {{

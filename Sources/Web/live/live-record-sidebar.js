@@ -1,0 +1,57 @@
+// The list of collections and views beside the page. A narrow screen has it behind a button.
+
+import { byID, make } from "../frame/page.js";
+import { tabTokens } from "./live-node.js";
+import { patch } from "./live-view.js";
+
+export class Sidebar {
+    #collections = [];
+    #shown;
+
+    constructor(access) {
+        byID("menu").addEventListener("click", () => this.#open(byID("menu").ariaExpanded !== "true"));
+        addEventListener("click", ({ target }) => target.closest("#page-menu, #page-find") || this.#open(false));
+        addEventListener("keydown", ({ key }) => key === "Escape" && this.#open(false));
+        byID("find").addEventListener("input", () => this.#draw());
+        byID("find").addEventListener("keydown", ({ key }) => {
+            if (key === "Enter") byID("collections").querySelector("a")?.click();
+        });
+        byID("ask").addEventListener("click", () => access.ask());
+        byID("sign-out").addEventListener("click", () => {
+            tabTokens.clear();
+            location.reload();
+        });
+    }
+
+    /** `offer` is the title of the button that asks for a token, if there is to be one. */
+    show(collections, shown, { offer, isSignedIn }) {
+        const hasMoved = shown?.name !== this.#shown?.name;
+        [this.#collections, this.#shown] = [collections, shown];
+        document.body.classList.toggle("has-sidebar", collections.length > 0 || Boolean(offer) || isSignedIn);
+        if (hasMoved) byID("find").value = "";
+        byID("find").hidden = collections.length === 0;
+        byID("cluster").ariaCurrent = shown ? null : "page";
+        byID("sign-out").hidden = !isSignedIn;
+        byID("ask").hidden = !offer;
+        patch(byID("ask"), offer);
+        this.#draw();
+        if (hasMoved) byID("collections").querySelector("[aria-current]")?.scrollIntoView({ block: "nearest" });
+    }
+
+    #open(isOpen) {
+        byID("menu").ariaExpanded = `${isOpen}`;
+        byID("tabs").classList.toggle("open", isOpen);
+    }
+
+    #draw() {
+        const wanted = byID("find").value.trim().toLowerCase();
+        const found = this.#collections.filter(({ name }) => name.toLowerCase().includes(wanted));
+        const link = ({ name }) =>
+            make("a", { href: `#/${name}`, title: name, "aria-current": name === this.#shown?.name && "page" }, name);
+        const group = (title, members) => members.length > 0 && [make("h2", {}, title), members.map(link)];
+        patch(byID("collections"),
+            group("Collections", found.filter(({ isView }) => !isView)),
+            group("Views", found.filter(({ isView }) => isView)),
+            wanted && found.length === 0 && make("p", { class: "note" }, "No name matches."));
+    }
+}
