@@ -15,15 +15,20 @@ struct ColumnSurvey {
     private var names: ColumnNames
     /// The first value of the column `created_at` that is no time.
     private var timeFault: RecordFault?
+    /// By heading. Only the columns of a database have one.
+    private(set) var texts: [String: TextSurvey] = [:]
 
-    /// Reads the whole source, and leaves it for another reader.
-    init(_ source: RecordSource, progress: (_ count: Int) -> Void) throws {
+    /// Reads the whole source, and leaves it for another reader. `keys`: the columns that become strings in any case.
+    init(_ source: RecordSource, keys: Set<String>, progress: (_ count: Int) -> Void) throws {
         let reading: FileReading = source.reading
         names = ColumnNames(reading)
         var reader: RecordReader = try source.open(FieldNames(list: source.collection), false)
         var conversion: FieldConversion = FieldConversion(for: reader, dateOrder: reading.dateOrder)
         let isTable: Bool = reader.isTable
         try add(reader.columns, reading)
+        for column in source.table?.columns ?? [] where !keys.contains(column.name) {
+            texts[column.name] = TextSurvey(column)
+        }
         while let record = try reader.next() {
             count += 1
             if count.isMultiple(of: 10_000) { progress(count) }
@@ -31,6 +36,7 @@ struct ColumnSurvey {
             for field in record.fields {
                 guard let place = places[field.name], columns[place].column.name != nil else { continue }
                 columns[place].guess.note(field.value, isCell: isTable)
+                texts[field.name]?.note(field, in: record, by: &conversion)
                 guard columns[place].column.isCreatedAt, timeFault == nil else { continue }
                 if case .string(let text) = field.value, FieldConversion.isNull(text) { continue }
                 let time: Record.Field = Record.Field(name: field.name, value: field.value.unwrapped)
@@ -41,12 +47,20 @@ struct ColumnSurvey {
         (notes, doubts) = (reader.notes + reader.doubts, reader.doubts)
         if isTable { noteHeader(reading) }
         try noteIDs(reading)
-        try noteValues()
+        try noteValues(keys: keys)
     }
 
     /// The columns that need a field.
     var fields: [(column: ColumnNames.Column, guess: TypeGuess)] {
         columns.filter { $0.column.name != nil && (!$0.column.isCreatedAt || timeFault != nil) }
+    }
+
+    /// The type of a database's column of times or JSON; `nil` for any other column.
+    func textType(of heading: String) -> FieldType? {
+        let hasTimes: Bool =
+            names.hasCreatedAt && timeFault == nil || texts.values.contains(where: \.hasDeclaredTimes)
+            || columns.contains { $0.guess.type == .timestamp }
+        return texts[heading]?.type(besideTimes: hasTimes)
     }
 
     private mutating func add(_ headings: [String], _ reading: FileReading) throws(RecordFault) {
@@ -88,7 +102,7 @@ struct ColumnSurvey {
         }
     }
 
-    private mutating func noteValues() throws(RecordFault) {
+    private mutating func noteValues(keys: Set<String>) throws(RecordFault) {
         let comma: String? = fields.lazy.compactMap(\.guess.decimalComma).first
         for (column, guess) in fields {
             let (heading, name): (String, String) = (RecordFault.quoteHeading(column.heading), column.name ?? "")
@@ -99,7 +113,8 @@ struct ColumnSurvey {
                 notes.append(
                     "The column \(heading) becomes the field \(name), since the name \(column.plainName) is taken.")
             }
-            if let doubt = guess.doubt, !column.isID { notes.append("The field \(name) \(doubt)") }
+            let isSettled: Bool = column.isID || keys.contains(column.heading) || textType(of: column.heading) != nil
+            if let doubt = guess.doubt, !isSettled { notes.append("The field \(name) \(doubt)") }
             guard let number = guess.doubtfulNumber.map(RecordFault.quote) else { continue }
             if let comma {
                 throw RecordFault(

@@ -11,18 +11,21 @@ struct DatabaseTable {
         /// Whether every new row had to name a value.
         var isRequired: Bool
         fileprivate var sql: String
+        /// Whether the declared type is that of days.
+        var isDate: Bool = false
     }
-
-    /// The ends of the names of the tables in which full-text and spatial indexes keep their data.
-    private static let shadowNames: [String] = [
-        "data", "idx", "content", "docsize", "config", "segments", "segdir", "stat", "node", "parent", "rowid",
-    ]
 
     let name: String
     /// Without the columns of blobs.
     private(set) var columns: [Column] = []
     /// The column that has been made for the ids.
     private(set) var idColumn: String?
+    /// The column whose values are the ids, if there is one.
+    private(set) var idSource: String?
+    /// The columns of all foreign keys.
+    let foreignColumns: [String]
+    /// Whether an import of the whole database goes on if this table has no collection.
+    var isOptional: Bool = false
     /// Each has names of `columns`.
     private(set) var indexes: [[String]] = []
     /// What the records lack, and where their ids come from, as sentences.
@@ -31,51 +34,33 @@ struct DatabaseTable {
     private(set) var lostRules: [String] = []
     private let database: ForeignDatabase
 
-    /// The ordinary tables, each with the name of its collection, and sentences on the rest of the database.
-    static func list(in database: ForeignDatabase) throws -> (
-        tables: [(name: String, collection: String)], notes: [String]
-    ) {
-        let all: [[ForeignDatabase.Value]] = try database.all(
-            """
-            SELECT iif(type = 'table' AND rootpage = 0, 'virtual table', type), name FROM sqlite_schema
-              WHERE name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY name
-            """)
-        func names(_ kind: String) -> [String] { all.filter { $0[0].text == kind }.map { $0[1].text } }
-        let shadows: Set<String> = Set(names("virtual table").flatMap { table in shadowNames.map { "\(table)_\($0)" } })
-        var taken: DistinctNames = DistinctNames()
-        let tables: [(String, String)] = names("table").filter { !shadows.contains($0) }.map { table in
-            var name: String = ColumnNames.field(for: table).lowercased()
-            if CollectionLayout.isReserved(name) {
-                name = CollectionLayout.isReserved(name + "_2") ? "t_" + name : name + "_2"
-            }
-            return (table, taken.claim(name))
-        }
-        let lost: [String] = ["view", "virtual table", "trigger"].compactMap { kind in
-            let names: [String] = names(kind)
-            return names.isEmpty ? nil : "the \(kind)\(names.count > 1 ? "s" : "") \(RecordFault.quoteEach(names))"
-        }
-        return (tables, lost.isEmpty ? [] : ["Not carried over: \(lost.joined(separator: "; "))."])
-    }
-
-    /// `makesIDs`: the ids come from the primary key, and not from a column that the user has named.
-    init(_ name: String, in database: ForeignDatabase, makesIDs: Bool) throws {
+    /// The ids come from the primary key, unless `reading` says otherwise.
+    init(_ name: String, in database: ForeignDatabase, reading: FileReading) throws {
         (self.name, self.database) = (name, database)
+        foreignColumns = try database.all(#"SELECT DISTINCT "from" FROM pragma_foreign_key_list(?)"#, name).map {
+            $0[0].text
+        }
+        let definition: String = "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?"
+        let words: [String] = SQLWords.all(in: try database.all(definition, name)[0][0].text)
+        // Django declares JSON as a text with this check.
+        let checkedJSON: [String] = zip(words, words.dropFirst(2)).filter { $0.0 == "json_valid" }.map {
+            SQLWords.unquoted($0.1)
+        }
         let info: [[ForeignDatabase.Value]] = try database.all(
             #"SELECT name, upper(type), "notnull", dflt_value IS NOT NULL, pk, hidden FROM pragma_table_xinfo(?)"#, name
         )
         let key: [String] = info.filter { $0[4].integer > 0 }.sorted { $0[4].integer < $1[4].integer }.map {
             $0[0].text
         }
-        let references: [String] = try database.all(#"SELECT "from" FROM pragma_foreign_key_list(?)"#, name).map {
-            $0[0].text
-        }
+        let integerKeys: [String] = try ForeignKey.all(of: name, in: database).filter(\.isToIntegers).map(
+            \.child.column)
         let tests: [String] = info.map { Self.quoted($0[0].text) }.map {
             "min(iif(\($0) IS NULL, NULL, typeof(\($0)) = 'blob'))"
         }
         let areBlobs: [ForeignDatabase.Value] = try select(tests.joined(separator: ", "))
         for (column, isBlob) in zip(info, areBlobs) {
             let (heading, type): (String, String) = (column[0].text, column[1].text)
-            let isKey: Bool = key.contains(heading) || references.contains(heading)
+            let isKey: Bool = key.contains(heading) || foreignColumns.contains(heading)
             let hasOnlyBlobs: Bool = if case .null = isBlob { type.contains("BLOB") } else { isBlob.integer == 1 }
             if hasOnlyBlobs {
                 notes.append(
@@ -86,32 +71,50 @@ struct DatabaseTable {
             }
             let isRequired: Bool =
                 column[2].integer == 1 && column[3].integer == 0 && column[5].integer == 0 && key != [heading]
+            let plain: String = integerKeys.contains(heading) ? Self.wholeNumber(in: heading) : Self.quoted(heading)
             columns.append(
                 Column(
-                    name: heading, type: Self.type(declaredAs: type), isRequired: isRequired,
-                    sql: hasOnlyBlobs ? Self.text(of: heading) : Self.quoted(heading)))
+                    name: heading,
+                    type: checkedJSON.contains(heading.lowercased()) ? .json : Self.type(declaredAs: type),
+                    isRequired: isRequired, sql: hasOnlyBlobs ? Self.text(of: heading) : plain, isDate: type == "DATE"))
         }
         try readIndexes(key: key)
         let kinds: [(String, [String])] = [
-            ("foreign keys", references), ("defaults", info.filter { $0[3].integer == 1 }.map { $0[0].text }),
+            ("defaults", info.filter { $0[3].integer == 1 }.map { $0[0].text }),
             ("formulas", info.filter { $0[5].integer > 1 }.map { $0[0].text }),
         ]
         lostRules += kinds.filter { !$1.isEmpty }.map { "the \($0) of \(RecordFault.quoteEach($1))" }
-        let sql: String = try database.all("SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?", name)[0][
-            0
-        ].text
-        for (pattern, rule) in [(/\bcheck\s*\(/, "the CHECK constraints"), (/\bcollate\s/, "the collations")]
-        where sql.contains(pattern.ignoresCase().wordBoundaryKind(.simple)) {
-            lostRules.append(rule)
+        if words.contains("check") { lostRules.append("the CHECK constraints") }
+        if words.contains("collate") { lostRules.append("the collations") }
+        if reading.idColumn != nil {
+            var names: ColumnNames = ColumnNames(reading)
+            idSource = names.add(columns.map(\.name)).first(where: \.isID)?.heading
+        } else if !reading.makesNewIDs {
+            try addIDs(key: key, headings: info.map { $0[0].text })
         }
-        if makesIDs { try addIDs(key: key, headings: info.map { $0[0].text }) }
+    }
+
+    /// Whether no collection can have a field for each column.
+    var isTooWide: Bool {
+        columns.count { $0.name != idColumn && $0.name.lowercased() != "created_at" } > CollectionLayout.maxFieldCount
+    }
+
+    /// The number of rows whose value is not spelled like any of the other column.
+    func count(of heading: String, missingIn parent: ForeignKey.End) throws -> Int64 {
+        guard let column = columns.first(where: { $0.name == heading }) else { return 0 }
+        let ids: String = "SELECT \(Self.text(of: parent.column)) FROM \(Self.quoted(parent.table)) NOT INDEXED"
+        return try select("sum(\(column.sql) IS NOT NULL AND (\(column.sql) || '') NOT IN (\(ids)))")[0].integer
     }
 
     /// In the order of the table. No index is used, since one may need a collation of the other program.
-    func rows() throws -> DatabaseRows {
+    func rows(reading: FileReading, jsonColumns: Set<String>) throws -> DatabaseRows {
         guard !columns.isEmpty else { throw RecordFault("the table has only blobs") }
         let sql: String = "SELECT \(columns.map(\.sql).joined(separator: ", ")) FROM \(Self.quoted(name)) NOT INDEXED"
-        return DatabaseRows(try database.rows(sql), columns: columns.map(\.name))
+        let parsings: [DatabaseRows.Parsing] = columns.map { column in
+            guard jsonColumns.contains(column.name) else { return .nothing }
+            return column.type == .json ? .all : .arraysAndObjects
+        }
+        return DatabaseRows(try database.rows(sql), columns: columns.map(\.name), parsings: parsings, reading: reading)
     }
 
     private mutating func readIndexes(key: [String]) throws {
@@ -151,6 +154,7 @@ struct DatabaseTable {
         while headings.contains(heading) { heading = "_" + heading }
         if try !parts.isEmpty && select("count(*) = count(DISTINCT \(valid))")[0].integer == 1 {
             if parts.count > 1 { notes.append("The ids join \(RecordFault.quoteEach(parts)) with a colon.") }
+            if parts.count == 1 { idSource = parts[0] }
             if parts.count == 1, isID(parts[0]) {
                 columns.removeAll { $0.name == parts[0] }
                 heading = parts[0]
@@ -188,9 +192,18 @@ struct DatabaseTable {
         return "(CASE typeof(\(name)) WHEN 'blob' THEN lower(hex(\(name))) ELSE CAST(\(name) AS TEXT) END)"
     }
 
+    /// A foreign key with the value 7.0 refers to the id `7`.
+    private static func wholeNumber(in column: String) -> String {
+        let name: String = quoted(column)
+        let whole: String = "CAST(\(name) AS INTEGER)"
+        return "iif(typeof(\(name)) = 'real' AND \(name) + 0 = \(whole) + 0, \(whole), \(name))"
+    }
+
     /// Much like SQLite's rules of affinity.
     private static func type(declaredAs name: String) -> FieldType {
         if name.contains("BOOL") { return .boolean }
+        if name.contains("JSON") { return .json }
+        if name.contains("DATE") || name.contains("TIMESTAMP") { return .timestamp }
         if name.contains("INT") { return .integer }
         return ["REAL", "FLOA", "DOUB", "NUM", "DEC"].contains { name.contains($0) } ? .number : .string
     }

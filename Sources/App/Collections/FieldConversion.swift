@@ -9,15 +9,15 @@ struct FieldConversion {
     private let decimalMark: DecimalMark?
     private let dateOrder: FieldTime.DateOrder?
     private let isTable: Bool
-    private let isJSON: Bool
     private let suggestsDecimalComma: Bool
     /// Whether a number has shown that its point separates no thousands.
     private var hasDecimalPoint: Bool = false
     private var hasTimesWithoutOffset: Bool = false
+    private var hasCutTimes: Bool = false
 
     init(for reader: RecordReader, dateOrder: FieldTime.DateOrder?, decimalMark: DecimalMark? = nil) {
         (self.dateOrder, self.decimalMark) = (dateOrder, decimalMark)
-        (isTable, isJSON, suggestsDecimalComma) = (reader.isTable, reader.isJSON, reader.suggestsDecimalComma)
+        (isTable, suggestsDecimalComma) = (reader.isTable, reader.suggestsDecimalComma)
     }
 
     /// Whether programs write this text for a missing value. It is null in any field but one of strings or JSON.
@@ -27,8 +27,23 @@ struct FieldConversion {
             text.lowercased())
     }
 
+    /// `nil`: the text is no JSON that a field can hold.
+    static func json(in text: String) -> JSONValue? {
+        try? JSONParser.parse(
+            text.utf8, maximumValueCount: FieldValue.maxBytes, maximumDepth: JSONParser.maximumDepth - 1)
+    }
+
+    /// Whether the text is a date with its year last.
+    static func needsDateOrder(_ text: String) -> Bool {
+        do throws(FieldTime.Fault) { _ = try FieldTime(text, order: nil) } catch { return error == .ambiguous }
+        return false
+    }
+
     /// What was assumed so far, as sentences.
-    var notes: [String] { hasTimesWithoutOffset ? ["Read times without an offset as UTC."] : [] }
+    var notes: [String] {
+        let zone: [String] = hasTimesWithoutOffset ? ["Read times without an offset as UTC."] : []
+        return hasCutTimes ? zone + ["Cut the microseconds of times: a timestamp keeps milliseconds."] : zone
+    }
 
     /// Converts what the file has no type for. The schema judges the result.
     mutating func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault) -> JSONValue
@@ -66,13 +81,9 @@ struct FieldConversion {
             }
             return .number("\(number)")
         case (.timestamp, _): return .string(try time(column, in: record))
-        case (.json, .string(let text)) where !isJSON:
-            // A database has texts beside texts of JSON.
-            guard isTable || text.hasPrefix("{") || text.hasPrefix("[") else { return column.value }
-            let value: JSONValue? = try? JSONParser.parse(
-                text.utf8, maximumValueCount: FieldValue.maxBytes, maximumDepth: JSONParser.maximumDepth - 1)
-            guard value != nil || !isTable else { throw fault("JSON") }
-            return value ?? column.value
+        case (.json, .string(let text)) where isTable:
+            guard let value = Self.json(in: text) else { throw fault("JSON") }
+            return value
         default: return column.value
         }
     }
@@ -94,6 +105,10 @@ struct FieldConversion {
             throw RecordFault(record, column, expected: "a day and a time that exist")
         }
         if !time.hasOffset { hasTimesWithoutOffset = true }
+        if record.isRow, !hasCutTimes {
+            let fraction: Substring = time.standard.drop { $0 != "." }.dropFirst().prefix(while: \.isNumber)
+            hasCutTimes = fraction.dropFirst(3).contains { $0 != "0" }
+        }
         return Timestamp.format(milliseconds)
     }
 }

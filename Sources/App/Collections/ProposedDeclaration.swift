@@ -8,8 +8,9 @@ struct ProposedDeclaration {
     struct Field {
         let name: String
         let heading: String
-        let type: FieldType
-        let isRequired: Bool
+        var type: FieldType
+        var isRequired: Bool = false
+        var references: String?
     }
 
     private(set) var fields: [Field] = []
@@ -20,31 +21,32 @@ struct ProposedDeclaration {
 
     /// Reads the source twice: for the types, and then as an import does. Throws a `RecordFault`, or the error of the source.
     /// `progress` gets a number of records now and then.
-    init(_ source: RecordSource, progress: (_ count: Int) -> Void = { _ in }) throws {
+    init(
+        _ source: RecordSource, references: DatabaseReferences = DatabaseReferences(),
+        progress: (_ count: Int) -> Void = { _ in }
+    ) throws {
         self.source = source
-        let survey: ColumnSurvey = try ColumnSurvey(source, progress: progress)
+        var keys: Set<String> = []
+        if let table = source.table {
+            keys = Set(table.columns.map(\.name).filter { references.holdsIDs($0, of: table) })
+        }
+        let survey: ColumnSurvey = try ColumnSurvey(source, keys: keys, progress: progress)
         notes = (source.table?.notes ?? []) + survey.notes
-        for (column, guess) in survey.fields {
-            guard let name = column.name else { continue }
-            let declared: DatabaseTable.Column? = source.table?.columns.first { $0.name == column.heading }
-            fields.append(
-                Field(
-                    name: name, heading: column.heading,
-                    type: declared.map { guess.type(declaredAs: $0.type) } ?? guess.type,
-                    isRequired: declared?.isRequired == true && !guess.hasNull))
+        fields = survey.fields.map {
+            Field(name: $0.column.name ?? "", heading: $0.column.heading, type: $0.guess.type)
         }
-        indexes = (source.table?.indexes ?? []).map { index in
-            index.map { heading in
-                fields.first { $0.heading == heading }?.name
-                    ?? (ColumnNames.field(for: heading).lowercased() == "created_at" ? "created_at" : "id")
-            }
-        }.filter { $0 != ["id"] }
-        if let rules = source.table?.lostRules, !rules.isEmpty {
-            notes.append("Not carried over: \(rules.joined(separator: "; ")).")
+        if let table = source.table {
+            try adoptColumns(of: table, survey, references)
+            adoptRules(of: table, references)
         }
-        var file: CollectionFile = try CollectionFile(source, into: try declaration)
+        let proposed: CollectionDeclaration = try declaration
+        var file: CollectionFile = try CollectionFile(try source.fitted(to: proposed), into: proposed)
+        var missing: MissingTimes = MissingTimes()
         do {
-            while try file.next() != nil { if file.count.isMultiple(of: 10_000) { progress(file.count) } }
+            while let next = try file.next() {
+                missing.note(next.json, from: next.source)
+                if file.count.isMultiple(of: 10_000) { progress(file.count) }
+            }
         } catch let fault as RecordFault where !survey.doubts.isEmpty {
             // An odd row may be the cause.
             throw RecordFault("\(fault). \(survey.doubts.joined(separator: " "))")
@@ -54,10 +56,53 @@ struct ProposedDeclaration {
                 "the records can be found in two ways. Name the header and the separator of a table with --header and "
                     + "--separator, or pick the records of JSON with jq")
         }
-        notes += file.valueNotes
+        notes += file.valueNotes + missing.notes
     }
 
-    /// The same as a node would tell it, without the indexes.
+    /// Adds what the database declares to what the values show.
+    private mutating func adoptColumns(
+        of table: DatabaseTable, _ survey: ColumnSurvey, _ references: DatabaseReferences
+    )
+        throws
+    {
+        for (index, (column, guess)) in survey.fields.enumerated() {
+            let heading: String = column.heading
+            guard let declared = table.columns.first(where: { $0.name == heading }) else { continue }
+            let own: FieldType = survey.textType(of: heading) ?? guess.type(declaredAs: declared.type)
+            fields[index].type = references.holdsIDs(heading, of: table) ? .string : own
+            fields[index].isRequired = declared.isRequired && !guess.hasNull
+            fields[index].references = references.collection(for: heading, of: table)
+            if !column.isCreatedAt, let doubt = survey.texts[heading]?.doubt(as: own) {
+                notes.append("The field \(fields[index].name) \(doubt)")
+            }
+        }
+        let times: [String] = fields.filter { $0.type == .timestamp }.map(\.name)
+        if !times.isEmpty { notes.append("Times become timestamps in UTC: \(times.joined(separator: ", ")).") }
+        notes += try references.notes(on: fields, of: table)
+    }
+
+    private mutating func adoptRules(of table: DatabaseTable, _ references: DatabaseReferences) {
+        var wanted: [[String]] = table.indexes
+        // The joins of the old program go by the key's own name.
+        if let key = table.idSource, references.holdsIDs(key, of: table) { wanted.append([key]) }
+        let linked: [Field] = fields.filter { $0.references != nil }
+        // These have an index anyway.
+        let implied: [[String]] = [["id"]] + linked.map { [$0.name] }
+        for headings in wanted {
+            let index: [String] = headings.map { heading in
+                fields.first { $0.heading == heading }?.name
+                    ?? (ColumnNames.field(for: heading).lowercased() == "created_at" ? "created_at" : "id")
+            }
+            guard !implied.contains(index), !indexes.contains(index) else { continue }
+            if indexes.count < CollectionDeclaration.indexLimits.count { indexes.append(index) }
+        }
+        var rules: [String] = table.lostRules
+        let lostKeys: [String] = table.foreignColumns.filter { column in !linked.contains { $0.heading == column } }
+        if !lostKeys.isEmpty { rules.append("the foreign keys of \(RecordFault.quoteEach(lostKeys))") }
+        if !rules.isEmpty { notes.append("Not carried over: \(rules.joined(separator: "; ")).") }
+    }
+
+    /// The same as a node would tell it, without the indexes and references.
     var declaration: CollectionDeclaration {
         get throws(RecordFault) {
             let all: [(String, JSONValue)] = fields.map {
@@ -89,7 +134,9 @@ struct ProposedDeclaration {
         if !options.isEmpty { lines.append("    # Import with \(options.joined(separator: " "))") }
         lines.append("    fields:" + (fields.isEmpty ? " {}" : ""))
         lines += fields.map { field in
-            let type: String = field.isRequired ? "{type: \(field.type), required: true}" : "\(field.type)"
+            var rules: String = field.isRequired ? ", required: true" : ""
+            if let collection = field.references { rules += ", references: \(key(collection))" }
+            let type: String = rules.isEmpty ? "\(field.type)" : "{type: \(field.type)\(rules)}"
             return "      \(key(field.name)): \(type)" + comment(field.heading, unless: field.name)
         }
         if !indexes.isEmpty {

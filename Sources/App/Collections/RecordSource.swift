@@ -1,4 +1,6 @@
+internal import ACSAPIValues
 internal import ACSNodeConfiguration
+internal import ACSReplication
 internal import ACSStore
 internal import NIOCore
 
@@ -46,42 +48,28 @@ extension RecordSource {
         }
     }
 
-    /// The tables of an SQLite database, or the one for `collection`, and sentences on the rest. `nil` for any other file.
-    static func tables(in path: String, collection: String?, reading: FileReading) throws -> (
-        sources: [Self], notes: [String]
-    )? {
-        guard path != "-", let database = try ForeignDatabase(path) else { return nil }
-        guard !database.isOfNode else {
-            throw RecordFault("the input is the database of a node. Pipe it through 'export --from FILE'")
+    /// `jsonColumns`: those that go into fields of JSON.
+    init(_ table: DatabaseTable, collection: String, reading: FileReading, jsonColumns: Set<String> = []) {
+        var own: FileReading = reading
+        own.idColumn = table.idColumn ?? reading.idColumn
+        self.init(collection: collection, reading: own, table: table) { _, _ in
+            RecordReader(try table.rows(reading: reading, jsonColumns: jsonColumns), dialect: reading.dialect)
         }
-        var (tables, notes): ([(name: String, collection: String)], [String]) = try DatabaseTable.list(in: database)
-        guard !tables.isEmpty else { throw RecordFault("the database has no tables") }
-        if let collection {
-            guard
-                let table = tables.first(where: { $0.collection == collection || tables.count == 1 })
-                    ?? tables.first(where: { FieldNames.key($0.name) == FieldNames.key(collection) })
-            else {
-                throw RecordFault(
-                    "the database has no table for \(RecordFault.quote(collection)), only for "
-                        + RecordFault.quoteEach(tables.map(\.collection)))
-            }
-            (tables, notes) = ([(table.name, collection)], [])
+    }
+
+    /// The source for an import. The texts of a database become JSON only where the field has that type.
+    func fitted(to declaration: CollectionDeclaration) throws(RecordFault) -> Self {
+        guard let table else { return self }
+        let fields: [Record.Field] = table.columns.filter { !ColumnNames.isOfExport($0.name) }.map {
+            Record.Field(name: $0.name, value: .null)
         }
-        let makesIDs: Bool = reading.idColumn == nil && !reading.makesNewIDs
-        guard makesIDs || tables.count == 1 else {
-            throw RecordFault("--id and --new-ids are for one table; name it with --collection")
+        var finder: ColumnTargets = ColumnTargets(declaration.layout, reading: reading)
+        let targets: [ColumnTargets.Target] = try finder.targets(
+            of: fields, in: Record(fields: [], line: 1, isRow: true))
+        var names: Set<String> = []
+        for (field, target) in zip(fields, targets) where target.field?.type == FieldType.json {
+            names.insert(field.name)
         }
-        let sources: [Self] = try tables.map { name, collection in
-            let table: DatabaseTable
-            do { table = try DatabaseTable(name, in: database, makesIDs: makesIDs) } catch {
-                throw RecordFault("Table \(RecordFault.quote(name)): \(error)")
-            }
-            var own: FileReading = reading
-            own.idColumn = table.idColumn ?? reading.idColumn
-            return Self(collection: collection, reading: own, table: table) { _, _ in
-                RecordReader(try table.rows(), dialect: reading.dialect)
-            }
-        }
-        return (sources, notes)
+        return Self(table, collection: collection, reading: reading, jsonColumns: names)
     }
 }

@@ -16,6 +16,8 @@ struct TypeGuess {
         case marked
         /// Such as $3.
         case withUnit
+        /// Such as "382" in a source whose values have types.
+        case quoted
         case other
     }
 
@@ -47,6 +49,7 @@ struct TypeGuess {
     /// The same for a column to which a database has given a type.
     func type(declaredAs declared: FieldType) -> FieldType {
         let fits: Bool = declared == .boolean ? hasOnlyBits : declared == .number && candidates.contains(.number)
+        guard declared != .timestamp, declared != .json else { return type }
         return kinds.isEmpty || type == .integer && fits ? declared : type
     }
 
@@ -73,8 +76,10 @@ struct TypeGuess {
                 + "\(RecordFault.quote(short)). Declare it as string if these are versions."
         }
         let count: Int = kinds.values.reduce(0) { $0 + $1.count }
-        guard type == .string || type == .json, kinds[.code] == nil, count > 0, 2 * (kinds[.other]?.count ?? 0) <= count
-        else { return nil }
+        let textCount: Int = (kinds[.other]?.count ?? 0) + (type == .json ? 0 : kinds[.quoted]?.count ?? 0)
+        guard type == .string || type == .json, kinds[.code] == nil, count > 0, 2 * textCount <= count else {
+            return nil
+        }
         let causes: [String?] = [
             quoted(.other).map { "\($0) is no number. If it means no value, use --null \($0)" },
             quoted(.marked).map {
@@ -82,6 +87,7 @@ struct TypeGuess {
                 return marks.isEmpty
                     ? "\($0) and others have different decimal marks" : "\($0) needs --decimal-mark \(names)"
             },
+            quoted(.quoted).map { "\($0) is in quotes, and so a text. To read it as a number, declare it as number" },
             quoted(.withUnit).map { "\($0) has a unit" },
             quoted(.inexact).map {
                 "a number would not keep \($0) as it is. If that does no harm, declare it as number"
@@ -99,8 +105,9 @@ struct TypeGuess {
         case .string(let text) where FieldConversion.isNull(text): hasNull = true
         case .string(let text):
             let isTime: Bool = candidates.contains(.timestamp) && Self.isUTCTime(text)
-            guard isCell else { return note(.other, text, keeping: isTime ? [.timestamp, .string] : [.string]) }
-            note(cell: text, isTime: isTime)
+            guard !isCell else { return note(cell: text, isTime: isTime) }
+            let kind: Kind = DecimalMark.value(of: text) == nil ? .other : .quoted
+            note(kind, text, keeping: isTime ? [.timestamp, .string] : [.string])
         case .number(let text):
             let types: [FieldType] = Self.types(ofNumber: text)
             hasOnlyBits = hasOnlyBits && (text == "0" || text == "1")

@@ -1,7 +1,7 @@
 internal import CACSSQLite
 internal import Glibc
 
-/// One snapshot of the SQLite database of another program. Nothing in the file changes. For one thread at a time.
+/// One snapshot of the SQLite database of another program. It changes no data. For one thread at a time.
 package final class ForeignDatabase {
     /// A value as SQLite stores it.
     package enum Value {
@@ -9,7 +9,8 @@ package final class ForeignDatabase {
         case integer(Int64)
         case real(Double)
         case text(String)
-        /// Also a text that is not UTF-8.
+        /// A text that is not UTF-8.
+        case otherText([UInt8])
         case blob
 
         /// A text, or else an empty one.
@@ -38,7 +39,11 @@ package final class ForeignDatabase {
                 case .null: values.append(.null)
                 case .integer: values.append(.integer(statement.integer(column)))
                 case .real: values.append(.real(sqlite3_value_double(statement.value(column))))
-                case .text: values.append(statement.validText(column).map(Value.text) ?? .blob)
+                case .text:
+                    let text: Value = statement.withBytes(column) { bytes in
+                        String(validating: bytes, as: UTF8.self).map(Value.text) ?? Value.otherText(Array(bytes))
+                    }
+                    values.append(text)
                 case .other: values.append(.blob)
                 }
             }
@@ -61,10 +66,13 @@ package final class ForeignDatabase {
         guard let header = try? SystemFiles().beginning(of: path, count: 20), header.count == 20,
             header.starts(with: "SQLite format 3\0".utf8)
         else { return nil }
-        // Byte 18 is 2 in WAL mode. Without a log, no program has such a file open, and a reader would leave one behind.
-        let isImmutable: Bool = header[18] == 2 && access(path + "-wal", F_OK) != 0
-        let connection: Connection = try Connection(path: path, mode: .inspection(isImmutable: isImmutable))
-        try connection.beginSnapshot()
+        let connection: Connection
+        // Byte 18 is 2 in WAL mode. SQLite hands the logs that root creates to the owner of the file.
+        if header[18] == 2 {
+            connection = try Connection.snapshot(ofWAL: path, isOwn: geteuid() == 0 || geteuid() == status.st_uid)
+        } else {
+            connection = try Connection.snapshot(of: path, mode: .inspection(isImmutable: false))
+        }
         isOfNode = try Schema.version(of: connection, path: path) != nil
         self.connection = connection
     }

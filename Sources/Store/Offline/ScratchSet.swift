@@ -11,11 +11,23 @@ package final class ScratchSet {
     private let insertion: Statement
     private let lookup: Statement
 
-    /// An empty set. Where no directory takes temporary files, as in some containers, all of it is in memory.
-    package init() throws(StoreError) {
+    /// SQLite's name for a temporary database.
+    static var temporaryPath: String {
         let places: [String?] = [Environment["SQLITE_TMPDIR"], Environment["TMPDIR"], "/var/tmp", "/tmp", "."]
         let hasRoom: Bool = places.contains { $0.map { access($0, W_OK | X_OK) == 0 } == true }
-        let connection: Connection = try Connection(path: hasRoom ? "" : ":memory:", mode: .readWrite)
+        return hasRoom ? "" : ":memory:"
+    }
+
+    /// Where no directory takes temporary files, as in some containers, all of the database is in memory.
+    static var path: String {
+        let places: [String?] = [Environment["SQLITE_TMPDIR"], Environment["TMPDIR"], "/var/tmp", "/tmp", "."]
+        let hasRoom: Bool = places.contains { $0.map { access($0, W_OK | X_OK) == 0 } == true }
+        return hasRoom ? "" : ":memory:"
+    }
+
+    /// An empty set.
+    package init() throws(StoreError) {
+        let connection: Connection = try Connection(path: ScratchSet.path, mode: .readWrite)
         try connection.execute(
             """
             PRAGMA journal_mode = OFF; PRAGMA cache_size = -4096;

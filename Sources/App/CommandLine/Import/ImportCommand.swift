@@ -42,6 +42,10 @@ struct ImportCommand: AsyncParsableCommand {
         name: CommandLineNames.both("force"),
         help: "Set exported counters although a member is missing. Increments that only it has can count twice.")
     var isForced: Bool = false
+    @Flag(
+        name: CommandLineNames.both("verbatim"),
+        help: "Take a table's cells as they are, also where a spreadsheet seems to have changed a stored value.")
+    var isVerbatim: Bool = false
     @OptionGroup var options: ReadingOptions
     @OptionGroup var node: NodeOptions
     @OptionGroup var result: ResultOptions
@@ -55,26 +59,41 @@ struct ImportCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let database: (sources: [RecordSource], notes: [String])? = try RecordSource.tables(
-            in: file, collection: collection, reading: options.reading)
+        let database: DatabaseSource? = try DatabaseSource(file, collection: collection, reading: options.reading)
         let own: RecordSource? =
             try database == nil
             ? collection.map { try RecordSource(file: file, collection: $0, reading: options.reading) } : nil
-        guard let sources = database?.sources ?? own.map({ [$0] }) else {
+        guard let all = database?.sources ?? own.map({ [$0] }) else {
             guard mode == .skip, !options.needsCollection else {
                 throw ValidationError(
-                    "--id, --new-ids, --header, --separator, --null, --update and --replace need --collection")
+                    "--id, --new-ids, --header, --separator, --no-quotes, --null, --update and --replace need --collection"
+                )
             }
             let input: InputFile = try InputFile(file)
             return try await NodeClient.with(node) { try await importTodos(from: input, $0) }
         }
         try await NodeClient.with(node) { client in
+            let sources: [RecordSource] = try await wanted(among: all, client)
+            database?.notes.forEach(TerminalProgress.warn)
             // A missing declaration, or the answer no, stops the command before it has written any table.
             let declarations: [CollectionDeclaration] = try await client.declarations(of: sources.map(\.collection))
             for (source, declaration) in zip(sources, declarations) { try await confirm(source, declaration, client) }
             for (source, declaration) in zip(sources, declarations) {
                 try await importRecords(from: source, declaration, client)
             }
+        }
+    }
+
+    /// Leaves out the optional tables that have no collection, and says so.
+    private func wanted(among sources: [RecordSource], _ client: NodeClient) async throws -> [RecordSource] {
+        guard sources.contains(where: { $0.table?.isOptional == true }) else { return sources }
+        let declared: [String] = try await client.declarations().compactMap { $0.string("name") }
+        guard sources.contains(where: { declared.contains($0.collection) }) else { return sources }
+        return sources.filter { source in
+            guard source.table?.isOptional == true, !declared.contains(source.collection) else { return true }
+            TerminalProgress.warn(
+                source.locate("Left out, since the node declares no collection \(source.collection)."))
+            return false
         }
     }
 
@@ -114,9 +133,17 @@ struct ImportCommand: AsyncParsableCommand {
         let importer: Importer = Importer(
             client, into: declaration.name, updates: mode != .skip, isDryRun: isDryRun, isForced: isForced)
         do {
-            var records: CollectionFile = try CollectionFile(source, into: declaration, mode: mode)
-            defer { ((source.table?.notes ?? []) + records.notes).map(source.locate).forEach(TerminalProgress.warn) }
-            try await importer.run { try records.next() }
+            var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: true)
+            var missing: MissingTimes = MissingTimes()
+            defer {
+                let notes: [String] = (source.table?.notes ?? []) + records.notes + missing.notes
+                notes.map(source.locate).forEach(TerminalProgress.warn)
+            }
+            try await importer.run {
+                guard let next = try records.next() else { return nil }
+                missing.note(next.json, from: next.source)
+                return next
+            }
             if replaces {
                 // A failed command leaves an empty file, but no empty table.
                 guard records.ids.count > 0 || source.table != nil else {
@@ -138,6 +165,18 @@ struct ImportCommand: AsyncParsableCommand {
         try show(importer, naming: collection == nil ? declaration.name : nil)
     }
 
+    /// `isLast`: see `RecordSource.open`.
+    private func collectionFile(
+        _ source: RecordSource, into declaration: CollectionDeclaration, _ client: NodeClient, isLast: Bool
+    )
+        async throws -> CollectionFile
+    {
+        let stored: StoredRecords? =
+            isVerbatim ? nil : try await client.storedRecords(for: source, declaration, mode: mode)
+        return try CollectionFile(
+            source.fitted(to: declaration), into: declaration, mode: mode, isLast: isLast, stored: stored)
+    }
+
     /// Asks a person at a terminal before `--replace` deletes more than half of a collection. That takes a reading of its own.
     private func confirm(_ source: RecordSource, _ declaration: CollectionDeclaration, _ client: NodeClient)
         async throws
@@ -146,7 +185,7 @@ struct ImportCommand: AsyncParsableCommand {
         else { return }
         let ids: ScratchSet
         do {
-            var records: CollectionFile = try CollectionFile(source, into: declaration, mode: mode, isLast: false)
+            var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
             while try records.next() != nil {}
             ids = records.ids
         } catch is RecordFault {

@@ -15,6 +15,8 @@ struct InitCommand: ParsableCommand {
         Each host gets a folder with its configuration, the cluster's key, tokens, the declaration, and a script that \
         starts the node. Only you can read them. Nothing is overwritten, started or copied to a host.
 
+        With --from it takes the options of 'declare', and repeats them in the printed import.
+
         Example: auto-cluster-sync init shop --hosts a,b,c --from shop.db
         """, failure: "nothing was written")
 
@@ -33,6 +35,11 @@ struct InitCommand: ParsableCommand {
         help: ArgumentHelp("Declare the collections of this table, JSON file or SQLite database.", valueName: "file"),
         completion: .file())
     var source: String?
+    @Option(
+        name: CommandLineNames.both("collection"),
+        help: ArgumentHelp("With --from: the collection's name. Of a database, only this table.", valueName: "name"))
+    var collection: String?
+    @OptionGroup var options: ReadingOptions
     @Option(name: CommandLineNames.both("port"), help: "The HTTP port of each node.")
     var port: UInt16 = 8080
     @Option(
@@ -63,6 +70,10 @@ struct InitCommand: ParsableCommand {
         guard Set(hostList.map { HostAndPort(host: $0, port: port).isLoopback }).count <= 1 else {
             throw ValidationError("--hosts: other hosts cannot reach a loopback address; name this machine as they do")
         }
+        if let collection { try DeclareCommand.check(name: collection) }
+        if source == nil, let option = collection == nil ? options.arguments.first : "--collection" {
+            throw ValidationError("\(option) needs --from")
+        }
         if let source, source == "-" || ConfigurationFile.isPipe(source) {
             throw ValidationError("--from: expected a regular file, since 'import' reads it again")
         }
@@ -73,7 +84,9 @@ struct InitCommand: ParsableCommand {
         guard let plugin = transports.plugin(named: transport ?? transports.standard.kind) else {
             throw ValidationError("--transport: expected one of \(transports.kinds.joined(separator: ", "))")
         }
-        let proposal: (yaml: String, notes: [String])? = try source.map { try DeclareCommand.proposal(for: $0) }
+        let proposal: (yaml: String, notes: [String])? = try source.map {
+            try DeclareCommand.proposal(for: $0, collection: collection, options: options)
+        }
         let isDatabase: Bool =
             try source.flatMap { try InputFile($0).nextPiece() }?.readableBytesView.starts(
                 with: "SQLite format 3\0".utf8)
@@ -82,8 +95,11 @@ struct InitCommand: ParsableCommand {
             directory: directory, hosts: hostList, transport: plugin, port: port, backupInterval: backupInterval)
         let settings: Settings = try cluster.write(declaration: proposal?.yaml, transports: transports)
         for note in proposal?.notes ?? [] { TerminalProgress.warn(Terminal.errors.paint(note)) }
+        let names: [String] = settings.collections.map(\.name)
+        // The tables of a database name their collections.
+        let target: [String] = (isDatabase ? collection : names.first).map { ["--collection", $0] } ?? []
         let steps: InitSteps = InitSteps(
-            cluster: cluster, source: source, collections: settings.collections.map(\.name), isDatabase: isDatabase)
+            cluster: cluster, source: source, collections: names, importArguments: target + options.arguments)
         let lines: [String] = steps.lines
         let commands: [JSONValue] = lines.filter { !$0.isEmpty && !$0.hasPrefix("#") }.map(JSONValue.string)
         try result.show(

@@ -9,8 +9,8 @@ struct InitSteps {
     let source: String?
     /// The names of the declared collections.
     let collections: [String]
-    /// Whether `source` is an SQLite database, whose tables name their collections.
-    let isDatabase: Bool
+    /// The options with which `source` was declared.
+    let importArguments: [String]
 
     var lines: [String] { starts + [""] + load + [""] + hints }
 
@@ -38,8 +38,12 @@ struct InitSteps {
     private var load: [String] {
         let wait: String = "until auto-cluster-sync probe --synced \(options("tokens")); do sleep 1; done"
         guard let source else { return [wait] }
-        let collection: String = isDatabase ? "" : collections.first.map { " --collection \($0)" } ?? ""
-        return [wait, "auto-cluster-sync import \(Self.word(source))\(collection) \(options("admin-tokens"))"]
+        let words: String = ([Self.word(source)] + importArguments.map(Self.quoted)).joined(separator: " ")
+        return [
+            wait, "auto-cluster-sync import \(words) \(options("admin-tokens"))",
+            "# The first scheduled backup precedes this import, and the next follows after \(cluster.backupInterval).",
+            "# To save the data sooner: auto-cluster-sync backup imported.db \(options("admin-tokens"))",
+        ]
     }
 
     private var hints: [String] {
@@ -63,7 +67,7 @@ struct InitSteps {
 
     private static func quoted(_ text: String) -> String {
         let isPlain: Bool = text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./:".contains($0)) }
-        guard !isPlain else { return text }
+        guard !isPlain || text.isEmpty else { return text }
         // A quote with a combining mark is another character to Swift, but not to a shell.
         return "'" + text.unicodeScalars.map { $0 == "'" ? "'\\''" : String($0) }.joined() + "'"
     }
