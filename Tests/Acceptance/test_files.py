@@ -9,10 +9,10 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
 
-from harness.clients import Client, cluster, same
-from harness.nodes import PATIENCE_SECONDS, Node, eventually, executable, require, run
+from harness.clients import Client, same
+from harness.importing import command, has, node_with, values
+from harness.nodes import PATIENCE_SECONDS, eventually, executable, require, run
 
 SHOP = """
     CREATE TABLE "Order Lines" (
@@ -31,7 +31,7 @@ SHOP = """
 SHOP_YAML = """collections:
   order_lines:  # 'Order Lines'
     fields:
-      OrderId: {type: integer, required: true}
+      OrderId: {type: string, required: true, references: orders}
       sku: {type: string, required: true}
       price: number
     indexes: [[OrderId, sku]]
@@ -58,34 +58,6 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)
 """
 
 
-@contextlib.contextmanager
-def node_with(declarations: str) -> Iterator[tuple[Node, pathlib.Path]]:
-    """A node, and a folder for files."""
-    with tempfile.TemporaryDirectory(prefix="acs-files-") as name:
-        file = pathlib.Path(name, "collections.yaml")
-        file.write_text(declarations)
-        with cluster(1, {"collections_file": str(file)}) as [node]:
-            yield node, file.parent
-
-
-def command(node: Node | None, *arguments: object, text: str = "", status: int = 0) -> tuple[str, str]:
-    """The two outputs of a command."""
-    words = [executable(), *map(str, arguments), *(["--url", node.url] if node else [])]
-    result = subprocess.run(words, input=text, text=True, capture_output=True, timeout=PATIENCE_SECONDS)
-    require(result.returncode == status, f"{words[1:]} ended with {result.returncode}: {result.stderr}")
-    return result.stdout, result.stderr
-
-
-def has(text: str, *parts: str) -> None:
-    for part in parts:
-        require(part in text, f"{part!r} is not in {text!r:.1000}")
-
-
-def values(node: Node, collection: str) -> list[list[object]]:
-    records = Client(node).get(f"/api/{collection}").json
-    return [[value for name, value in record.items() if name != "created_at"] for record in records]
-
-
 def test_a_database_is_declared_and_imported() -> None:
     with tempfile.TemporaryDirectory(prefix="acs-files-") as name:
         file = pathlib.Path(name, "shop.db")
@@ -95,10 +67,10 @@ def test_a_database_is_declared_and_imported() -> None:
         declarations, notes = command(None, "declare", file)
         same(declarations, SHOP_YAML, "the declarations")
         has(notes, "unique constraint on 'email'", "Left out 'scan'", "index 'by_domain'", "view 'paid'", "rowids")
-        has(notes, "foreign keys of 'OrderId'", "CHECK", "Left out 1 value of 'note', the first in row 2")
+        has(notes, "references the ids of orders", "CHECK", "Left out 1 value of 'note', the first in row 2")
         with node_with(declarations) as (node, _):
             has(command(node, "import", file)[0], "order_lines: Created 2 records", "unused: Created 0 records")
-            same(values(node, "order_lines"), [["1:a%3Ab", 1, "a:b", 3.3], ["2:tea", 2, "tea", 5]], "the lines")
+            same(values(node, "order_lines"), [["1:a%3Ab", "1", "a:b", 3.3], ["2:tea", "2", "tea", 5]], "the lines")
             same(values(node, "members_2"), [["0000000001", "007", 0.1 + 0.2], ["0000000002", None, None]], "members")
             same(values(node, "orders"), [["1", "a@b.c", True], ["2", "d@e.f", False]], "the orders")
             same(Client(node).get("/api/orders/1").json["created_at"], "2026-01-02T03:04:05.000Z", "the time")

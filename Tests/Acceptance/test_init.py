@@ -208,6 +208,20 @@ def test_a_table_reaches_one_local_node() -> None:
         require(token not in (desk.folder / "second/tokens").read_text(), "two clusters have one token")
 
 
+def test_the_advice_of_each_refusal_leads_to_an_import() -> None:
+    with new_desk() as desk:
+        (desk.folder / "members.csv").write_bytes("id;town;fee;n\n7;Köln;3,50;1.250\n7;it's;2,25;8\n".encode("cp1252"))
+        init = "auto-cluster-sync init club --from members.csv --null \"it's\" --null ''"
+        for advice in ["--collection", "--encoding windows-1252", "--decimal-mark comma", "--new-ids"]:
+            is_usage = advice == "--collection"
+            refusal = desk.type(init, status=2 if is_usage else 1)
+            require(advice in refusal, f"{advice} is not in {refusal}")
+            init += f" {advice} people" if is_usage else f" {advice}"
+        desk.follow(init)
+        people = get("127.0.0.1", "/api/people", (desk.folder / "club/tokens").read_text().strip())
+        same([(each["town"], each["fee"], each["n"]) for each in people], [("Köln", 3.5, 1250), (None, 2.25, 8)], "all")
+
+
 def test_a_failure_changes_no_file() -> None:
     with new_desk() as desk:
         desk.type("mkdir -p used/b && echo mine >used/tokens")
@@ -216,6 +230,7 @@ def test_a_failure_changes_no_file() -> None:
         failures = ["used", "used --hosts a,b", "used/tokens", "new/deep", "new --from missing.csv"]
         hosts = ["a,A", "a,,b", "me@a", "a:1", "a/b", "..", "'a;b'", "a,-b", "a,127.0.0.1", "''"]
         wrong = [f"--hosts={each}" for each in hosts] + ["--transport x", "--backup-interval 0", "--from -", "--port 0"]
+        wrong += ["--new-ids", "--collection items"]
         for status, cases in [(1, failures), (2, [f"new {each}" for each in wrong])]:
             for arguments in cases:
                 desk.type(f"auto-cluster-sync init {arguments}", status)

@@ -1,0 +1,295 @@
+"""Runs `declare` and `import` on SQLite databases of other programs, and follows their advice."""
+
+import concurrent.futures
+import contextlib
+import json
+import os
+import pathlib
+import random
+import re
+import sqlite3
+import threading
+from collections.abc import Iterator
+
+import pytest
+from harness.clients import Client, same
+from harness.importing import command, has, node_with, values
+from harness.nodes import PATIENCE_SECONDS, require, run
+
+BANK = """
+    PRAGMA journal_mode = WAL;
+    CREATE TABLE "bank_checking" ("id" integer NOT NULL PRIMARY KEY AUTOINCREMENT, "balance" integer, "note" text);
+    CREATE TABLE "bank_savings" ("id" integer NOT NULL PRIMARY KEY AUTOINCREMENT, "balance" integer, "note" text);
+    WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500)
+        INSERT INTO bank_checking SELECT i, 100, printf('%.300c', 'x') FROM n;
+    INSERT INTO bank_savings SELECT * FROM bank_checking;
+"""
+KEYS = """
+    CREATE TABLE Artist (ArtistId INTEGER PRIMARY KEY, code INT UNIQUE, mentor INT REFERENCES ARTIST (artistid));
+    CREATE TABLE album (
+        id INTEGER PRIMARY KEY, Artist REAL, code INT REFERENCES artist (code), gone INT REFERENCES nowhere,
+        label_id INT, FOREIGN KEY (ARTIST) REFERENCES artist);
+    CREATE INDEX by_artist ON album (Artist);
+    CREATE TABLE track (place INT, album INT NOT NULL REFERENCES album, PRIMARY KEY (album, place));
+    CREATE TABLE play (id INTEGER PRIMARY KEY, album INT, place INT, FOREIGN KEY (album, place) REFERENCES track);
+    INSERT INTO Artist VALUES (1, 50, NULL), (2, 60, 1), (3, 70, 99);
+    INSERT INTO album VALUES (7, 2, 60, 4, 5);
+    INSERT INTO track VALUES (3, 7);
+    INSERT INTO play VALUES (1, 7, 3);
+"""
+KEYS_YAML = """collections:
+  artist:  # 'Artist'
+    fields:
+      ArtistId: string
+      code: integer
+      mentor: {type: string, references: artist}
+    indexes: [[code], [ArtistId]]
+  album:
+    fields:
+      Artist: {type: string, references: artist}
+      code: integer
+      gone: integer
+      label_id: integer
+  play:
+    fields:
+      album: string
+      place: integer
+  track:
+    fields:
+      place: integer
+      album: {type: string, required: true, references: album}
+    indexes: [[album, place]]
+"""
+TIMES = """
+    CREATE TABLE orders (
+        id INTEGER PRIMARY KEY, created_at DATETIME, rails datetime(6), sequelize TIMESTAMP, plain TEXT, never DATETIME,
+        day DATE, odd DATETIME, german DATETIME, epoch DATETIME);
+    INSERT INTO orders VALUES
+        (1, '2025-03-01 09:00:00.123456', '2025-03-01 09:05:00.654321', '2025-03-01 11:00:00.000 +01:00',
+         '2025-03-01 09:07:00', NULL, '2025-03-02', '2025-03-01 09:08:00', '02.03.2025 10:00', 1740819600),
+        (2, NULL, NULL, '', NULL, NULL, NULL, 'soon', NULL, NULL);
+"""
+SETTINGS = """
+    CREATE TABLE settings (id TEXT PRIMARY KEY, value JSON NOT NULL);
+    INSERT INTO settings VALUES ('a', '5'), ('b', '"dark"'), ('c', 'false'), ('d', '["a"]'), ('e', '"[1]"'),
+        ('f', 'null');
+    CREATE TABLE items (
+        id INTEGER PRIMARY KEY, specs JSON, "Extra" text CHECK ((JSON_VALID("Extra") OR "Extra" IS NULL)), torn JSON);
+    INSERT INTO items VALUES (1, '{"size": 2}', '7', '{"a"'), (2, NULL, NULL, 'true');
+"""
+SEARCH = """
+    CREATE TABLE users (id INTEGER PRIMARY KEY, name TEXT);
+    INSERT INTO users VALUES (1, 'Ann');
+    CREATE VIRTUAL TABLE pages USING fts5(body);
+    INSERT INTO pages VALUES ('the only copy');
+"""
+
+
+def execute(file: pathlib.Path, sql: str) -> pathlib.Path:
+    with contextlib.closing(sqlite3.connect(file, timeout=PATIENCE_SECONDS)) as database:
+        database.executescript("PRAGMA synchronous = OFF;" + sql)
+    return file
+
+
+def collections(declarations: str) -> list[str]:
+    return re.findall(r"^  (\w+):", declarations, re.MULTILINE)
+
+
+def imported(declarations: str, file: pathlib.Path, *options: str) -> tuple[dict[str, list[list[object]]], str]:
+    """The values by collection, and the notes of the import."""
+    with node_with(declarations) as (node, _):
+        notes = command(node, "import", file, *options)[1]
+        return {each["name"]: values(node, each["name"]) for each in Client(node).get("/api").json}, notes
+
+
+@contextlib.contextmanager
+def transfers(file: pathlib.Path) -> Iterator[None]:
+    """Connects for each transfer, as Django does. The growing notes move rows to other pages."""
+    stop = threading.Event()
+
+    def write() -> None:
+        rng = random.Random(1)
+        while not stop.wait(0.004):
+            changes = [
+                f"UPDATE {table} SET balance = balance + {amount}, note = substr(note || note, 1, 900)"
+                f" WHERE id = {rng.randint(1, 500)};"
+                for table, amount in [("bank_checking", -7), ("bank_savings", 7)]
+            ]
+            execute(file, f"BEGIN IMMEDIATE; {''.join(changes)} COMMIT")
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        writer = pool.submit(write)
+        try:
+            yield
+        finally:
+            stop.set()
+        writer.result()
+
+
+def check_balances(written: pathlib.Path, read: pathlib.Path, runs: int) -> None:
+    """The two paths lead to one file."""
+    execute(written, BANK)
+    with node_with(command(None, "declare", read)[0]) as (node, _):
+        same(os.listdir(written.parent), [written.name], "the files after a reading at rest")
+        saved = set()
+        with transfers(written):
+            for number in range(runs):
+                command(node, "import", read, "--replace")
+                checking, savings = (
+                    [each["balance"] for each in Client(node).get(f"/api/{name}?fields=balance&limit=1000").json]
+                    for name in ["bank_checking", "bank_savings"]
+                )
+                same((len(checking + savings), sum(checking + savings)), (1_000, 100_000), f"run {number}")
+                saved.add(sum(savings))
+        require(len(saved) > 1, "no transfer was made beside the imports")
+
+
+def test_the_balances_add_up_beside_a_writer(tmp_path: pathlib.Path) -> None:
+    check_balances(tmp_path / "bank.db", tmp_path / "bank.db", runs=20)
+
+
+@pytest.mark.isolated()
+def test_the_balances_add_up_in_a_read_only_directory(tmp_path: pathlib.Path) -> None:
+    own, shown = tmp_path / "own", tmp_path / "shown"
+    own.mkdir()
+    shown.mkdir()
+    run("mount", "--bind", "-o", "ro", own, shown)
+    try:
+        check_balances(own / "bank.db", shown / "bank.db", runs=10)
+    finally:
+        run("umount", shown)
+
+
+def test_foreign_keys_become_references(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "music.db", KEYS)
+    declarations, notes = command(None, "declare", file)
+    same(declarations, KEYS_YAML, "the declarations")
+    has(notes, "ArtistId repeats the id", "label_id has no foreign key", "keys of 'gone', 'code'", "sort as texts")
+    same(re.findall(r"field (\w+) .* the value of (\d+)", notes), [("mentor", "1")], "the values that equal no id")
+    with node_with(declarations) as (node, _):
+        command(node, "import", file)
+        client = Client(node)
+        same(client.get("/api/album/7?expand=Artist").json["_expand"]["Artist"]["code"], 60, "an old album's artist")
+        artist = client.expect(201, "POST /api/artist", {"code": 80}).json
+        album = client.expect(201, "POST /api/album", {"Artist": artist["id"]}).json["id"]
+        same(client.get(f"/api/album/{album}?expand=Artist").json["_expand"]["Artist"], artist, "a new album's artist")
+    has("".join(command(None, "declare", file, "--collection", "album")), "Artist: string\n", "ids of 'Artist'")
+    has(command(None, "declare", file, "--new-ids", status=1)[1], "--collection")
+    has(command(None, "declare", file, "--new-ids", "--collection", "artist")[0], "mentor: integer")
+
+
+def test_the_times_of_a_table_are_alike_or_named(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "shop.db", TIMES)
+    declarations, notes = command(None, "declare", file)
+    same(re.findall(r"(\w+): timestamp", declarations), ["rails", "sequelize", "plain", "never"], "the timestamps")
+    has(notes, "day keeps its dates", "--null 'soon'", "--date-order dmy", "epoch has the type integer")
+    records, import_notes = imported(declarations, file)
+    times = ["2025-03-01T09:05:00.654Z", "2025-03-01T10:00:00.000Z", "2025-03-01T09:07:00.000Z"]
+    same(records["orders"][0][1:4], times, "the times")
+    for text in [notes, import_notes]:
+        has(text, "microseconds", "created_at is null in 1 row, first in row 2", "created_at_2 as timestamp")
+    options = ["--null", "soon", "--date-order", "dmy"]
+    advised = command(None, "declare", file, *options)[0].replace("day: string", "day: timestamp")
+    first, second = imported(advised + "      created_at_2: timestamp\n", file, *options)[0]["orders"]
+    times = ["2025-03-02T00:00:00.000Z", "2025-03-01T09:08:00.000Z", "2025-03-02T10:00:00.000Z"]
+    same(first[5:], [*times, 1740819600, "2025-03-01T09:00:00.123Z"], "the times after the advice")
+    same(set(second[1:]), {None}, "the missing times")
+
+
+def test_json_columns_are_parsed_once(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "app.db", SETTINGS)
+    declarations, notes = command(None, "declare", file)
+    has(notes, "torn has the type string", "Declare it as json")
+    records, notes = imported(declarations.replace("torn: string", "torn: json"), file)
+    same([value for _, value in records["settings"]], [5, "dark", False, ["a"], "[1]", None], "the settings")
+    same(records["items"], [["1", {"size": 2}, 7, '{"a"'], ["2", None, None, True]], "the items")
+    has(notes, "Kept as text 1 value of 'torn'")
+
+
+def test_only_the_tables_that_a_module_has_made_are_left_out(tmp_path: pathlib.Path) -> None:
+    modules = [
+        "fts5(body)", "FTS5(body, content='NAME_content', content_rowid=id)", "fts5(body, content='', columnsize=0)",
+        "fts5(content, /* content='' */ tokenize=\"unicode61 tokenchars ',content='\")", "fts5(body, col = '0')",
+        "fts4(body)", 'fts4(body, content="NAME_content")', "fts4(body, matchinfo=fts3)", "fts3(body, content=x)",
+        "fts3", "rtree(id, a, b)", '"rtree_i32"(id, a, b)',
+    ]
+    file, ordinary = tmp_path / "search.db", []
+    for number, module in enumerate(modules):
+        name = f"v{number}"
+        execute(file, f"CREATE VIRTUAL TABLE {name} USING {module.replace('NAME', name)}")
+        for suffix in ["content", "docsize", "stat", "data", "segdir", "node"]:
+            # SQLite refuses the names that the module has taken.
+            with contextlib.suppress(sqlite3.OperationalError):
+                execute(file, f"CREATE TABLE {name}_{suffix} (id INTEGER PRIMARY KEY, body TEXT)")
+                ordinary.append(f"{name}_{suffix}")
+    declarations, notes = command(None, "declare", file)
+    same(collections(declarations), sorted(ordinary), "the collections")
+    has(notes, *(f"'v{number}'" for number in range(len(modules))), "'v9_segdir'")
+
+
+def test_no_table_stands_in_for_a_view_or_a_virtual_table(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "site.db", SEARCH + """CREATE VIEW "Ann's View" AS SELECT name FROM users""")
+    has(command(None, "declare", file, "--collection", "people")[1], "'users' becomes the collection people")
+    for refusal in [command(None, "declare", file, "--collection", n, status=1)[1] for n in ["pages", "ann_s_view"]]:
+        execute(file, re.findall("CREATE TABLE.*;", refusal)[0])
+    records, notes = imported(command(None, "declare", file)[0], file)
+    same((records["pages_rows"][0][1], records["ann_s_view_rows"][0][1]), ("the only copy", "Ann"), "the copies")
+    has(notes, "the virtual table 'pages'")
+
+
+def test_a_wide_table_stops_no_other(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "wide.db", f"""
+        CREATE TABLE wide (id INTEGER PRIMARY KEY, {", ".join(f"c{number} DEFAULT 5" for number in range(129))});
+        CREATE TABLE narrow (id INTEGER PRIMARY KEY, wide INT REFERENCES wide);
+        INSERT INTO wide (id) VALUES (1);
+        INSERT INTO narrow VALUES (2, 1);
+    """)
+    declarations, notes = command(None, "declare", file)
+    has(notes, "Declare the collection wide with the columns")
+    records, notes = imported(declarations, file)
+    same(records, {"narrow": [["2", "1"]]}, "the records")
+    has(notes, "Table 'wide': Left out")
+    same(imported(declarations + "  wide: {fields: {c128: integer}}\n", file)[0]["wide"], [["1", 5]], "the wide table")
+
+
+def test_the_advice_on_keys_and_encodings_works(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "towns.db", """
+        CREATE TABLE towns (code TEXT PRIMARY KEY, name TEXT) WITHOUT ROWID;
+        INSERT INTO towns VALUES ('', 'Tromsø'), ('k', CAST(x'4bf66c6e' AS TEXT));
+    """)
+    has(command(None, "declare", file, status=1)[1], "--collection", "--new-ids")
+    options = ["--collection", "towns", "--new-ids"]
+    has(command(None, "declare", file, *options)[1], "not UTF-8", "--encoding windows-1252")
+    options += ["--encoding", "windows-1252"]
+    records = imported(command(None, "declare", file, *options)[0], file, *options)[0]
+    same([each[1:] for each in records["towns"]], [["", "Tromsø"], ["k", "Köln"]], "the towns")
+
+
+def test_one_of_too_many_tables_can_be_named(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "many.db", "".join(f"CREATE TABLE t{number} (a);" for number in range(201)))
+    has(command(None, "declare", file, status=1)[1], "--collection")
+    has(command(None, "declare", file, "--collection", "t", status=1)[1], "only for 't0'")
+    same(collections(command(None, "declare", file, "--collection", "t0")[0]), ["t0"], "the collections")
+
+
+def test_a_number_in_quotes_is_not_erased(tmp_path: pathlib.Path) -> None:
+    file = tmp_path / "codes.json"
+    file.write_text('[{"id": 1, "code": 4}, {"id": 2, "code": "382"}]')
+    declarations, notes = command(None, "declare", file)
+    has(notes, "'382' is in quotes", "declare it as number")
+    require("--null" not in notes, notes)
+    records = imported(declarations.replace("json", "number"), file, "--collection", "codes")[0]
+    same(records["codes"], [["1", 4], ["2", 382]], "the codes")
+
+
+def test_the_proposal_of_0_4_0_still_imports(tmp_path: pathlib.Path) -> None:
+    file = execute(tmp_path / "old.db", SEARCH + """
+        CREATE TABLE pages_stat (hits INT);
+        CREATE TABLE orders (id INTEGER PRIMARY KEY, user INT REFERENCES users, paid DATETIME, specs JSON, mixed);
+        INSERT INTO orders VALUES (1, 1, '2025-03-01 09:05:00.123456', '{"a": 2}', '[1]'), (2, 1, NULL, '"x"', 5);
+    """)
+    orders = {"user": "integer", "paid": "string", "specs": "string", "mixed": "json"}
+    old = {"collections": {"orders": {"fields": orders}, "users": {"fields": {"name": "string"}}}}
+    records, notes = imported(json.dumps(old), file)
+    same(records["orders"], [["1", 1, "2025-03-01 09:05:00.123456", '{"a": 2}', [1]], ["2", 1, None, '"x"', 5]], "all")
+    has(notes, "Table 'pages_stat': Left out")
