@@ -7,7 +7,7 @@ internal import AutoClusterSyncNode
 internal import HTTPTypes
 internal import Hummingbird
 
-/// What `import` and `export` have to know about collections. An admin token does not open `/api`.
+/// What `import` and `export` have to know about collections.
 struct CollectionEndpoints: Sendable {
     let node: Node
     let basePath: String
@@ -18,7 +18,7 @@ struct CollectionEndpoints: Sendable {
 
     private func declarations(for caller: Caller) -> Response {
         let all: [JSONValue] = node.declarations.collections.map { collection in
-            let isOpen: Bool = caller.refusal(by: collection.readers.union(collection.writers)) == nil
+            let isOpen: Bool = caller.refusal(by: collection.admission(to: CollectionDeclaration.Verb.allCases)) == nil
             return .object(JSONObject([("name", .string(collection.name))] + (isOpen ? collection.json : [])))
         }
         return .json(.ok, .array(all))
@@ -45,7 +45,7 @@ extension Arguments {
         guard let collection = node.declarations.collections.first(where: { $0.name == text("collection") }) else {
             throw .noSuchCollection
         }
-        try caller.demand(collection.readers, to: collection)
+        try caller.demand([.read], to: collection)
         return collection.name
     }
 }

@@ -18,8 +18,8 @@ struct DropEndpoint: Sendable {
         // Other nodes may guard an undeclared collection, so it needs every right that this node knows.
         if declared == nil, let problem = caller.refusal(by: Access(followsServer: true)) { throw problem }
         for collection in declared.map({ [$0] }) ?? all {
-            try caller.demand(collection.readers, to: collection)
-            try caller.demand(collection.writers, to: collection)
+            try caller.demand([.read], to: collection)
+            try caller.demand([.delete], to: collection)
         }
         let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp() : []
         let (count, next): (Int, String?) = try await node.drop(

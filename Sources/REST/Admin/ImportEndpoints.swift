@@ -48,11 +48,7 @@ final class ImportEndpoints: Sendable {
             guard let rules = resources[arguments.text("collection") ?? ""]?.rules else {
                 throw Problem.noSuchCollection
             }
-            try arguments.caller.demand(rules.declaration.writers, to: rules.declaration)
-            // The counts of an update tell whether the values were equal.
-            if arguments.body.boolean("update") == true {
-                try arguments.caller.demand(rules.declaration.readers, to: rules.declaration)
-            }
+            try Self.demandRights(for: arguments, to: rules.declaration)
             // The other connections of this event loop must not wait for so many checks.
             let writes: [RecordWrite] = try await Task.detached { [body = arguments.body] in
                 try Self.writes(body, rules)
@@ -75,6 +71,16 @@ final class ImportEndpoints: Sendable {
                     "deleted": .integer(counts.deleted), "max_bytes": size, "not_asked": JSONValue.notAsked(notAsked),
                 ]))
         }
+    }
+
+    private static func demandRights(for arguments: Arguments, to collection: CollectionDeclaration) throws(Problem) {
+        var verbs: [CollectionDeclaration.Verb] = arguments.body.strings("delete").isEmpty ? [] : [.delete]
+        if !arguments.body.objects("records").isEmpty || verbs.isEmpty {
+            verbs.append(.create)
+            // The counts of an update tell whether the values were equal.
+            if arguments.body.boolean("update") == true { verbs += [.update, .read] }
+        }
+        for verb in verbs { try arguments.caller.demand([verb], to: collection) }
     }
 
     /// Catches up once for the requests of one import. Later comparisons would wait for its own rows to spread.
