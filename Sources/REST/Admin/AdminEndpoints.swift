@@ -22,9 +22,9 @@ struct AdminEndpoints: Sendable {
     var all: [Endpoint] {
         [
             Endpoint(.backup) { try await backup(for: $0.client) },
-            Endpoint(.exportTodos) { _ in try await export(.todos) },
-            Endpoint(.exportRecords()) { try await export(.collection($0.readableCollection(of: parts.node))) },
-            Endpoint(.listRescued) { _ in try await export(.rescued) },
+            Endpoint(.exportTodos) { try await export(.todos, $0) },
+            Endpoint(.exportRecords()) { try await export(.collection($0.readableCollection(of: parts.node)), $0) },
+            Endpoint(.listRescued) { try await export(.rescued, $0) },
         ]
     }
 
@@ -53,10 +53,13 @@ struct AdminEndpoints: Sendable {
     }
 
     /// A failure after the first piece breaks the answer off, which the client notices.
-    private func export(_ source: ItemSource) async throws -> Response {
-        let node: Node = parts.node
+    private func export(_ source: ItemSource, _ arguments: Arguments) async throws -> Response {
+        let (node, client): (Node, Client) = (parts.node, arguments.client)
+        let lease: DownloadSlot.Lease = try await exports.takeInTurn { client.isThere() && !parts.isStopping }
+        // A reload may have narrowed the access meanwhile.
+        if case .collection = source { _ = try arguments.readableCollection(of: node) }
         let doubt: String? = source == .rescued ? nil : await node.doubt
-        let (lease, layouts) = (try exports.take(), node.declarations.collections.map(\.layout))
+        let layouts: [CollectionLayout] = node.declarations.collections.map(\.layout)
         let first: [Item] = try await node.items(of: source, after: nil, maxBytes: DownloadSlot.pieceBytes)
         let body = ResponseBody { writer in
             var items: [Item] = first
