@@ -17,12 +17,6 @@ package struct CSVForm: Sendable {
             + "\r\n"
     }
 
-    /// Whether a text gets an apostrophe before it. One that has the apostrophe already gets another, so that a reader can
-    /// always take one away.
-    package static func looksLikeFormula(_ text: String) -> Bool {
-        text.unicodeScalars.first { $0 != "'" && $0 != " " }.map("=+-@\t\r\n＝＋－＠".unicodeScalars.contains) ?? false
-    }
-
     /// Appends a row. Null is an empty cell, and each text is in quotes.
     package func write(_ values: [JSONValue], to text: inout ByteBuffer) {
         for (index, (value, isJSON)) in zip(values, areJSON).enumerated() {
@@ -31,9 +25,8 @@ package struct CSVForm: Sendable {
             // A reader would skip an empty line.
             case .null: if values.count == 1 { text.writeStaticString("\"\"") }
             case .number, .boolean: text.writeJSON(value)
-            case .string(let string) where !isJSON:
-                Self.quote(Self.looksLikeFormula(string) ? "'" + string : string, &text)
-            case .string, .array, .object: Self.quote(String(buffer: value.text), &text)
+            case .string(let string) where !isJSON: Self.quote(FormulaGuard.adding(to: string), &text)
+            case .string, .array, .object: Self.quote(FormulaGuard.escaping(json: String(buffer: value.text)), &text)
             }
         }
         text.writeStaticString("\r\n")

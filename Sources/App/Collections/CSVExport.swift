@@ -8,8 +8,7 @@ internal import NIOCore
 struct CSVExport {
     private let names: [String]
     private let form: CSVForm
-    /// The start of a line whose end has not come yet.
-    private var rest: [UInt8] = []
+    private var splitter: LineSplitter = LineSplitter()
 
     /// `layout`: `nil` for todos.
     init(_ layout: CollectionLayout?) {
@@ -23,11 +22,8 @@ struct CSVExport {
 
     /// The rows of the lines that end in this piece.
     mutating func rows(of piece: ByteBuffer) throws -> ByteBuffer {
-        let lines: [ArraySlice<UInt8>] = (rest + piece.readableBytesView).split(
-            separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
-        rest = Array(lines.last ?? [])
         var rows: ByteBuffer = ByteBuffer()
-        for line in lines.dropLast() {
+        for line in splitter.lines(endingIn: piece) {
             guard case .object(let record)? = try? JSONValue(parsing: line, maximumValueCount: .max) else {
                 throw CommandFailure("a line of the export cannot be read")
             }

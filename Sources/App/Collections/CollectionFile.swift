@@ -13,10 +13,7 @@ struct CollectionFile {
         case replace
     }
 
-    private static let idAdvice: String =
-        "--id names another column, and --new-ids keeps this one as a field and makes new ids"
-
-    /// The ids that the source has had so far.
+    /// The ids that the source has had so far, and those that it may mean.
     let ids: ScratchSet
     /// The records so far, also those of other collections.
     private(set) var count: Int = 0
@@ -29,13 +26,20 @@ struct CollectionFile {
     private var targets: ColumnTargets
     private var conversion: FieldConversion
     private var exported: ExportedLines
+    /// `nil` unless the source is CSV or TSV.
+    private var table: SavedTable?
+    /// `nil` unless the collection has a `key`.
+    private var derived: DerivedIDs?
     private var hasRecordWithoutID: Bool = false
     private var skippedCount: Int = 0
     /// For each field that has had one, the first text that was read as null.
     private var nullTexts: [String: String] = [:]
 
     /// `isLast`: see `RecordSource.open`.
-    init(_ source: RecordSource, into declaration: CollectionDeclaration, mode: Mode = .skip, isLast: Bool = true)
+    init(
+        _ source: RecordSource, into declaration: CollectionDeclaration, mode: Mode = .skip, isLast: Bool = true,
+        stored: StoredRecords? = nil
+    )
         throws
     {
         (reading, layout, self.mode, schema) = (
@@ -48,7 +52,14 @@ struct CollectionFile {
         conversion = FieldConversion(for: reader, dateOrder: reading.dateOrder, decimalMark: reading.decimalMark)
         exported = ExportedLines(into: declaration, clearsMissingFields: mode == .replace)
         ids = try ScratchSet()
+        if !declaration.key.isEmpty { derived = try DerivedIDs(declaration) }
+        if let origin = reader.origin {
+            table = SavedTable(stored, origin: origin, reading: reading, layout: layout, updates: mode != .skip)
+        }
     }
+
+    /// Whether a comparison with the node's records is worth an export. Without updates, only a saved export's ids need it.
+    var needsStoredRecords: Bool { mode == .skip ? reader.origin == .savedExport : reader.isTable }
 
     /// The first columns for which the collection has no field.
     var ignored: [String] { targets.ignored }
@@ -64,6 +75,8 @@ struct CollectionFile {
         if hasRecordWithoutID, !reading.makesNewIDs {
             notes.append("Records without an id got a new one, so a second import adds them again; see --id.")
         }
+        notes += derived?.notes ?? []
+        notes += table?.findings.notes ?? []
         return notes + exported.notes + reader.notes + valueNotes + reader.doubts
     }
 
@@ -82,24 +95,49 @@ struct CollectionFile {
     mutating func next() throws -> (json: JSONValue, source: Record)? {
         while let record = try reader.next() {
             count += 1
-            guard isOfAnother(record) else { return (try json(of: record), record) }
-            skippedCount += 1
+            if isOfAnother(record) {
+                skippedCount += 1
+            } else if let json = try json(of: record) {
+                return (json, record)
+            }
         }
         return nil
     }
 
-    private mutating func json(of record: Record) throws -> JSONValue {
+    /// In place of `next`: the id of the next row as a table has it. `nil` at the end, and for a table without ids.
+    mutating func nextIDCell() throws -> String? {
+        guard let record = try reader.next(), let id = try cells(of: record).id else { return nil }
+        count += 1
+        return id.cell
+    }
+
+    private mutating func cells(of record: Record) throws -> (id: Record.Field?, fields: [SavedTable.Cell]) {
+        let lacking = reader.columns.dropFirst(record.fields.count).map { Record.Field(name: $0, value: .null) }
+        let columns: [Record.Field] = exported.renaming(
+            (record.fields + lacking).filter { !ColumnNames.isOfExport($0.name) }, of: record)
+        var (id, fields): (Record.Field?, [SavedTable.Cell]) = (nil, [])
+        fields.reserveCapacity(columns.count)
+        for (column, target) in zip(columns, try targets.targets(of: columns, in: record)) {
+            if target.isID { id = column }
+            if let (name, type) = target.field {
+                fields.append(SavedTable.Cell(name: name, type: type, column: column))
+            }
+        }
+        return (id, fields)
+    }
+
+    /// `nil` for a record that only repeats an earlier one with its key.
+    private mutating func json(of record: Record) throws -> JSONValue? {
         if let json = exported.restored(record, takesID: !reading.makesNewIDs && reading.idColumn ?? "id" == "id") {
             _ = try id(in: Record.Field(name: "id", value: record["id"]), of: record)
             return json
         }
-        let lacking = reader.columns.dropFirst(record.fields.count).map { Record.Field(name: $0, value: .null) }
-        let columns: [Record.Field] = exported.renaming(
-            (record.fields + lacking).filter { !ColumnNames.isOfExport($0.name) }, of: record)
-        var (members, key): ([(String, JSONValue)], Record.Field?) = ([], nil)
-        for (column, target) in zip(columns, try targets.targets(of: columns, in: record)) {
-            if target.isID { key = column }
-            if let (name, type) = target.field { members.append((name, try value(of: column, as: type, in: record))) }
+        var (key, fields): (Record.Field?, [SavedTable.Cell]) = try cells(of: record)
+        let taken: ScratchSet = ids
+        try table?.restore(&key, &fields, in: record, taken: taken)
+        var members: [(String, JSONValue)] = []
+        for cell in fields {
+            members.append((cell.name, try cell.value ?? value(of: cell.column, as: cell.type, in: record)))
         }
         guard key != nil || !members.isEmpty || record.fields.isEmpty else {
             throw RecordFault(record, "the record has no field of the collection")
@@ -109,7 +147,14 @@ struct CollectionFile {
             let given: Set<String> = Set(members.map(\.0) + (layout.hasExpiry ? ["expires_at"] : []))
             members += layout.columns.dropFirst().filter { !given.contains($0.name) }.map { ($0.name, .null) }
         }
-        members.append(("id", .string(try id(in: key, of: record))))
+        let lacksID: Bool = key.map { $0.value == .null } ?? (reading.idColumn == nil)
+        if derived != nil, lacksID {
+            try schema.check(.object(JSONObject(members)), from: record)
+            guard let id = try derived?.id(of: JSONObject(members), from: record, taken: taken) else { return nil }
+            members.append(("id", .string(id)))
+        } else {
+            members.append(("id", .string(try id(in: key, of: record))))
+        }
         let json: JSONValue = .object(JSONObject(members))
         try schema.check(json, from: record)
         guard ImportBatch.canSend(json, from: record) else {
@@ -140,6 +185,13 @@ struct CollectionFile {
             && !layout.fields.contains { $0.name == "extern_id" || $0.name == "todo" }
     }
 
+    /// `--new-ids` excludes `--id`, `--update` and `--replace`.
+    private var idAdvice: String {
+        guard mode == .skip else { return "--id names another column" }
+        let option: String = reading.idColumn == nil ? "--new-ids" : "--new-ids without --id"
+        return "--id names another column, and \(option) keeps this one as a field and makes new ids"
+    }
+
     /// New ids are made here, so that they ascend in the order of the file although requests overlap.
     private mutating func id(in column: Record.Field?, of record: Record) throws -> String {
         guard let column, column.value != .null else {
@@ -147,11 +199,11 @@ struct CollectionFile {
                 hasRecordWithoutID = true
                 return RecordRules.newID()
             }
-            let advice: String = targets.idHeading == nil || mode != .skip ? "--id names its column" : Self.idAdvice
+            let advice: String = targets.idHeading == nil || mode != .skip ? "--id names its column" : idAdvice
             throw RecordFault(record, field: heading, "the id is missing or empty; \(advice)")
         }
         func fault(_ cause: String) -> RecordFault {
-            RecordFault(record, field: column.name, "\(cause); \(Self.idAdvice)")
+            RecordFault(record, field: column.name, "\(cause); \(idAdvice)")
         }
         guard let id = column.value.unwrapped.recordID else {
             throw fault("expected a text or a whole number as the id, found \(RecordFault.describe(column.value))")

@@ -1,10 +1,14 @@
 /// What the user and the name of a file say about its form. The content decides the rest.
 struct Dialect: Sendable {
+    static let quoteAdvice: String = "If the table's quotes are text, use --no-quotes"
+
     var separator: UInt8?
     /// The line of a table's header, from 1; 0: it has none.
     var headerLine: Int?
     /// These texts stand for null.
     var nulls: Set<String> = []
+    /// `false`: a quote in a table is text, as in the TSV of IANA.
+    var hasQuotes: Bool = true
     /// In lower case, and without the dot.
     var fileExtension: String = ""
 

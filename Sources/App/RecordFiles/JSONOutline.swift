@@ -5,6 +5,8 @@ struct JSONOutline {
         /// An array that begins with an object.
         case list
         case emptyList
+        /// An array that begins with anything else.
+        case values
         case other
     }
 
@@ -40,7 +42,7 @@ struct JSONOutline {
         } else if first == UInt8(ascii: "["), depth < Self.maxDepth {
             try input.skip(to: start)
             let next: UInt8? = try input.skipJSONFiller()
-            kind = next == UInt8(ascii: "{") ? .list : next == UInt8(ascii: "]") ? .emptyList : .other
+            kind = next == UInt8(ascii: "{") ? .list : next == UInt8(ascii: "]") ? .emptyList : .values
             guard try kind != .list || readMembers(input, names, depth: Self.maxDepth), try Self.skip(input, open: 1)
             else {
                 return nil
@@ -76,9 +78,20 @@ struct JSONOutline {
             let all: String = RecordFault.quoteEach(candidates.map { $0.path.joined(separator: ".") })
             throw RecordFault(
                 "the file has the \(place.outline.kind == .list ? "arrays" : "objects") \(all). Name the collection like "
-                    + "one of them with --collection, or pick one with jq '.NAME'. For a single record, use jq '[.]'")
+                    + "one of them with --collection, or pick one, as with \(JQCommand.picking(place.path)). "
+                    + "For a single record, use jq '[.]'")
         }
         return isRecord(besides: place, names) ? nil : place
+    }
+
+    /// The path of the array in this object that is most likely to be meant as its records.
+    func likelyArray(for names: FieldNames) -> [String]? {
+        let arrays: [JSONOutline] = members.filter { $0.kind == .list || $0.kind == .values }
+        if let array = arrays.first(where: { names.isList($0.name) }) ?? arrays.first { return [array.name] }
+        for member in members where member.kind == .object {
+            if let path = member.likelyArray(for: names) { return [member.name] + path }
+        }
+        return nil
     }
 
     /// The records in one of several objects, if those are the pages of a list. Usually each is a record.

@@ -4,9 +4,6 @@ internal import ACSOperations
 /// Reads JSON objects that follow each other, with any layout, alone or in arrays. This type finds the extent of each
 /// object; the API's strict parser reads it.
 struct JSONReader {
-    private static let wrapperHint = "If it holds the records in an array, pick that with jq '.NAME'"
-    private static let oneRecordNote: String = "Read the whole file as one record. \(wrapperHint)."
-
     private let input: TextInput
     private let names: FieldNames
     /// The brackets that must still come, the last one first, and the line of the array that they close.
@@ -14,12 +11,12 @@ struct JSONReader {
     private var arrayLine = 0
     private let isJSONLines: Bool
     /// For a collection: what the object around the present records is like, and the offset of its end.
-    private var wrapper: (isKeyed: Bool, end: Int)?
+    private var wrapper: (isKeyed: Bool, end: Int, path: [String])?
     /// Whether the next object outside of any array may hold records.
     private var expectsWrapper: Bool
     private var hasRecords: Bool = false
-    /// Whether the only record so far is in an array, and has an array of objects itself.
-    private var seemsWrapped: Bool = false
+    /// If the only record so far is in an array, and has an array of objects itself: the command that picks that.
+    private var unwrapping: String?
 
     /// What was left out or guessed so far, as sentences.
     private(set) var notes: [String] = []
@@ -34,14 +31,19 @@ struct JSONReader {
     static func recognizes(_ text: ArraySlice<UInt8>) -> Bool {
         let text = skipFiller(text)
         guard text.first == UInt8(ascii: "[") else { return text.first == UInt8(ascii: "{") }
-        return skipFiller(text.dropFirst()).first.map("{[]\"".utf8.contains) ?? true
+        let elements: ArraySlice<UInt8> = skipFiller(text.dropFirst())
+        if elements.first.map("{[]\"".utf8.contains) ?? true { return true }
+        // Numbers and nulls, up to an object or to the end of the file. A table goes on behind a title such as `[2026]`.
+        let rest: ArraySlice<UInt8> = elements.drop(while: "0123456789+-.eEnul, \t\r\n".utf8.contains)
+        if rest.first == UInt8(ascii: "]") { return skipFiller(rest.dropFirst()).isEmpty }
+        return rest.isEmpty || rest.first == UInt8(ascii: "{")
     }
 
     mutating func next() throws -> Record? {
         while true {
             let window = try input.window()
             guard let first = window.first else {
-                if seemsWrapped { notes = [Self.oneRecordNote] }
+                if let unwrapping { notes = [Self.oneRecordNote(advising: unwrapping)] }
                 guard !closers.isEmpty else { return nil }
                 throw RecordFault(
                     line: input.line, "the file is cut off: the array that begins in line \(arrayLine) has no end")
@@ -65,10 +67,32 @@ struct JSONReader {
             } else if first == UInt8(ascii: "{") {
                 return try record()
             } else {
+                let command: String = JQCommand.makingObjects(of: wrapper?.path ?? [])
+                let advice: String = names.isOfCollection && !closers.isEmpty ? ". Make objects with \(command)" : ""
                 throw RecordFault(
-                    line: input.line, "expected a JSON object, found \(RecordFault.quote(lineOf: window))")
+                    line: input.line, "expected a JSON object, found \(RecordFault.quote(lineOf: window))\(advice)")
             }
         }
+    }
+
+    /// The JSON string with which `text` begins, and the index behind it.
+    static func leadingString(of text: ArraySlice<UInt8>) -> (text: String, end: Int)? {
+        guard text.first == .quote else { return nil }
+        var end: Int = text.startIndex + 1
+        while end < text.endIndex, text[end] != .quote { end += text[end] == UInt8(ascii: "\\") ? 2 : 1 }
+        guard end < text.endIndex, case .string(let string)? = try? JSONValue(parsing: text[...end]) else { return nil }
+        return (string, end + 1)
+    }
+
+    private static func oneRecordNote(advising command: String?) -> String {
+        guard let command else { return "Read the whole file as one record." }
+        return "Read the whole file as one record. If an array in it holds the records, pick that, as with \(command)."
+    }
+
+    /// For an object that is too large to be read.
+    private var wrapperHint: String {
+        let command: String = names.isOfCollection ? JQCommand.makingObjects(of: ["NAME"]) : JQCommand.picking(["NAME"])
+        return "If it holds the records in an array, pick that with \(command)"
     }
 
     /// The end of `[` or of `{"todos": [`, and the brackets that close it.
@@ -92,7 +116,9 @@ struct JSONReader {
         let isAlone: Bool = try !hasRecords && !isJSONLines && ahead.skipJSONFiller() == nil
         guard let place = isAlone ? try outline.records(for: names) : outline.page(for: names, isJSONLines: isJSONLines)
         else {
-            if isAlone, !outline.isOfExport { notes = [Self.oneRecordNote] }
+            if isAlone, !outline.isOfExport {
+                notes = [Self.oneRecordNote(advising: outline.likelyArray(for: names).map(JQCommand.makingObjects))]
+            }
             return false
         }
         let isKeyed: Bool = place.outline.kind == .object
@@ -110,7 +136,7 @@ struct JSONReader {
         }
         try input.skip(to: place.outline.start)
         (closers, arrayLine) = ([UInt8(ascii: isKeyed ? "}" : "]")], input.line)
-        (wrapper, hasRecords) = ((isKeyed, end), true)
+        (wrapper, hasRecords) = ((isKeyed, end, place.path), true)
         return true
     }
 
@@ -151,9 +177,12 @@ struct JSONReader {
             throw RecordFault(line: line, "the object has two spellings of \(RecordFault.quote(name))")
         }
         input.advance(to: text.endIndex)
-        seemsWrapped =
-            !hasRecords && !closers.isEmpty && names.isOfCollection
-            && fields.contains { !object.objects($0.name).isEmpty }
+        unwrapping = nil
+        if !hasRecords, !closers.isEmpty, names.isOfCollection,
+            let array = fields.first(where: { !object.objects($0.name).isEmpty })
+        {
+            unwrapping = JQCommand.picking([array.name], from: ".[0]")
+        }
         hasRecords = true
         return Record(fields: fields, line: line, size: text.count)
     }
@@ -168,12 +197,12 @@ struct JSONReader {
             return RecordFault(
                 line: input.line,
                 input.hasMore
-                    ? "the object is longer than \(input.sizeText). \(Self.wrapperHint)"
+                    ? "the object is longer than \(input.sizeText). \(wrapperHint)"
                     : "the file is cut off: the object that begins here has no end")
         }
         if isWhole { try input.checkEncoding(upTo: text.endIndex) }
         guard !isFull else {
-            return RecordFault(line: input.line, "the object has \(error.message). \(Self.wrapperHint)")
+            return RecordFault(line: input.line, "the object has \(error.message). \(wrapperHint)")
         }
         let line = input.line(at: index)
         // The parser passes over line ends, except in a string.
@@ -238,13 +267,8 @@ extension TextInput {
     /// Moves past the name of a member and its colon; `nil`: the window begins with something else.
     func takeJSONName() throws -> String? {
         let window: ArraySlice<UInt8> = try window()
-        guard window.first == .quote else { return nil }
-        var end: Int = window.startIndex + 1
-        while end < window.endIndex, window[end] != .quote { end += window[end] == UInt8(ascii: "\\") ? 2 : 1 }
-        guard end < window.endIndex, case .string(let name)? = try? JSONValue(parsing: window[...end]) else {
-            return nil
-        }
-        let rest: ArraySlice<UInt8> = window[(end + 1)...].drop { $0.isBlank || $0.isLineBreak }
+        guard let (name, end) = JSONReader.leadingString(of: window) else { return nil }
+        let rest: ArraySlice<UInt8> = window[end...].drop { $0.isBlank || $0.isLineBreak }
         guard rest.first == UInt8(ascii: ":") else { return nil }
         advance(to: rest.startIndex + 1)
         return name

@@ -40,6 +40,9 @@ struct RecordReader {
     /// Whether the file is CSV or TSV, whose values have no types.
     var isTable: Bool { if case .table = format { true } else { false } }
 
+    /// `nil` unless `isTable`.
+    var origin: TableReader.Origin? { if case .table(let table) = format { table.origin } else { nil } }
+
     /// Whether each record has its own names.
     var isJSON: Bool { if case .json = format { true } else { false } }
 

@@ -73,7 +73,7 @@ struct TableHeader {
         let samples: [TableSample] = separators.compactMap {
             TableSample(
                 window, hasMore: input.hasMore, separator: $0, isPromised: $0 == promised, isWanted: names.isWanted,
-                beginsWithHeader: dialect.headerLine != nil)
+                dialect: dialect)
         }
         let best: TableSample? = samples.max { $0.rank.lexicographicallyPrecedes($1.rank) }
         if dialect.headerLine == nil, best?.wantedCount ?? 0 == 0, let format = dialect.otherFormat(of: window) {
@@ -87,7 +87,8 @@ struct TableHeader {
             }
             throw RecordFault(
                 line: input.line(at: line.startIndex),
-                "the header \(RecordFault.quote(lineOf: line)) has a quote without its pair, or is longer than 1 MiB")
+                "the header \(RecordFault.quote(lineOf: line)) has a quote without its pair, or is longer than 1 MiB"
+                    + (dialect.hasQuotes ? ". \(Dialect.quoteAdvice)" : ""))
         }
         (separator, start, row) = (best.separator, best.start, best.header)
         hasDecimalCommas = best.decimalMarks == [.comma]

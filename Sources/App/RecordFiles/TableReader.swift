@@ -4,6 +4,26 @@ internal import ACSREST
 
 /// Reads the rows of CSV or TSV as records.
 struct TableReader {
+    /// What the header shows about the program that has written the table.
+    enum Origin {
+        /// The file is as `CSVForm` has written it: `""` is an empty text, and texts have the apostrophes of `FormulaGuard`.
+        case export
+        /// Another program has saved such a file. Only the apostrophes are left.
+        case savedExport
+        case unknown
+
+        fileprivate init(header: TableRow) {
+            // pandas and R put a column of row numbers first.
+            let cells: ArraySlice<String> = header.cells.drop { $0.isEmpty || $0.hasPrefix("Unnamed: ") }
+            let starts: [[String]] = [["id", "created_at"], ["extern_id", "todo", "completed", "created_at"]]
+            if header.quoted == [0], ["id", "extern_id"].contains(header.cells[0]) {
+                self = .export
+            } else {
+                self = starts.contains { cells.starts(with: $0) } ? .savedExport : .unknown
+            }
+        }
+    }
+
     private enum Oddity: CaseIterable {
         case repeatedHeading, short, multiline, comment, repeatedHeader, newHeader, likeHeader
 
@@ -44,10 +64,8 @@ struct TableReader {
     /// The last record so far, unless it is the first.
     private var lastRow: (cells: ArraySlice<String>, line: Int)?
     private var hasRecords: Bool = false
-    /// Whether the file is as `CSVForm` has written it, so that `""` is an empty text.
-    private var isExport: Bool = false
-    /// The same, also after a spreadsheet has saved it. Texts that look like formulas have an apostrophe before them.
-    private var hasApostrophes: Bool = false
+    private let hasQuotes: Bool
+    private(set) var origin: Origin = .unknown
 
     init(_ input: TextInput, names: FieldNames, dialect: Dialect) throws {
         try input.skip(toLine: dialect.headerLine ?? 0)
@@ -56,6 +74,7 @@ struct TableReader {
             ? try TableHeader(sampling: input, names: names, dialect: dialect)
             : try TableHeader(in: try input.window(), names: names)
         (self.input, self.names, headerNotes) = (input, names, header?.notes ?? [])
+        hasQuotes = dialect.hasQuotes
         separator = header?.separator ?? UInt8(ascii: ",")
         suggestsDecimalComma = separator == UInt8(ascii: ";") || header?.hasDecimalCommas == true
         guard let header else {
@@ -70,15 +89,17 @@ struct TableReader {
         try input.checkEncoding(upTo: header.row.end)
         try adopt(header.row.filled, line: input.line)
         if dialect.headerLine != nil { headings = [] }
-        isExport = header.row.quoted == [0] && ["id", "extern_id"].contains(header.row.cells[0])
-        hasApostrophes = isExport || header.row.cells.starts(with: ["id", "created_at"])
+        origin = Origin(header: header.row)
         input.advance(to: header.row.end)
     }
 
     /// Sentences on the rows so far.
     var doubts: [String] {
-        let notes: [String] = Oddity.allCases.compactMap { kind in oddRows[kind].map(kind.note) }
-        guard let (cells, line) = lastRow, !isExport, Self.looksLikeTotals(cells) else { return notes }
+        var notes: [String] = Oddity.allCases.compactMap { kind in oddRows[kind].map(kind.note) }
+        if oddRows[.multiline] != nil, separator == UInt8(ascii: "\t"), names.isOfCollection, origin == .unknown {
+            notes.append("\(Dialect.quoteAdvice).")
+        }
+        guard let (cells, line) = lastRow, origin != .export, Self.looksLikeTotals(cells) else { return notes }
         return notes + ["Read line \(line) as a record, though it looks like a row of totals. If so, remove it."]
     }
 
@@ -113,11 +134,12 @@ struct TableReader {
                 && !names.known.contains(columns[cells.count - 1])
             lastWidth = row.cells.count
             guard cells.count <= columns.count, !isShifted else {
+                let quotes: String = "double quotes around it" + (hasQuotes ? "" : ", which --no-quotes rules out")
                 let count = isShifted ? row.cells.count : cells.count
                 throw RecordFault(
                     line: line,
                     "the row has \(count) fields, but the header has \(columns.count). A text that contains "
-                        + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs double quotes around it"
+                        + "\(RecordFault.quote(String(Unicode.Scalar(separator)))) needs \(quotes)"
                         + (mayBeHeader ? ". If the header is another line, name that with --header" : ""))
             }
             if row.cells.count < columns.count {
@@ -141,12 +163,12 @@ struct TableReader {
 
     private func value(at index: Int, in row: TableRow) -> JSONValue {
         let cell: String = row.cells[index]
-        guard !cell.isEmpty else { return isExport && row.quoted.contains(index) ? "" : .null }
-        guard hasApostrophes, cell.utf8.first == UInt8(ascii: "'"), CSVForm.looksLikeFormula(cell) else {
-            return .string(cell)
-        }
-        return .string(String(cell.unicodeScalars.dropFirst()))
+        guard !cell.isEmpty else { return origin == .export && row.quoted.contains(index) ? "" : .null }
+        return .string(origin == .unknown ? cell : FormulaGuard.removing(from: cell))
     }
+
+    /// The end of a message about a quote. Todos lack the option.
+    private var quoteAdvice: String { names.isOfCollection ? ". \(Dialect.quoteAdvice)" : "" }
 
     /// Whether a row has the present headings, or all required names in any spelling.
     private func isHeader(_ cells: ArraySlice<String>) -> Bool {
@@ -189,19 +211,19 @@ struct TableReader {
         guard !window.isEmpty else { return nil }
         let (line, limit) = (input.line, input.sizeText)
         let row: TableRow
-        do { row = try TableRow(window, separator: separator) } catch {
+        do { row = try TableRow(window, separator: separator, hasQuotes: hasQuotes) } catch {
             switch error {
             case .unclosedQuote(let index):
                 if input.widen() { return try nextRow() }
                 throw RecordFault(
                     line: input.line(at: index),
                     "a quote opens a field and is not closed "
-                        + (input.hasMore ? "within \(limit)" : "before the end of the file"))
+                        + (input.hasMore ? "within \(limit)" : "before the end of the file") + quoteAdvice)
             case .textAfterQuote(let index):
                 throw RecordFault(
                     line: input.line(at: index),
                     "text follows the closing quote of the field \(RecordFault.quote(lineOf: window[index...])). "
-                        + "Put the whole field in quotes, and write each quote inside it twice")
+                        + "Put the whole field in quotes, and write each quote inside it twice" + quoteAdvice)
             }
         }
         guard row.hasLineEnd || !input.hasMore else {

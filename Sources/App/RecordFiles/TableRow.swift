@@ -18,12 +18,12 @@ struct TableRow {
     private(set) var hasLineEnd = false
 
     /// Reads the first row of `text`.
-    init(_ text: ArraySlice<UInt8>, separator: UInt8) throws(Fault) {
+    init(_ text: ArraySlice<UInt8>, separator: UInt8, hasQuotes: Bool = true) throws(Fault) {
         var rest = text.withoutByteOrderMark
         end = text.endIndex
         while true {
             rest = rest.drop { $0.isBlank && $0 != separator }
-            if rest.first == .quote {
+            if hasQuotes, rest.first == .quote {
                 let opening = rest.startIndex
                 quoted.append(cells.count)
                 cells.append(try Self.quotedCell(&rest))

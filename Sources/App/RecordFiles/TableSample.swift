@@ -28,9 +28,10 @@ struct TableSample {
     /// `nil`: no line is a row. `isPromised`: the file names this separator. `isWanted`: see `FieldNames`.
     init?(
         _ window: ArraySlice<UInt8>, hasMore: Bool, separator: UInt8, isPromised: Bool, isWanted: ((String) -> Bool)?,
-        beginsWithHeader: Bool
+        dialect: Dialect
     ) {
-        let lines: [Line] = Self.lines(in: window, hasMore: hasMore, separator: separator)
+        let beginsWithHeader: Bool = dialect.headerLine != nil
+        let lines: [Line] = Self.lines(in: window, hasMore: hasMore, separator: separator, hasQuotes: dialect.hasQuotes)
         guard var place = beginsWithHeader ? lines.indices.first : Self.likelyHeader(in: lines, window) else {
             return nil
         }
@@ -88,6 +89,7 @@ struct TableSample {
             notes.append(
                 "Ignored \(place.counted("line")) above the header in line \(line), beginning with "
                     + "\(RecordFault.quote(lineOf: window[lines[0].start...])). --header names another line.")
+            if lines[place - 1].row == nil { notes.append("\(Dialect.quoteAdvice).") }
         }
         // No heading is a value of its own column, but files that were joined repeat the whole header.
         let repeated: String? = lines[(place + 1)...].lazy.filter { $0.cells != header.filled }.compactMap { line in
@@ -104,7 +106,8 @@ struct TableSample {
     }
 
     /// A line that is no row is passed over alone, so a title may hold anything.
-    private static func lines(in window: ArraySlice<UInt8>, hasMore: Bool, separator: UInt8) -> [Line] {
+    private static func lines(in window: ArraySlice<UInt8>, hasMore: Bool, separator: UInt8, hasQuotes: Bool) -> [Line]
+    {
         var (lines, commentCount, rest): ([Line], Int, ArraySlice<UInt8>) = ([], 0, window.withoutByteOrderMark)
         while lines.count - commentCount < maxRowCount, commentCount < maxCommentCount,
             let start = rest.firstIndex(where: { !$0.isLineBreak })
@@ -115,7 +118,8 @@ struct TableSample {
             // A column of numbers may have the heading #.
             let isComment: Bool =
                 text.starts(with: "//".utf8) || text.first == UInt8(ascii: "#") && text.dropFirst().first != separator
-            let row: TableRow? = try? TableRow(isComment ? text : window[start...], separator: separator)
+            let row: TableRow? = try? TableRow(
+                isComment ? text : window[start...], separator: separator, hasQuotes: hasQuotes)
             if let row { rest = window[row.end...] }
             guard !rest.isEmpty || !hasMore else { break }
             lines.append(Line(start: start, row: row, isComment: isComment))

@@ -35,7 +35,8 @@ extension TextEncoding {
                 + "if it comes from a Western European or American Windows"
         case .utf16: "the text is not valid UTF-16; the file is damaged or cut off"
         case .utf32: "the text is not valid UTF-32; the file is damaged or cut off"
-        case .windows1252: "the text is not Windows-1252. It may be UTF-8, which needs no --encoding"
+        case .windows1252:
+            "the text is not Windows-1252. It may be UTF-8, which needs no --encoding. If the file mixes both, correct this line"
         }
     }
 

@@ -25,6 +25,8 @@ final class TextInput {
     /// The bytes before `text`.
     private var droppedCount: Int = 0
     private var isAfterReturn = false
+    /// Whether the file begins with the byte order mark of UTF-8, which overrules `--encoding`.
+    private var isMarked: Bool = false
 
     /// `fork` makes a second source of the bytes that `source` has not yet returned.
     init(encoding: TextEncoding, maxSize: Int, fork: (() throws -> Source)?, source: @escaping Source) throws {
@@ -35,6 +37,7 @@ final class TextInput {
         }
         self.encoding = try TextEncoding(of: raw.prefix(TextEncoding.headBytes), otherwise: encoding)
         self.source = isOver ? nil : source
+        isMarked = raw.starts(with: "\u{feff}".utf8)
         self.encoding.transcode(&raw, into: &text, isLast: isOver)
     }
 
@@ -115,7 +118,8 @@ final class TextInput {
     func checkEncoding(upTo index: Int) throws(RecordFault) {
         let bytes = text[position..<index]
         guard bytes.reduce(0, |) >= 0x80, String(validating: bytes, as: UTF8.self) == nil else { return }
-        throw RecordFault(line: line, encoding.fault)
+        let mixed: String = "the text is not UTF-8, although the file begins with the mark of UTF-8. Correct this line"
+        throw RecordFault(line: line, isMarked ? mixed : encoding.fault)
     }
 }
 

@@ -20,6 +20,8 @@ struct ReadingOptions: ParsableArguments {
         help: ArgumentHelp("The character between a table's cells, or tab.", valueName: "character"),
         transform: Self.separator(named:))
     var separator: UInt8?
+    @Flag(name: CommandLineNames.both("no-quotes"), help: "A quote in a table is text, also at the start of a cell.")
+    var hasNoQuotes: Bool = false
     @Option(
         name: CommandLineNames.both("null"), parsing: .unconditionalSingleValue,
         help: ArgumentHelp("A text that means no value, such as '?'. May be repeated.", valueName: "text"))
@@ -47,23 +49,40 @@ struct ReadingOptions: ParsableArguments {
     var reading: FileReading {
         FileReading(
             encoding: encoding ?? .utf8,
-            dialect: Dialect(separator: separator, headerLine: headerLine, nulls: Set(nulls)),
+            dialect: Dialect(separator: separator, headerLine: headerLine, nulls: Set(nulls), hasQuotes: !hasNoQuotes),
             idColumn: id, makesNewIDs: makesNewIDs, dateOrder: dateOrder, decimalMark: decimalMark)
     }
 
     /// Whether an option is given that todos do not have.
-    var needsCollection: Bool { id != nil || makesNewIDs || headerLine != nil || separator != nil || !nulls.isEmpty }
+    var needsCollection: Bool {
+        id != nil || makesNewIDs || headerLine != nil || separator != nil || hasNoQuotes || !nulls.isEmpty
+    }
+
+    /// The given options as the words of a command, without the quotes that a shell needs.
+    var arguments: [String] {
+        let words: [[String]?] = [
+            id.map { $0.hasPrefix("-") ? ["--id=" + $0] : ["--id", $0] }, makesNewIDs ? ["--new-ids"] : nil,
+            headerLine.map { ["--header", $0 == 0 ? "none" : String($0)] },
+            separator.map { ["--separator", $0 == 9 ? "tab" : String(Unicode.Scalar($0))] },
+            hasNoQuotes ? ["--no-quotes"] : nil, encoding == .windows1252 ? ["--encoding", "windows-1252"] : nil,
+            dateOrder.map { ["--date-order", $0.rawValue] }, decimalMark.map { ["--decimal-mark", $0.rawValue] },
+        ]
+        let single: [String] = words.flatMap { $0 ?? [] }
+        return single + nulls.flatMap { ["--null", $0] }
+    }
 
     /// The given options, for people.
     var words: [String] {
-        let separatorName: String? = separator.map { $0 == 9 ? "tab" : RecordFault.quote(String(Unicode.Scalar($0))) }
+        func quote(_ text: String) -> String { RecordFault.quote(text.replacing("'", with: #"'\''"#)) }
+        let separatorName: String? = separator.map { $0 == 9 ? "tab" : quote(String(Unicode.Scalar($0))) }
         let words: [String?] = [
-            id.map { "--id \(RecordFault.quote($0))" }, makesNewIDs ? "--new-ids" : nil,
+            id.map { "--id \(quote($0))" }, makesNewIDs ? "--new-ids" : nil,
             headerLine.map { $0 == 0 ? "--header none" : "--header \($0)" }, separatorName.map { "--separator \($0)" },
+            hasNoQuotes ? "--no-quotes" : nil,
             encoding == .windows1252 ? "--encoding windows-1252" : nil, dateOrder.map { "--date-order \($0.rawValue)" },
             decimalMark.map { "--decimal-mark \($0.rawValue)" },
         ]
-        return words.compactMap { $0 } + nulls.map { "--null \(RecordFault.quote($0))" }
+        return words.compactMap { $0 } + nulls.map { "--null \(quote($0))" }
     }
 
     private static func headerLine(named name: String) throws -> Int {

@@ -101,7 +101,7 @@ struct ExportCommand: AsyncParsableCommand {
                     try begin(nil)
                 }
                 let operation = collection.map { Operation.exportRecords(of: $0) } ?? .exportTodos
-                return try await client.download(operation) { piece, _ in try take(piece) }
+                return try await client.export(operation, take)
             }
         }
         let check = try FileCheck(from)

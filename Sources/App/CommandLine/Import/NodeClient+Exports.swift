@@ -1,0 +1,54 @@
+internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSREST
+internal import ACSStore
+internal import NIOCore
+
+extension NodeClient {
+    private static let patienceForTurn: Duration = .seconds(600)
+
+    /// Like `download`, but asks again while the node is busy with other exports.
+    @discardableResult
+    func export(_ operation: Operation, _ take: (ByteBuffer) throws -> Void) async throws -> String? {
+        let deadline: ContinuousClock.Instant = .now + Self.patienceForTurn
+        var isFirst: Bool = true
+        while true {
+            do {
+                return try await download(operation) { piece, _ in try take(piece) }
+            } catch let refusal as Refusal where refusal.status == 409 && ContinuousClock.now < deadline {
+                if isFirst { TerminalProgress.warn("Waiting for another export of the node to end.") }
+                isFirst = false
+                try await Task.sleep(for: .seconds(1))
+            }
+        }
+    }
+
+    /// The records that the rows of a table may stand for. `nil`: there is nothing to compare, or the caller may not read.
+    func storedRecords(for source: RecordSource, _ declaration: CollectionDeclaration, mode: CollectionFile.Mode)
+        async throws -> StoredRecords?
+    {
+        guard source.table == nil, !source.reading.makesNewIDs else { return nil }
+        var file: CollectionFile = try CollectionFile(source, into: declaration, mode: mode, isLast: false)
+        guard file.needsStoredRecords else { return nil }
+        do {
+            if try await page(.recordIDs(of: declaration.name), query: "").items.isEmpty { return nil }
+        } catch let refusal as Refusal where [401, 403, 404].contains(refusal.status) {
+            return nil
+        }
+        // The table is read first: it may come through a pipe from an export, which has the node's turn until its end.
+        let stored: StoredRecords = try StoredRecords()
+        do {
+            while let id = try file.nextIDCell() { try stored.expect(id, inRow: file.count) }
+        } catch is RecordFault {
+            // The import will stop at the same fault.
+        }
+        guard file.count > 0 else { return nil }
+        var lines: LineSplitter = LineSplitter()
+        try await export(.exportRecords(of: declaration.name)) { piece in
+            for line in lines.lines(endingIn: piece) { try stored.add(line) }
+        }
+        return stored
+    }
+}

@@ -1,0 +1,142 @@
+internal import ACSAPIValues
+internal import ACSREST
+internal import ACSReplication
+internal import Foundation
+
+/// How the cell of a table relates to the stored value that an export would have put there.
+enum SavedCell {
+    /// The cell differs at most by our apostrophes, outer blanks, line ends, or as null from an empty text.
+    case same
+    /// A spreadsheet makes this cell of the value without an edit, as `7` of `007`.
+    case damaged
+    /// The same figures in another layout, as in a date. People make such edits too.
+    case reformatted
+    /// Anything else. The cell is read like that of any other table.
+    case other
+
+    /// `cell` is empty for null.
+    init(_ cell: String, stored: JSONValue, type: FieldType, decimalMark: DecimalMark? = nil) {
+        switch stored {
+        case .null: self = cell.isEmpty ? .same : .other
+        case .boolean(let truth): self = type == .json && cell.lowercased() == "\(truth)" ? .same : .other
+        case .number(let number): self = Self.compare(decimalMark?.plain(cell) ?? cell, number: number)
+        case .string(let text) where type == .string: self = Self.compare(cell, text: text)
+        case .string, .array, .object: self = .other
+        }
+    }
+
+    /// A text that an id shares with the cells that are the same or damaged, and with few others.
+    static func likeness(of id: String) -> String {
+        let bytes: [UInt8] = id.utf8.filter { $0 > UInt8(ascii: " ") && $0 != UInt8(ascii: "'") }
+        let bare: String = String(decoding: bytes, as: UTF8.self)
+        if bytes.count < 16, bytes.first != UInt8(ascii: "0"), bytes.allSatisfy(\.isDecimalDigit) { return bare }
+        if let number = DecimalMark.value(of: bare) { return String(format: "%.15g", number) }
+        return FieldConversion.isNull(bare) ? "" : isTruth(bare) ? bare.lowercased() : bare
+    }
+
+    /// Whether the cell is a long number as a spreadsheet shortens it, such as `4.00638E+12`.
+    static func isShortened(_ cell: String) -> Bool {
+        cell.utf8.dropFirst().contains(UInt8(ascii: "+"))
+            && cell.wholeMatch(of: /[0-9]([.,][0-9]+)?[Ee]\+0?[1-9][0-9]/) != nil
+    }
+
+    /// The text as `TableRow` reads it, in which each line break is LF.
+    static func withLineFeeds(_ text: String) -> String {
+        text.utf8.contains(.carriageReturn) ? String(text.map { $0 == "\r\n" || $0 == "\r" ? "\n" : $0 }) : text
+    }
+
+    private static func compare(_ cell: String, text: String) -> Self {
+        if cell.utf8.elementsEqual(text.utf8) { return .same }
+        let whole: String = withLineFeeds(text)
+        var forms: [String] = [whole, FormulaGuard.adding(to: whole)]
+        // LibreOffice drops NUL.
+        if text.utf8.contains(0) { forms += forms.map { String(decoding: $0.utf8.filter { $0 != 0 }, as: UTF8.self) } }
+        forms += forms.map(trimmed)
+        // Every second form has our apostrophes, which the reader may have removed.
+        forms += stride(from: 1, to: forms.count, by: 2).map { FormulaGuard.removing(from: forms[$0]) }
+        if forms.contains(where: { $0.utf8.elementsEqual(cell.utf8) }) { return .same }
+        if isDamaged(cell, text: trimmed(whole)) { return .damaged }
+        return isReformatted(cell, text: text) ? .reformatted : .other
+    }
+
+    private static func isDamaged(_ cell: String, text: String) -> Bool {
+        // pandas reads NA as no value, and ends a text at NUL.
+        if cell.isEmpty { return FieldConversion.isNull(text) }
+        if let end = text.utf8.firstIndex(of: 0), cell == "'" || text.utf8[..<end].elementsEqual(cell.utf8) {
+            return true
+        }
+        if isTruth(text) { return cell != cell.lowercased() && cell.lowercased() == text.lowercased() }
+        // A code page has a question mark for each character that it lacks.
+        if cell.utf8.contains(UInt8(ascii: "?")), cell.utf16.count == text.utf16.count {
+            return zip(cell.utf16, text.utf16).allSatisfy { (new: UInt16, old: UInt16) in
+                new == old || new == 0x3f && old > 0x7f
+            }
+        }
+        let number: String = isShortened(cell) ? cell.replacing(",", with: ".") : cell
+        // No program adds zeros as in 007 or 1.10, or drops a sign behind our apostrophe.
+        guard DecimalMark.value(of: text) != nil, !text.hasPrefix("+"),
+            number.wholeMatch(of: /-?(0|[1-9][0-9]*)(\.0|\.[0-9]*[1-9]|(\.[0-9]+)?[Ee][+\-][0-9]+)?/) != nil
+        else { return false }
+        return Double(number) == Double(text) && digits(of: number) == digits(of: text) || isRounded(number, from: text)
+    }
+
+    private static func compare(_ cell: String, number: String) -> Self {
+        if cell == number || cell == number + ".0" { return .same }
+        guard let value = DecimalMark.value(of: cell) else { return .other }
+        // An equal number without an exponent may be one such as 1.250, which needs a decimal mark.
+        if value == Double(number), digits(of: cell) == digits(of: number) || Int64(number) == nil {
+            return cell.utf8.contains(where: "eE".utf8.contains) ? .same : .other
+        }
+        return isRounded(cell, from: number) ? .damaged : .other
+    }
+
+    /// Spreadsheets keep 15 digits, and Excel saves only those that it shows.
+    private static func isRounded(_ cell: String, from number: String) -> Bool {
+        guard let new = DecimalMark.value(of: cell), let old = DecimalMark.value(of: number), old != 0 else {
+            return false
+        }
+        let (count, oldCount): (Int, Int) = (digits(of: cell).count, digits(of: number).count)
+        let isWhole: Bool = !cell.utf8.contains(where: ".eE".utf8.contains)
+        let distance: Double = abs(new - old)
+        if max(count, oldCount) > 15, distance <= abs(old) * 1e-14 { return !isWhole || count <= 15 }
+        guard !isWhole, count < oldCount, count >= 9 || cell.utf8.contains(UInt8(ascii: "E")) else { return false }
+        let lastPlace: Double = log10(abs(old)).rounded(.down) + 1 - Double(max(count, 3))
+        return distance < pow(10.0, lastPlace)
+    }
+
+    /// Whether a date, a time or an amount has kept its figures, as in `2026-03-01` and `3/1/26`, or `1-2` and `2-Jan`.
+    private static func isReformatted(_ cell: String, text: String) -> Bool {
+        func figures(_ text: String) -> Set<Int> {
+            let numbers: [Int] = text.split { !$0.isNumber }.compactMap { Int($0) }
+            return Set(numbers.map { (1900...2099).contains($0) ? $0 % 100 : $0 }).subtracting([0])
+        }
+        func layout(_ text: String) -> String { text.filter { !$0.isNumber } }
+        guard cell.utf8.count <= 40, text.utf8.count <= 40, cell.count(where: \.isLetter) <= 3,
+            text.count(where: \.isLetter) <= 5, layout(cell) != layout(text) || cell.count != text.count
+        else { return false }
+        let (new, old): (Set<Int>, Set<Int>) = (figures(cell), figures(text))
+        guard !new.isEmpty, !old.isEmpty else { return false }
+        if layout(cell) == layout(text) { return new == old && layout(cell).count > 1 }
+        if cell.filter(\.isNumber) == text.filter(\.isNumber), layout(cell).count < layout(text).count { return true }
+        let isTime: Bool = cell.first?.isNumber == true && cell.contains { "/-:".contains($0) }
+        return isTime ? !new.isDisjoint(with: old) : new == old && !cell.contains(where: \.isLetter)
+    }
+
+    /// The significant digits of a number.
+    private static func digits(of number: String) -> ArraySlice<UInt8> {
+        let all: [UInt8] = number.utf8.prefix { $0 | 0x20 != UInt8(ascii: "e") }.filter(\.isDecimalDigit)
+        var digits: ArraySlice<UInt8> = all.drop { $0 == UInt8(ascii: "0") }
+        while digits.last == UInt8(ascii: "0") { digits.removeLast() }
+        return digits
+    }
+
+    private static func isTruth(_ text: String) -> Bool {
+        text.utf8.count <= 5 && ["true", "false"].contains(text.lowercased())
+    }
+
+    private static func trimmed(_ text: String) -> String {
+        var bytes: ArraySlice<UInt8> = Array(text.utf8).drop(while: \.isBlank)
+        while bytes.last?.isBlank == true { bytes.removeLast() }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}

@@ -1,0 +1,161 @@
+internal import ACSAPIValues
+internal import ACSREST
+internal import ACSReplication
+internal import ACSStore
+
+/// Compares the rows of a table with the stored records, so that a way through a spreadsheet changes none of them.
+struct SavedTable {
+    /// The cell of a declared field, or of `created_at`.
+    struct Cell {
+        let name: String
+        let type: FieldType
+        var column: Record.Field
+        /// The field's value, where the comparison has settled it.
+        var value: JSONValue?
+
+        var text: String { column.cell }
+    }
+
+    private typealias Candidate = (id: String, record: JSONObject)
+
+    private(set) var findings: SavedTableFindings = SavedTableFindings()
+    private let stored: StoredRecords?
+    private let origin: TableReader.Origin
+    private let reading: FileReading
+    private let counters: [String]
+    private let updates: Bool
+
+    /// Without `stored`, only what a cell shows by itself gets a warning.
+    init(
+        _ stored: StoredRecords?, origin: TableReader.Origin, reading: FileReading, layout: CollectionLayout,
+        updates: Bool
+    ) {
+        (self.stored, self.origin, self.reading, self.updates) = (stored, origin, reading, updates)
+        counters = layout.counters.map(\.name)
+    }
+
+    /// Gives a row the id and the values of its record, where they differ by no edit. `taken`: the ids of earlier rows.
+    mutating func restore(_ id: inout Record.Field?, _ cells: inout [Cell], in row: Record, taken: ScratchSet) throws {
+        var match: Candidate?
+        if let stored, let column = id { match = try find(column, cells, in: row, among: stored, taken) }
+        guard let match else {
+            if let id { inspect(id, in: row) }
+            for cell in cells where cell.type == .string { inspect(cell.column, in: row) }
+            return
+        }
+        id?.value = .string(match.id)
+        let isExported: Bool = hasSameCreation(cells, match.record)
+        for (index, cell) in cells.enumerated() {
+            let old: JSONValue = match.record[cell.name] ?? .null
+            let relation: SavedCell = compare(cell, with: old)
+            if relation == .same || relation == .damaged { cells[index].value = old }
+            guard updates else { continue }
+            switch relation {
+            case .same: break
+            case .damaged: findings.add(.damagedValue, cell.column, in: row, stored: old)
+            case .reformatted: findings.add(.reformatted, cell.column, in: row, stored: old)
+            case .other where cell.type == .string:
+                if origin == .unknown, !cell.text.isEmpty, case .string(let text) = old, gainsApostrophe(text) {
+                    cells[index].column.value = .string(FormulaGuard.removing(from: cell.text))
+                } else {
+                    inspect(cell.column, in: row)
+                }
+            case .other:
+                if isExported, counters.contains(cell.name) {
+                    findings.add(.counter, cell.column, in: row, stored: old)
+                }
+            }
+        }
+    }
+
+    private mutating func find(
+        _ id: Record.Field, _ cells: [Cell], in row: Record, among stored: StoredRecords, _ taken: ScratchSet
+    ) throws -> Candidate? {
+        let cell: String = id.cell
+        if try hasOwnRow(cell, stored), let record = try stored.record(cell) { return (cell, record) }
+        func relation(_ other: String) -> SavedCell {
+            compare(Cell(name: "id", type: .string, column: id), with: .string(other))
+        }
+        let isRepeated: Bool = try stored.rowCount(with: cell) > 1
+        var candidates: [Candidate] = []
+        for other in try stored.ids(like: cell) where isRepeated || other != cell {
+            guard [SavedCell.same, .damaged].contains(relation(other)), try !taken.contains(other),
+                try !hasOwnRow(other, stored), let record = try stored.record(other)
+            else { continue }
+            candidates.append((other, record))
+        }
+        if candidates.count == 1, relation(candidates[0].id) == .same { return candidates[0] }
+        // 7 may be a new record beside 007. So the rest of the row has to show that it is the stored one.
+        let coeval: [Candidate] = candidates.filter { hasSameCreation(cells, $0.record) }
+        let unedited: Candidate? = (coeval + candidates).first { isUnedited(cells, $0.record) }
+        if let match = unedited ?? (coeval.count == 1 ? coeval.first : nil) {
+            if relation(match.id) == .damaged { findings.add(.damagedID, id, in: row, stored: .string(match.id)) }
+            return match
+        }
+        let isShortened: Bool = origin != .export && SavedCell.isShortened(cell)
+        guard !isShortened, !isRepeated || candidates.count < 2 else {
+            let cause: String =
+                isShortened
+                ? "is a long number that a spreadsheet has rounded"
+                : "can stand for each of \(RecordFault.quoteEach(candidates.map { $0.id }))"
+            throw RecordFault(
+                row, field: id.name, "\(RecordFault.quote(cell)) \(cause). Write the whole id, in double quotes")
+        }
+        for candidate in candidates {
+            // --replace deletes no record whose id is taken.
+            _ = try taken.insert(candidate.id)
+            findings.add(.similarID, id, in: row, stored: .string(candidate.id))
+        }
+        return nil
+    }
+
+    /// Whether exactly one row has this id. Beside `''-2`, the cell `'-2` is not that id, but the export of `-2`.
+    private func hasOwnRow(_ id: String, _ stored: StoredRecords) throws -> Bool {
+        guard try stored.rowCount(with: id) == 1 else { return false }
+        guard origin == .unknown, FormulaGuard.removing(from: id) != id else { return true }
+        return try stored.rowCount(with: FormulaGuard.adding(to: id)) == 0
+    }
+
+    private func compare(_ cell: Cell, with old: JSONValue) -> SavedCell {
+        if case .string(let text) = old, cell.type == .string {
+            if reading.dialect.nulls.contains(text) { return .other }
+            if origin == .export { return cell.column.value == .string(SavedCell.withLineFeeds(text)) ? .same : .other }
+        }
+        guard origin == .export else {
+            return SavedCell(cell.text, stored: old, type: cell.type, decimalMark: reading.decimalMark)
+        }
+        return reading.decimalMark != .comma && old == .number(cell.text) ? .same : .other
+    }
+
+    private func isUnedited(_ cells: [Cell], _ record: JSONObject) -> Bool {
+        cells.allSatisfy { cell in
+            let old: JSONValue = record[cell.name] ?? .null
+            if compare(cell, with: old) != .other || cell.column.value == old { return true }
+            if case .boolean(let truth) = old { return FieldBoolean.read(cell.column.value) == truth }
+            if cell.type == .number, case .number(let number) = old { return Double(cell.text) == Double(number) }
+            return cell.type == .json && (try? JSONValue(parsing: cell.text.utf8)) == old
+        }
+    }
+
+    private func hasSameCreation(_ cells: [Cell], _ record: JSONObject) -> Bool {
+        cells.contains { $0.name == "created_at" && $0.column.value == record["created_at"] }
+    }
+
+    /// Whether an export gives the text its first apostrophe, which then stays through an edit.
+    private func gainsApostrophe(_ text: String) -> Bool {
+        FormulaGuard.adding(to: text) != text && FormulaGuard.removing(from: text) == text
+    }
+
+    private mutating func inspect(_ column: Record.Field, in row: Record) {
+        guard origin != .export, case .string(let text) = column.value, let first = text.utf8.first else { return }
+        if first.isDecimalDigit, SavedCell.isShortened(text) { findings.add(.shortened, column, in: row) }
+        if origin == .unknown, first == UInt8(ascii: "'"), FormulaGuard.removing(from: text) != text {
+            findings.add(.apostrophe, column, in: row)
+        }
+    }
+}
+
+extension Record.Field {
+    /// The text of a table's cell, which is empty for null.
+    var cell: String { if case .string(let text) = value { text } else { "" } }
+}
