@@ -9,16 +9,20 @@ final class BenchShopTests: SingleNode {
         let output = try directory.command("bench shop --orders 1000 --nodes 2 --seconds 0.2 --directory .")
         let rows = [
             "search for a rare word: ms", "resident memory: MB", "view with a join: ms", "owner's page: p99 ms",
+            "team's page: ms", "one expanded field: ms", "mixed load: p99 ms", "new stream: p99 ms",
             "First sync", "Steady", "New field", "New index", "Backup", "SQL update, after its commit",
         ]
         for row in rows { #expect(output.contains("| \(row) "), "\(output)") }
         let words = output.split(whereSeparator: \.isWhitespace).joined(separator: " ")
-        for fault in ["status 4", "has failed", "is refused", "cannot be read"] {
+            .replacing("Errors of these: status 429", with: "The flood has met its limit")
+        for fault in ["status 4", "not opened", "has failed", "is refused", "cannot be read"] {
             #expect(!words.contains(fault), "\(output)")
         }
     }
 
-    @Test("Sizes out of range are refused", arguments: ["--orders 999", "--nodes 0", "--seconds 0", "--rate 0"])
+    @Test(
+        "Sizes out of range and unknown parts are refused",
+        arguments: ["--orders 999", "--nodes 0", "--seconds 0", "--rate 0", "--only all"])
     func refusals(option: String) throws {
         let flag = option.prefix { $0 != " " }
         #expect(try directory.command("bench shop \(option)", status: 2).contains("Error: \(flag)"))

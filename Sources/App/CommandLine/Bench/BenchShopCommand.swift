@@ -10,7 +10,7 @@ struct BenchShopCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "shop", abstract: "Measures a shop with many orders, also during changes and a backup.",
         discussion: """
-            Starts nodes on free ports of 127.0.0.1, and ends them. Takes about three minutes by default. The disk needs \
+            Starts nodes on free ports of 127.0.0.1, and ends them. Takes about four minutes by default. The disk needs \
             room for each node's database and two more copies. Each table also goes to the standard error as soon as it \
             is known.
             """, helpNames: CommandLineNames.help)
@@ -19,6 +19,9 @@ struct BenchShopCommand: AsyncParsableCommand {
     @Option(help: "The number of nodes under the mixed load.") var nodes: Int = 1
     @Option(help: "The least length of a phase.") var seconds: Double = 10
     @Option(help: "Requests a second, to all nodes together.") var rate: Int = 200
+    @Option(
+        help: ArgumentHelp("Parts to measure, separated by commas: size, pages, flood, changes.", valueName: "parts"))
+    var only: String?
     @OptionGroup var databases: BenchDirectory
     @OptionGroup var output: BenchOutput
 
@@ -31,12 +34,24 @@ struct BenchShopCommand: AsyncParsableCommand {
         let machine: Machine = Machine(directory: directory, version: BuildInfo.version)
         let options: ShopBenchmark.Options = ShopBenchmark.Options(
             orderCount: orders, nodeCount: nodes, seconds: seconds, perSecond: rate,
-            transport: TransportRegistry.current.standard.kind)
+            transport: TransportRegistry.current.standard.kind, parts: try parts())
         OpenFiles.setLimit()
         try await output.report("shop") { _ in
             try await ShopBenchmark(options, fleet: Fleet(in: directory)).run(machine: machine) {
                 TerminalProgress.warn($0)
             }
         }
+    }
+
+    private func parts() throws -> Set<ShopBenchmark.Part> {
+        guard let only else { return Set(ShopBenchmark.Part.allCases) }
+        let names: String = ShopBenchmark.Part.allCases.map(\.rawValue).joined(separator: ", ")
+        return Set(
+            try only.split(separator: ",", omittingEmptySubsequences: false).map { word -> ShopBenchmark.Part in
+                guard let part = ShopBenchmark.Part(rawValue: String(word)) else {
+                    throw ValidationError("--only: '\(word)' is none of \(names)")
+                }
+                return part
+            })
     }
 }

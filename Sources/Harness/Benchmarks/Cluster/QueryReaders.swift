@@ -30,7 +30,8 @@ final class QueryReaders: Sendable {
     /// The delay of each event so far, of all readers together.
     var delayMilliseconds: [Double] { delays.value }
 
-    private static func open(_ request: [UInt8], port: UInt16) throws(BenchmarkError) -> HTTPConnection {
+    /// Opens one stream, and returns when it has said `ready`.
+    static func open(_ request: [UInt8], port: UInt16) throws(BenchmarkError) -> HTTPConnection {
         let connection = try HTTPConnection(port: port, isWaiting: true)
         try connection.send(request)
         var (text, bytes) = ([UInt8](), [UInt8](repeating: 0, count: 4 << 10))

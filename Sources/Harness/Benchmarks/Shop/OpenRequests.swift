@@ -55,7 +55,8 @@ final class OpenRequests {
                 let latency: Double = remove(request)
                 outcomes[request.kind, default: RequestOutcomes()].add(seconds: latency, status: status)
                 // A node may close the connection after a refusal.
-                if status < 300 { idle[request.port, default: []].append((request.connection, clock.seconds)) }
+                guard status < 300 || request.connection.field("connection") != "close" else { continue }
+                idle[request.port, default: []].append((request.connection, clock.seconds))
             } catch { fail(request, error.description) }
         }
         if clock.seconds >= nextSweep { sweep() }

@@ -6,13 +6,14 @@ struct RequestOutcomes: Sendable {
     private var milliseconds: [Double] = []
     private var failures: [String: Int] = [:]
 
+    var count: Int { milliseconds.count }
     var errorCount: Int { failures.values.reduce(0, +) }
     var percentiles: Percentiles { Percentiles(milliseconds) }
 
     /// One for each of `columns`.
     var figures: [Double?] {
         let percentiles: Percentiles = percentiles
-        return [percentiles.p50, percentiles.p99, Double(milliseconds.count), Double(errorCount)]
+        return [percentiles.p50, percentiles.p99, Double(count), Double(errorCount)]
     }
 
     /// Any status but 2xx is a failure.
@@ -23,6 +24,11 @@ struct RequestOutcomes: Sendable {
     mutating func add(seconds: Double, failure: String?) {
         milliseconds.append(seconds * 1_000)
         if let failure { failures[failure, default: 0] += 1 }
+    }
+
+    mutating func add(_ other: Self) {
+        milliseconds += other.milliseconds
+        failures.merge(other.failures, uniquingKeysWith: +)
     }
 
     /// A sentence to append to a table's note; empty without failures.

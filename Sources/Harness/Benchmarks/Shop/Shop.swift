@@ -48,10 +48,24 @@ struct Shop {
         nodes[0].stop(within: patienceSeconds)
     }
 
+    /// Imports the lists into `small`, which must run.
+    func importLists(_ lists: ShopLists) throws(BenchmarkError) {
+        defer { unlink(path("lists.csv")) }
+        try write(lists.csv, to: "lists.csv")
+        for (collection, _) in ShopLists.rights {
+            try command(["import", "lists.csv", "--collection", collection], on: small)
+        }
+    }
+
     /// Starts these nodes at once, and waits until they are ready.
     func start(_ starting: [MeasuredNode]) throws(BenchmarkError) {
         for node in starting { try node.start() }
         for node in starting { try waitUntil(patienceSeconds, "\(node.name) ready", pause: 20_000, node.isReady) }
+    }
+
+    /// Waits for the node's own work, such as the check of its rows after a start.
+    func settle(_ node: MeasuredNode) {
+        try? node.waitUntilIdle(within: 2 * options.seconds + Double(orders.count) / 20_000)
     }
 
     /// Gives the first node a transport, and the others their first sync. Returns the seconds of the syncs.
@@ -65,15 +79,19 @@ struct Shop {
         return stopwatch.seconds
     }
 
-    /// Returns when all nodes serve these collections.
-    func declare(_ collections: String) throws(BenchmarkError) {
+    /// Returns when the nodes serve the collections. `isAlone`: only the first node runs.
+    func declare(_ collections: String, isAlone: Bool = false) throws(BenchmarkError) {
+        let nodes: [MeasuredNode] = isAlone ? [self.nodes[0]] : self.nodes
         let offsets: [Int] = nodes.map(\.logBytes)
         for node in nodes {
             node.options.collections = collections
             try node.reload()
         }
         for (node, offset) in zip(nodes, offsets) {
-            try wait("the reload of \(node.name)") { node.hasLogged(["Reloaded", "collections"], from: offset) }
+            try waitUntil(patienceSeconds, "the reload of \(node.name)", pause: 100_000) { () throws(BenchmarkError) in
+                try node.checkRunning()
+                return node.hasLogged(["Reloaded", "collections"], from: offset)
+            }
         }
     }
 
@@ -124,12 +142,14 @@ struct Shop {
         }
     }
 
-    /// Runs a command against the first node.
-    private func command(_ arguments: [String], meanwhile: () -> Void = {}) throws(BenchmarkError) {
+    /// Runs a command against a node, by default the first one.
+    private func command(_ arguments: [String], on node: MeasuredNode? = nil, meanwhile: () -> Void = {})
+        throws(BenchmarkError)
+    {
         let log: String = path("command.log")
         defer { unlink(log) }
         let common: [String] = [
-            "--url", "http://127.0.0.1:\(nodes[0].httpPort)", "--token-file", "token", "--timeout",
+            "--url", "http://127.0.0.1:\((node ?? nodes[0]).httpPort)", "--token-file", "token", "--timeout",
             "\(Int(patienceSeconds))",
         ]
         let process: Process? = try? fleet.start(arguments + common, log: log)

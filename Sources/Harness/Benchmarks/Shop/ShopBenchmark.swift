@@ -3,6 +3,9 @@ internal import ACSRuntime
 
 /// Measures a shop in its second year: many orders, many features at once, and an operator's changes meanwhile.
 package struct ShopBenchmark: Sendable {
+    /// A group of tables that can be measured alone.
+    package enum Part: String, CaseIterable, Sendable { case size, pages, flood, changes }
+
     /// The size of a run.
     package struct Options: Sendable {
         let orderCount: Int
@@ -10,11 +13,14 @@ package struct ShopBenchmark: Sendable {
         let seconds: Double
         let perSecond: Int
         let transport: String
+        let parts: Set<Part>
 
         /// `orderCount`: at least 200. `seconds`: the least length of a phase. `perSecond`: requests to all nodes.
-        package init(orderCount: Int, nodeCount: Int, seconds: Double, perSecond: Int, transport: String) {
+        package init(
+            orderCount: Int, nodeCount: Int, seconds: Double, perSecond: Int, transport: String, parts: Set<Part>
+        ) {
             (self.orderCount, self.nodeCount, self.seconds) = (orderCount, nodeCount, seconds)
-            (self.perSecond, self.transport) = (perSecond, transport)
+            (self.perSecond, self.transport, self.parts) = (perSecond, transport, parts)
         }
     }
 
@@ -63,9 +69,18 @@ package struct ShopBenchmark: Sendable {
         try shop.load(say)
         summary.add("Import", [stopwatch.seconds, nil, nil, nil])
         let ratios: ShopRatios = ShopRatios(shop: shop)
-        publish(try ratios.ofGrowth())
-        publish(try ratios.ofPlainSQLite())
-        publish(try ratios.ofSlowQueries())
+        if options.parts.contains(.size) {
+            publish(try ratios.ofGrowth())
+            publish(try ratios.ofPlainSQLite())
+            publish(try ratios.ofSlowQueries())
+        } else {
+            try shop.start([shop.nodes[0]])
+            shop.settle(shop.nodes[0])
+        }
+        if options.parts.contains(.pages) { publish(try ratios.ofPages()) }
+        shop.small.wipe()
+        if options.parts.contains(.flood) { publish(try ratios.ofFlood()) }
+        guard options.parts.contains(.changes) else { return tables }
         if options.nodeCount > 1 {
             let seconds: Double = try shop.join()
             summary.add("First sync", [seconds, nil, nil, shop.nodes.map(\.figures.peakMegabytes).max()])

@@ -8,6 +8,9 @@ enum ShopDeclaration {
     /// Has the 32 bytes that `crypto_auth_hmacsha256` reads.
     static let secret: String = "the secret of a shop's benchmark"
 
+    /// The limits of the orders during the flood.
+    static let limits: String = "{records: 1000, record_size: 16KiB, writes: 600/m}"
+
     static let returnsSQL: String =
         "SELECT p.category AS id, sum(o.amount) AS amount FROM orders o JOIN products p ON p.id = o.product "
         + "WHERE o.status = 'returned' GROUP BY p.category"
@@ -18,20 +21,22 @@ enum ShopDeclaration {
         owner: id, access: {read: [owner]}}}
         """
 
-    static func collections(hasNewField: Bool = false, hasNewIndex: Bool = false) -> String {
+    static func collections(hasNewField: Bool = false, hasNewIndex: Bool = false, hasLimits: Bool = false) -> String {
         """
         {orders: {fields: {customer: string, status: string, product: string, city: string, note: string, \
         placed: timestamp, amount: integer, discount: integer\(hasNewField ? ", coupon: string" : "")}, \
         indexes: [[status, placed], [product]\(hasNewIndex ? ", [city, placed]" : "")], history: 7d, search: true, \
-        owner: customer, access: {read: [owner, office], write: [owner, office]}}, \
+        \(hasLimits ? "limits: \(limits), " : "")owner: customer, access: {read: [owner, office], write: [owner, office]}}, \
         products: {fields: {category: string, sold: counter, sent: integer}, access: {read: [public], write: [office]}}, \
+        \(ShopLists.declarations), \
         sessions: {fields: {user: string}, ttl: 1s, owner: user, access: {read: [owner, office], write: [owner]}}}
         """
     }
 
     /// A JWT of HS256, as a login service would issue it.
-    static func jwt(_ subject: String, isStaff: Bool = false) -> String {
-        let claims: String = #"{"sub":"\#(subject)","aud":"shop","roles":[\#(isStaff ? "\"office\"" : "")]}"#
+    static func jwt(_ subject: String, isStaff: Bool = false, team: String? = nil) -> String {
+        let teams: String = team.map { #","teams":["\#($0)"]"# } ?? ""
+        let claims: String = #"{"sub":"\#(subject)","aud":"shop","roles":[\#(isStaff ? "\"office\"" : "")]\#(teams)}"#
         let signed: String = base64URL(#"{"alg":"HS256","typ":"JWT"}"#.utf8) + "." + base64URL(claims.utf8)
         var signature: [UInt8] = [UInt8](repeating: 0, count: 32)
         _ = crypto_auth_hmacsha256(&signature, Array(signed.utf8), UInt64(signed.utf8.count), Array(secret.utf8))

@@ -2,7 +2,7 @@ internal import ACSRuntime
 internal import Glibc
 
 /// Compares the first node, while it stands alone, with a smaller one, with plain SQLite, and with itself under slow
-/// queries. All calls block.
+/// queries or a flood. Also compares kinds of pages. All calls block.
 struct ShopRatios {
     private static let queries: [(kind: ShopRequest, sql: String)] = [
         (.count, "SELECT count(*) FROM orders"), (.sum, "SELECT sum(amount) FROM orders"),
@@ -13,7 +13,7 @@ struct ShopRatios {
 
     private var node: MeasuredNode { shop.nodes[0] }
 
-    /// Starts the first node and the small one, and removes the small one afterwards.
+    /// Starts the first node and the small one, and stops the small one afterwards.
     func ofGrowth() throws(BenchmarkError) -> BenchmarkReport.Table {
         let (nodes, orders): ([MeasuredNode], [ShopOrders]) = (
             [node, shop.small], [shop.orders, shop.orders.firstCohort]
@@ -23,12 +23,11 @@ struct ShopRatios {
             note: "Two nodes take turns after a restart. Times are medians of one client. Memory is read afterwards.")
         let fileBytes: [Double?] = zip(nodes, orders).map { Double($0.databaseBytes) / Double($1.count) }
         try shop.start(nodes)
-        defer { shop.small.wipe() }
-        // A node checks its rows after a start. That would slow only the larger one.
-        try? node.waitUntilIdle(within: 2 * shop.options.seconds + Double(shop.orders.count) / 20_000)
+        defer { shop.small.stop() }
+        shop.settle(node)
         var seed: Int = 0
         for kind in [ShopRequest.ownersPage, .indexedPage, .search, .create] {
-            try compare(kind, in: &table) { (side, outcomes) throws(BenchmarkError) in
+            try compare(kind.rawValue, in: &table) { (side, outcomes) throws(BenchmarkError) in
                 seed += 1
                 try Self.time(kind.text(seed, in: orders[side]), on: nodes[side], into: &outcomes)
             }
@@ -51,7 +50,7 @@ struct ShopRatios {
         // The first session expires after a second.
         try shop.pause(1.2)
         for (kind, sql) in Self.queries {
-            try compare(kind, in: &table) { (side, outcomes) throws(BenchmarkError) in
+            try compare(kind.rawValue, in: &table) { (side, outcomes) throws(BenchmarkError) in
                 guard side == 1 else { return try Self.time(kind.text(0, in: shop.orders), on: node, into: &outcomes) }
                 let stopwatch: Stopwatch = Stopwatch()
                 try plain.run(sql)
@@ -70,13 +69,79 @@ struct ShopRatios {
         var table: BenchmarkReport.Table = Self.table(
             "Beside \(ShopRequest.staffCount) clients with slow queries", sides: ["beside", "alone"],
             note: "The clients have different JWTs, and ask for the totals of all orders without a pause.")
-        for (name, share) in [("p50", 0.5), ("p99", 0.99)] {
-            Self.add(
-                "owner's page: \(name) ms", [beside, alone].map { $0.percentiles.at(share) },
-                errorCount: beside.errorCount + alone.errorCount, to: &table)
-        }
+        Self.addPercentiles("owner's page", [beside, alone], to: &table)
         table.note += alone.note("pages alone") + beside.note("pages beside them") + slow.note("the slow queries")
         return table
+    }
+
+    /// Starts the small node, so that the lists add nothing to the first sync and the backup.
+    func ofPages() throws(BenchmarkError) -> BenchmarkReport.Table {
+        let lists: ShopLists = ShopLists(userCount: max(2, shop.orders.cohortSize / ShopLists.pageSize))
+        try shop.start([shop.small])
+        try shop.importLists(lists)
+        shop.settle(shop.small)
+        var table: BenchmarkReport.Table = Self.table(
+            "Pages of \(ShopLists.pageSize)", sides: ["this page", "owner's page"],
+            note: "Medians of one client, in turns, over the lists of \(lists.userCount) users.")
+        let pages: [(row: String, start: String, mark: String)] = [
+            ("team's page", "team_items?", "household-0"), ("page of owner and team", "mixed_items?", "household-0"),
+            ("one expanded field", "own_items?expand=product&", "category-"),
+        ]
+        var seed: Int = 0
+        for (row, start, mark) in pages {
+            let body: String = String(decoding: try shop.small.ask(lists.page(start, 0)).body, as: UTF8.self)
+            guard body.ranges(of: mark).count == ShopLists.pageSize else {
+                throw .failed("\(row): the answer has the wrong records: \(body.prefix(300))")
+            }
+            try compare(row, in: &table) { (side, outcomes) throws(BenchmarkError) in
+                seed += 1
+                let request: [UInt8] = lists.page(side == 0 ? start : "own_items?", ShopOrders.scrambled(seed))
+                try Self.time(request, on: shop.small, into: &outcomes)
+            }
+        }
+        return table
+    }
+
+    /// Only this table has `limits`, since others create many orders for each customer.
+    func ofFlood() throws(BenchmarkError) -> BenchmarkReport.Table {
+        try shop.declare(ShopDeclaration.collections(hasLimits: true), isAlone: true)
+        let alone: [RequestOutcomes] = try everydayLoad(beside: nil)
+        let flood: ShopFlood = try ShopFlood(port: node.httpPort, orders: shop.orders)
+        let beside: [RequestOutcomes] = try everydayLoad(beside: flood)
+        var table: BenchmarkReport.Table = Self.table(
+            "Beside one user's flood", sides: ["beside", "alone"],
+            note: "The rows show the other users. The orders have the limits \(ShopDeclaration.limits).")
+        table.note += flood.finish()
+        for (index, row) in ["mixed load", "new stream"].enumerated() {
+            let sides: [RequestOutcomes] = [beside[index], alone[index]]
+            Self.addPercentiles(row, sides, to: &table)
+            table.note += sides[0].note("\(row), beside") + sides[1].note("\(row), alone")
+        }
+        try shop.declare(ShopDeclaration.collections(), isAlone: true)
+        return table
+    }
+
+    /// Returns the outcomes of the mixed load, and those of the streams that customers open meanwhile.
+    private func everydayLoad(beside flood: ShopFlood?) throws(BenchmarkError) -> [RequestOutcomes] {
+        let mix: ShopLoad = try ShopLoad(ports: [node.httpPort], orders: shop.orders, perSecond: shop.options.perSecond)
+        {
+            ShopRequest.mix[$0 % ShopRequest.mix.count]
+        }
+        var (requests, streams): (RequestOutcomes, RequestOutcomes) = (RequestOutcomes(), RequestOutcomes())
+        let stopwatch: Stopwatch = Stopwatch()
+        repeat {
+            flood?.openStreams()
+            let token: String = ShopDeclaration.jwt(shop.orders.customer(shop.orders.pick(streams.count)))
+            let request: [UInt8] = HTTPRequestText.authorized(token, "GET", "/events/orders")
+            let start: Double = stopwatch.seconds
+            do {
+                _ = try QueryReaders.open(request, port: node.httpPort)
+                streams.add(seconds: stopwatch.seconds - start, failure: nil)
+            } catch { streams.add(seconds: stopwatch.seconds - start, failure: "not opened") }
+            try shop.pause(0.05)
+        } while stopwatch.seconds < shop.options.seconds
+        for outcomes in mix.finish().values { requests.add(outcomes) }
+        return [requests, streams]
     }
 
     private func ownersPages() throws(BenchmarkError) -> RequestOutcomes {
@@ -114,7 +179,7 @@ struct ShopRatios {
 
     /// Measures both sides in turns for a quarter of a phase, and at least three times. Adds a row with the medians.
     private func compare(
-        _ kind: ShopRequest, in table: inout BenchmarkReport.Table,
+        _ row: String, in table: inout BenchmarkReport.Table,
         _ measure: (_ side: Int, inout RequestOutcomes) throws(BenchmarkError) -> Void
     ) throws(BenchmarkError) {
         var sides: [RequestOutcomes] = [RequestOutcomes(), RequestOutcomes()]
@@ -125,9 +190,9 @@ struct ShopRatios {
             round += 1
         }
         let errorCount: Int = sides[0].errorCount + sides[1].errorCount
-        Self.add("\(kind.rawValue): ms", sides.map(\.percentiles.p50), errorCount: errorCount, to: &table)
+        Self.add("\(row): ms", sides.map(\.percentiles.p50), errorCount: errorCount, to: &table)
         for (side, name) in zip(sides, table.columns.dropFirst()) {
-            table.note += side.note("\(kind.rawValue), \(name)")
+            table.note += side.note("\(row), \(name)")
         }
     }
 
@@ -146,6 +211,15 @@ struct ShopRatios {
         BenchmarkReport.Table(
             title, subject: "figure", columns: ["ratio"] + sides + ["errors"], goals: [.less],
             note: "A lower ratio is better. " + note)
+    }
+
+    private static func addPercentiles(_ row: String, _ sides: [RequestOutcomes], to table: inout BenchmarkReport.Table)
+    {
+        for (name, share) in [("p50", 0.5), ("p99", 0.99)] {
+            add(
+                "\(row): \(name) ms", sides.map { $0.percentiles.at(share) },
+                errorCount: sides[0].errorCount + sides[1].errorCount, to: &table)
+        }
     }
 
     /// A row with errors gets no ratio, since a refusal may be faster than an answer.

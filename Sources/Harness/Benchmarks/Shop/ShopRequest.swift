@@ -14,6 +14,8 @@ enum ShopRequest: String, CaseIterable, Sendable {
     case sum = "sum of all"
     case totals = "totals of all by city"
     case view = "view with a join"
+    case floodWrite = "writes"
+    case floodSearch = "searches"
 
     static let staffCount: Int = 20
     /// The clock of the field `sent`, by which live lists time their events.
@@ -61,6 +63,14 @@ enum ShopRequest: String, CaseIterable, Sendable {
         case .sum: return staff("GET", "orders?total=sum:amount&limit=1")
         case .totals: return staff("GET", "orders?group=city&total=count,sum:amount&limit=50")
         case .view: return staff("GET", "returns?limit=50")
+        case .floodWrite:
+            let note: String = String(repeating: "Leave it with the neighbour. ", count: 30)
+            return HTTPRequestText.authorized(ShopFlood.token, "POST", "/api/orders", #"{"note":"\#(note)"}"#)
+        case .floodSearch:
+            // A third of all orders have this word. The products have no index for a search.
+            let search: String = seed.isMultiple(of: 2) ? "orders?q=neighbour" : "products?q=\(seed)"
+            return HTTPRequestText.authorized(
+                ShopFlood.token, "GET", "/api/\(search)&count=true&limit=\(1 + seed % 19)")
         }
     }
 }
