@@ -4,9 +4,8 @@ from pathlib import Path
 
 from . import protobuf
 from .cluster import JOINER, NODES, Cluster
-from .creates import NUMBER
 from .grpc import GRPCClient, with_prefix
-from .load import Request
+from .load import NUMBER, Request
 from .processes import HOST, free_port
 from .protobuf import Message
 from .records import NEW, PAGE_SIZE, Catalogue, Fields, encode

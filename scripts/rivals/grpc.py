@@ -18,7 +18,7 @@ def with_prefix(message: bytes) -> bytes:
 
 
 def repeated_call(path: str, body: bytes) -> bytes:
-    """The frames for creates.c. As with gRPC's libraries, later calls refer to the header fields of the first one."""
+    """The frames for load.c. As with gRPC's libraries, later calls refer to the header fields of the first one."""
     fields = _header_fields(path)
     # Literal fields with indexing, and indexed fields, of which the newest is number 62 (RFC 7541, section 6).
     first = b"".join(b"\x40" + field for field in fields)

@@ -1,13 +1,15 @@
-"""Repeats reads with h2load, which speaks both HTTP/1.1 and the HTTP/2 of gRPC."""
-import re
-from collections import Counter
+"""Repeats requests with the client of load.c, which speaks both HTTP/1.1 and gRPC."""
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from .grpc import REQUEST_HEADERS
+from .grpc import repeated_call
 from .processes import HOST, Failure, output_of
+
+# In a request's body, this stands for a number that no other request of the run has.
+NUMBER = "#" * 12
+# More than one turn can use.
+NUMBERS_PER_TURN = 10**8
 
 
 @dataclass(frozen=True)
@@ -19,46 +21,35 @@ class Request:
     body: bytes = b""
     is_grpc: bool = False
 
+    def encode(self) -> bytes:
+        if self.is_grpc:
+            return repeated_call(self.path, self.body)
+        head = f"{self.path} HTTP/1.1\r\nHost: {HOST}:{self.port}\r\n"
+        if not self.body:
+            return f"GET {head}\r\n".encode()
+        head += f"Content-Type: application/json\r\nContent-Length: {len(self.body)}\r\n"
+        return f"POST {head}\r\n".encode() + self.body
+
 
 @dataclass(frozen=True)
 class Load:
     answer_count: int
     body_bytes: int
-    per_second: float
 
 
-@dataclass(frozen=True)
 class LoadClient:
-    program: str
-    directory: Path
+    def __init__(self, compiler: str, directory: Path) -> None:
+        self._program = directory / "load"
+        self._turn_count = 0
+        output_of([compiler, "-O2", "-o", str(self._program), str(Path(__file__).with_suffix(".c"))], 120)
 
-    def version(self) -> str:
-        return output_of([self.program, "--version"]).strip().rpartition("/")[2]
-
-    def run_apart(self, cycles: Sequence[Sequence[Request]], seconds: float) -> Load:
-        """Each cycle gets a connection of its own. h2load has one body, so only the paths of a cycle count."""
-        with ThreadPoolExecutor(len(cycles)) as pool:
-            runs = [pool.submit(self._run, cycle, seconds, f"h2load-{index}") for index, cycle in enumerate(cycles)]
-        loads = [run.result() for run in runs]
-        answer_count = sum(load.answer_count for load in loads)
-        return Load(answer_count, sum(load.body_bytes for load in loads), answer_count / seconds)
-
-    def _run(self, cycle: Sequence[Request], seconds: float, name: str) -> Load:
-        """One request is under way at a time. Fails unless every answer has the request's status."""
-        request, log, body = cycle[0], self.directory / f"{name}.log", self.directory / f"{name}.body"
-        log.unlink(missing_ok=True)
-        command = [self.program, "--clients=1", "--max-concurrent-streams=1",
-                   f"--duration={round(seconds * 1000)}ms", f"--log-file={log}"]
-        if request.body:
-            body.write_bytes(request.body)
-            command.append(f"--data={body}")
-        if request.is_grpc:
-            command += [f"--header={name}: {value}" for name, value in REQUEST_HEADERS.items()]
-        else:
-            command += ["--h1", "--header=content-type: application/json"]
-        summary = output_of([*command, *(f"http://{HOST}:{each.port}{each.path}" for each in cycle)], seconds + 30)
-        statuses = Counter(int(line.split()[1]) for line in log.read_text().splitlines())
-        body_bytes = re.search(r"\((\d+)\) data", summary)
-        if set(statuses) != {request.status} or " 0 failed, 0 errored, 0 timeout" not in summary or not body_bytes:
-            raise Failure(f"{request.path} should answer {request.status}, and answered {dict(statuses)}:\n{summary}")
-        return Load(statuses.total(), int(body_bytes[1]), statuses.total() / seconds)
+    def run(self, cycle: Sequence[Request], connection_count: int, seconds: float) -> Load:
+        """The connections share one cycle, and each has one request under way. Fails unless all succeed."""
+        first, texts = cycle[0], [request.encode() for request in cycle]
+        if len(set(map(len, texts))) > 1:
+            raise Failure("the requests of a cycle must have one length")
+        self._turn_count += 1
+        numbers = [first.port, connection_count, round(seconds * 1000), first.status,
+                   self._turn_count * NUMBERS_PER_TURN, len(cycle), len(texts[0])]
+        command = [str(self._program), "grpc" if first.is_grpc else "http1", *map(str, numbers)]
+        return Load(*map(int, output_of(command, seconds + 30, b"".join(texts)).split()))

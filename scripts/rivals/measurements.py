@@ -1,4 +1,5 @@
 """Gives the systems the same work in turns, and checks that they did it."""
+import random
 import statistics
 import sys
 import time
@@ -7,7 +8,6 @@ from dataclasses import dataclass
 from functools import partial
 
 from .cluster import JOINER, NODES, Cluster
-from .creates import CreateClient
 from .load import LoadClient, Request
 from .ours import Ours
 from .processes import Failure, wait_until
@@ -15,8 +15,8 @@ from .records import PAGE_SIZE, Catalogue
 from .results import Row
 
 PAGE_CONNECTIONS = 16
-# Each connection alternates between two categories of its own, so that no system can repeat its last answer.
-PAGE_CATEGORIES = 2 * PAGE_CONNECTIONS
+# With fewer categories, a system could repeat an answer that it has just given.
+MIN_CATEGORIES = 2 * PAGE_CONNECTIONS
 WARM_UP_SECONDS = 0.5
 # The servers are at rest when all of them together use less than this share of one core.
 REST_CORES = 0.2
@@ -33,11 +33,9 @@ class Settings:
 
 
 class Measurements:
-    def __init__(
-        self, ours: Ours, rivals: Sequence[Cluster], writer: CreateClient, reader: LoadClient, settings: Settings
-    ) -> None:
+    def __init__(self, ours: Ours, rivals: Sequence[Cluster], client: LoadClient, settings: Settings) -> None:
         self._ours, self._rivals = ours, rivals
-        self._writer, self._reader, self._settings = writer, reader, settings
+        self._client, self._settings = client, settings
         self._catalogue = Catalogue(settings.record_count)
         self._clusters = [ours, *rivals]
         self._patience_seconds = 120 + settings.record_count / 500
@@ -110,7 +108,7 @@ class Measurements:
 
     def _write(self, cluster: Cluster, request: Request, connection_count: int, seconds: float) -> float:
         before = cluster.count(0) or 0
-        answer_count = self._writer.run(request, connection_count, seconds)
+        answer_count = self._client.run([request], connection_count, seconds).answer_count
         self._drain(cluster, before + answer_count)
         return answer_count / seconds
 
@@ -136,24 +134,26 @@ class Measurements:
         return time.perf_counter() - start
 
     def _pages(self) -> Row:
+        # The records of neighbouring categories are neighbours in a file, so an ascending order would favour caches.
+        indexes = list(range(self._catalogue.category_count))
+        random.Random(1).shuffle(indexes)
         row = Row(f"filtered page of {PAGE_SIZE}, {PAGE_CONNECTIONS} connections", "pages/s")
         for round_index, cluster in self._turns(row, self._clusters):
             requests: list[Request] = []
             sizes: list[int] = []
-            for index in range(PAGE_CATEGORIES):
+            for index in indexes:
                 category = self._catalogue.category(index)
                 records, page_bytes = cluster.page(category)
                 if records != self._catalogue.page(index):
                     raise Failure(f"{cluster.name} answered with a wrong page for the category {category}")
                 requests.append(cluster.page_request(category))
                 sizes.append(page_bytes)
-            cycles = [requests[first::PAGE_CONNECTIONS] for first in range(PAGE_CONNECTIONS)]
             if round_index == 0:
-                self._reader.run_apart(cycles, WARM_UP_SECONDS)
-            load = self._reader.run_apart(cycles, self._settings.turn_seconds)
+                self._client.run(requests, PAGE_CONNECTIONS, WARM_UP_SECONDS)
+            load = self._client.run(requests, PAGE_CONNECTIONS, self._settings.turn_seconds)
             if load.body_bytes < load.answer_count * min(sizes):
                 raise Failure(f"{cluster.name} answered with short pages under load")
-            row.add(cluster.name, load.per_second)
+            row.add(cluster.name, load.answer_count / self._settings.turn_seconds)
         return row
 
     def _first_sync(self) -> Row:

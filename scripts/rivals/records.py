@@ -33,16 +33,16 @@ class Catalogue:
             yield {f"r{index:08}": self._record(index) for index in range(start, min(start + size, self.count))}
 
     def category(self, index: int) -> str:
-        return f"c{index % self._category_count:06}"
+        return f"c{index % self.category_count:06}"
 
     def page(self, index: int) -> list[Fields]:
         """The cheapest records of `category(index)`."""
-        first = index % self._category_count
-        return [self._record(first + rank * self._category_count) for rank in range(PAGE_SIZE)]
+        first = index % self.category_count
+        return [self._record(first + rank * self.category_count) for rank in range(PAGE_SIZE)]
 
     @property
-    def _category_count(self) -> int:
+    def category_count(self) -> int:
         return self.count // CATEGORY_SIZE
 
     def _record(self, index: int) -> Fields:
-        return fields(self.category(index), 100 + index // self._category_count)
+        return fields(self.category(index), 100 + index // self.category_count)

@@ -1,10 +1,11 @@
-// Repeats a create over several connections of 127.0.0.1, with one request under way on each.
+// Repeats a cycle of requests over several connections of 127.0.0.1, with one request under way on each.
 //
-//   creates http1|grpc PORT CONNECTIONS MILLISECONDS STATUS FIRST_NUMBER < REQUEST
+//   load http1|grpc PORT CONNECTIONS MILLISECONDS STATUS FIRST_NUMBER REQUEST_COUNT REQUEST_BYTES < REQUESTS
 //
-// Twelve `#` in a row in the request stand for its number, which h2load cannot vary. For `grpc` the request is the
-// HEADERS frame of a connection's first call, the HEADERS frame of its later calls, and a DATA frame. The output is the
-// number of answers. An HTTP/1.1 answer must have the status and a Content-Length, and a gRPC answer a message.
+// Twelve `#` in a row in the first request stand for its number. For `grpc` a request is the HEADERS frame of a
+// connection's first call, the HEADERS frame of its later calls, and a DATA frame. The output is the number of answers
+// and the bytes of their bodies. An HTTP/1.1 answer must have the status and a Content-Length, and a gRPC answer a
+// message.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
@@ -17,25 +18,29 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { MAX_BYTES = 8192, MAX_CONNECTIONS = 256, DIGITS = 12 };
+enum { MAX_BYTES = 65536, MAX_CONNECTIONS = 256, DIGITS = 12 };
 // RFC 9113, sections 4.1 and 6.
 enum { FRAME_HEAD = 9, DATA = 0, HEADERS = 1, RST_STREAM = 3, SETTINGS = 4, PING = 6, GOAWAY = 7 };
 enum { END_STREAM = 1, ACK = 1 };
 
 // The preface, empty settings, and a window of 1 GiB for the connection's answers.
 static const char GREETING[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" "\0\0\0\4\0\0\0\0\0" "\0\0\4\10\0\0\0\0\0\100\0\0\0";
+// A WINDOW_UPDATE for the connection.
+static const char ANOTHER_MEBIBYTE[] = "\0\0\4\10\0\0\0\0\0\0\20\0\0";
 
 struct connection {
     int socket;
     uint32_t call_count;
+    // The bytes of DATA frames since the last WINDOW_UPDATE.
+    uint32_t window_bytes;
     bool has_message;
     size_t in_count, out_count;
     unsigned char in[MAX_BYTES + 1], out[2 * MAX_BYTES];
 };
 
 static struct connection connections[MAX_CONNECTIONS];
-static unsigned char request[MAX_BYTES];
-static size_t request_count;
+static unsigned char *requests;
+static size_t request_count, request_bytes, body_bytes;
 static bool is_grpc;
 
 static long long milliseconds(void) {
@@ -59,9 +64,9 @@ static void flush(struct connection *c) {
     c->out_count = 0;
 }
 
-static void append_request(struct connection *c) {
+static void append_request(struct connection *c, const unsigned char *request) {
     if (!is_grpc) {
-        append(c, request, request_count);
+        append(c, request, request_bytes);
         return;
     }
     const unsigned char *later = request + frame_size(request), *data = later + frame_size(later);
@@ -80,6 +85,7 @@ static bool read_http1(struct connection *c, int status) {
     const char *length = strcasestr(text, "\r\ncontent-length:");
     if (!length || atoi(text + strlen("HTTP/1.1")) != status) errx(1, "expected %d, got:\n%s", status, text);
     if (c->in_count < end + 4 - text + strtoul(strchr(length, ':') + 1, NULL, 10)) return false;
+    body_bytes += c->in_count - (end + 4 - text);
     c->in_count = 0;
     return true;
 }
@@ -93,7 +99,15 @@ static bool read_grpc(struct connection *c) {
         if (kind == GOAWAY || kind == RST_STREAM) errx(1, "the server has ended a call");
         if (kind == SETTINGS && !(flags & ACK)) append(c, "\0\0\0\4\1\0\0\0\0", FRAME_HEAD);
         if (kind == PING && !(flags & ACK)) append(c, c->in, size)[4] = ACK;
-        if (kind == DATA) c->has_message = true;
+        if (kind == DATA) {
+            c->has_message = true;
+            body_bytes += size - FRAME_HEAD;
+            c->window_bytes += size - FRAME_HEAD;
+        }
+        if (c->window_bytes >= 1 << 20) {
+            append(c, ANOTHER_MEBIBYTE, sizeof ANOTHER_MEBIBYTE - 1);
+            c->window_bytes -= 1 << 20;
+        }
         if (kind == HEADERS && flags & END_STREAM) {
             if (!c->has_message) errx(1, "the server has refused a call");
             c->has_message = false;
@@ -105,21 +119,26 @@ static bool read_grpc(struct connection *c) {
 }
 
 static void send_next(struct connection *c, unsigned char *digits, long long number) {
+    const unsigned char *request = requests + number % request_count * request_bytes;
     for (int index = DIGITS - 1; digits && index >= 0; index--, number /= 10) digits[index] = '0' + number % 10;
-    append_request(c);
+    append_request(c, request);
     flush(c);
 }
 
 int main(int count, char **arguments) {
-    if (count != 7) errx(2, "usage: creates http1|grpc PORT CONNECTIONS MILLISECONDS STATUS FIRST_NUMBER < REQUEST");
+    if (count != 9) errx(2, "expected 8 arguments: see load.c");
     is_grpc = !strcmp(arguments[1], "grpc");
     struct sockaddr_in address = {AF_INET, htons(atoi(arguments[2])), {htonl(INADDR_LOOPBACK)}, {0}};
     int connection_count = atoi(arguments[3]), status = atoi(arguments[5]), poller = epoll_create1(0), yes = 1;
     long long number = atoll(arguments[6]), answer_count = 0;
     if (connection_count < 1 || connection_count > MAX_CONNECTIONS) errx(2, "1 to %d connections", MAX_CONNECTIONS);
-    request_count = fread(request, 1, sizeof request, stdin);
-    if (!feof(stdin)) errx(2, "the request must have less than %d bytes", MAX_BYTES);
-    unsigned char *digits = memmem(request, request_count, "############", DIGITS);
+    request_count = atol(arguments[7]);
+    request_bytes = atol(arguments[8]);
+    requests = calloc(request_count, request_bytes);
+    if (!request_count || !requests || fread(requests, request_bytes, request_count, stdin) != request_count) {
+        errx(2, "cannot read %zu requests of %zu bytes", request_count, request_bytes);
+    }
+    unsigned char *digits = memmem(requests, request_bytes, "############", DIGITS);
 
     for (struct connection *c = connections; c < connections + connection_count; c++) {
         c->socket = socket(AF_INET, SOCK_STREAM, 0);
@@ -145,5 +164,5 @@ int main(int count, char **arguments) {
             flush(c);
         }
     }
-    printf("%lld\n", answer_count);
+    printf("%lld %zu\n", answer_count, body_bytes);
 }
