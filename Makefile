@@ -1,7 +1,7 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
 # make bench    tells which transport is faster on this machine
 # make test     runs lint, the Swift tests, the acceptance suite and the simulator's regression seeds
-# make test-extended  runs the rest: packages, browser, DocC, examples, the model test and all other seeds
+# make test-extended  runs the rest: packages, browser, DocC, examples, counts of work, the model test and all other seeds
 # make quick    runs the fast Swift tests in a debug build, which compiles an edit sooner
 # make test-upgrade   upgrades real nodes from the last release, or from FROM=0.2.0, which it builds once
 # make test-install   builds a package that depends on a clone, and runs it as a cluster

@@ -25,7 +25,7 @@ CALLGRIND = [
 
 
 class CountedNodes(Ours):
-    # With `wan`, idle nodes do less, and do not take a slow node for a failed one.
+    # With `wan`, a node that starts slowly is not taken for a failed one.
     configuration: str = (
         CONFIGURATION.replace("cluster:\n", "cluster:\n  profile: wan\n") + "  stocks: {{fields: {{count: counter}}}}\n"
     )
@@ -33,28 +33,27 @@ class CountedNodes(Ours):
     def __init__(self, program: str, directory: Path, transport: str) -> None:
         super().__init__(program, directory, transport)
         self._library = build_library(Path(program).parent)
-        self._probes = [Probe(self._node_directory(node)) for node in range(len(ROLES))]
+        self._probes = [Probe(self._node_directory(node)) for node in NODES]
 
     def start(self) -> None:
         super().start()
         self.fill(CATALOGUE)
         self.wait("all nodes have the records", lambda: all(self.count(node) == CATALOGUE.count for node in NODES))
         self._write("PUT", COUNTER, {"count": 0}, 201)
-        for probe in self._probes:
-            probe.instrument()
+        # All at once, so that their clocks stay together.
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(Probe.instrument, self._probes))
 
     def sample(self, request: str) -> dict[str, list[Sample]]:
         """Samples of single requests, by role. A peer has no part in a page."""
-        probes = self._probes[:1] if request == "page" else self._probes
+        probes = self._probes[:1 if request == "page" else len(ROLES)]
         for index in range(WARM_UP_COUNT):
             self._send(request, index)
         samples = []
         with ThreadPoolExecutor() as pool:
-            for index in range(WARM_UP_COUNT, WARM_UP_COUNT + 2 * SAMPLE_COUNT, 2):
-                # A dump stops the node. This request takes the timers that have become due meanwhile.
-                self._send(request, index)
+            for index in range(WARM_UP_COUNT, WARM_UP_COUNT + SAMPLE_COUNT):
                 list(pool.map(Probe.zero, probes))
-                self._send(request, index + 1)
+                self._send(request, index)
                 samples.append(list(pool.map(Probe.sample, probes)))
         return {ROLES[node]: [both[node] for both in samples] for node in range(len(probes))}
 
@@ -76,8 +75,5 @@ class CountedNodes(Ours):
         self._clients[0].request(method, f"{path}?w=all", encode(body)).require(status)
 
     def _launch(self, node: int, arguments: Sequence[str], variables: Mapping[str, str] | None = None) -> None:
-        if node < len(ROLES):
-            command = [*CALLGRIND, self.program, *arguments]
-            self.servers[node] = Server(command, self._node_directory(node), {"LD_PRELOAD": str(self._library)})
-        else:
-            super()._launch(node, arguments, variables)
+        command = [*(CALLGRIND if node < len(ROLES) else []), self.program, *arguments]
+        self.servers[node] = Server(command, self._node_directory(node), {"LD_PRELOAD": str(self._library)})

@@ -1,20 +1,24 @@
-// Preloaded into a node that runs under callgrind. Counts statements and bytes written to files, and takes commands
-// on the socket `probe` in the working directory. callgrind_control would need ptrace to wake an idle node.
+// Preloaded into each node. Counts statements and bytes written to files, and takes commands on the socket `probe`
+// in the working directory. callgrind_control would need ptrace to wake an idle node.
 //
-// A command is one byte: `i` starts the instrumentation, `z` zeroes the profile, and `d` dumps it. The answer is both
-// counts since the last command, as two native 64-bit integers.
+// A command is one byte: `i` slows the time and starts the instrumentation, `z` zeroes the profile, and `d` dumps it.
+// The answer is both counts since the last command, as two native 64-bit integers.
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <errno.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sqlite3.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
 #include <valgrind/callgrind.h>
+
+void slow_time(void);
 
 static _Atomic uint64_t statement_count, byte_count;
 static int (*real_step)(sqlite3_stmt *);
@@ -45,7 +49,10 @@ static void *serve(void *unused) {
     require(connect(script, (struct sockaddr *)&address, sizeof address) == 0, "probe: connect");
     for (char command; read(script, &command, 1) == 1;) {
         uint64_t counts[] = {atomic_exchange(&statement_count, 0), atomic_exchange(&byte_count, 0)};
-        if (command == 'i') CALLGRIND_START_INSTRUMENTATION;
+        if (command == 'i') {
+            slow_time();
+            CALLGRIND_START_INSTRUMENTATION;
+        }
         if (command == 'z') CALLGRIND_ZERO_STATS;
         if (command == 'd') CALLGRIND_DUMP_STATS;
         require(write(script, counts, sizeof counts) == sizeof counts, "probe: write");
@@ -58,7 +65,7 @@ __attribute__((constructor)) static void start(void) {
     real_step = dlsym(RTLD_NEXT, "sqlite3_step");
     real_pwrite = dlsym(RTLD_NEXT, "pwrite64");
     // Valgrind's launcher loads this library too.
-    if (!RUNNING_ON_VALGRIND) return;
+    if (strcmp(program_invocation_short_name, "auto-cluster-sync") != 0) return;
     sigset_t all, before;
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);

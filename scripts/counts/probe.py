@@ -21,8 +21,8 @@ class Sample:
 
 def build_library(directory: Path) -> Path:
     library = directory / "probe.so"
-    source = Path(__file__).with_suffix(".c")
-    output_of(["clang", "-O2", "-shared", "-fPIC", "-o", str(library), str(source), "-lsqlite3"], TIMEOUT_SECONDS)
+    sources = map(str, Path(__file__).parent.glob("*.c"))
+    output_of(["clang", "-O2", "-shared", "-fPIC", "-o", str(library), *sources, "-lsqlite3"], TIMEOUT_SECONDS)
     return library
 
 
