@@ -167,7 +167,8 @@ let package = Package(
         module(
             "ACSNodeConfiguration", in: "NodeConfiguration",
             [
-                "ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "ACSStore", "Keys", "Transport",
+                "ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "ACSStore", "CACSSodium", "Keys",
+                "Transport",
                 "TransportKit", logging, nioCore, yams,
             ]),
         module(

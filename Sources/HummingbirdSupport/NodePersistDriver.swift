@@ -36,7 +36,7 @@ public struct NodePersistDriver: PersistDriver {
         // Whoever can write the collection can forge a login.
         guard let declared, declared.timeToLive != nil,
             declared.fields.contains(where: { $0.name == "value" && $0.type == .json }),
-            [declared.readers, declared.writers].allSatisfy({ !$0.isPublic && !$0.followsServer })
+            CollectionDeclaration.Verb.allCases.map(declared.access).allSatisfy({ !$0.isPublic && !$0.followsServer })
         else {
             throw NodeError(
                 .configuration,

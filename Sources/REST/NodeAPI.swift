@@ -53,7 +53,8 @@ package struct NodeAPI: Sendable {
         let consistency: Consistency = Consistency(parts: parts, logger: logger)
         common.endpoints = common.endpoints.map { $0.operation.tag == Operation.todosTag ? consistency.around($0) : $0 }
         (common.adminTokens, common.identify) = (tokens.admin, tokens.identify)
-        let figures: NodeFigures = NodeFigures(http: HTTPMetrics(), commits: CommitMetrics(), transportKind: kind)
+        let figures: NodeFigures = NodeFigures(
+            http: HTTPMetrics(), commits: CommitMetrics(), transportKind: kind, fetcher: tokens.fetcher)
         let collector: MetricsCollector = MetricsCollector {
             await figures.read(parts, feed, certificateEnd: certificateEnd(), isForOperator: wantsToken)
         }

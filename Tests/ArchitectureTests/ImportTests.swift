@@ -38,7 +38,8 @@ struct ImportTests {
             "TransportKit",
         ],
         "NodeConfiguration": [
-            "APIValues", "CYaml", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore", "Replication",
+            "APIValues", "CSodium", "CYaml", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
+            "Replication",
             "Runtime", "Store", "Transport", "TransportKit",
         ],
         // APIs and their server: neither todos nor clusters.

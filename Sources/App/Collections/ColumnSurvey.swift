@@ -33,9 +33,9 @@ struct ColumnSurvey {
             count += 1
             if count.isMultiple(of: 10_000) { progress(count) }
             if reader.isJSON { try add(record.fields.map(\.name), reading) }
-            for field in record.fields {
+            for (index, field) in record.fields.enumerated() {
                 guard let place = places[field.name], columns[place].column.name != nil else { continue }
-                columns[place].guess.note(field.value, isCell: isTable)
+                columns[place].guess.note(field.value, isCell: isTable && !record.textColumns.contains(index))
                 texts[field.name]?.note(field, in: record, by: &conversion)
                 guard columns[place].column.isCreatedAt, timeFault == nil else { continue }
                 if case .string(let text) = field.value, FieldConversion.isNull(text) { continue }

@@ -21,6 +21,8 @@ struct Record: Sendable, Equatable {
     var isRow: Bool = false
     /// About the bytes that the file has for the record.
     var size: Int = 0
+    /// The places of the cells that our own CSV has marked as texts, by quotes.
+    var textColumns: [Int] = []
 
     /// Where a person finds the record: `line 3`, or `line 1, record 900`.
     var place: String { (isRow ? "row \(line)" : "line \(line)") + (number.map { ", record \($0)" } ?? "") }

@@ -154,7 +154,7 @@ struct TableReader {
             if input.line > line + (row.hasLineEnd ? 1 : 0) { note(.multiline, line) }
             (lastRow, hasRecords) = (hasRecords ? (cells, line) : nil, true)
             let fields = zip(columns, row.cells.indices).map { Record.Field(name: $0, value: value(at: $1, in: row)) }
-            return Record(fields: fields, line: line, size: size)
+            return Record(fields: fields, line: line, size: size, textColumns: origin == .export ? row.quoted : [])
         }
         return nil
     }

@@ -47,6 +47,11 @@ extension RecordRules {
         case .below(let least): invalid("expected a result >= \(least)")
         case .above(let most): invalid("expected a result <= \(most)")
         case .missing: invalid("expected required property \(name) to be present, since the record is new")
+        case .fixed: invalid("expected the stored value, since a field of the key cannot change")
+        case .otherID: NodeError(faults: [RequestFault(message: Self.derivedIDExpectation, location: "body.id")])
+        case .recordTooLarge(let most): NodeError(.tooLarge, "the record would exceed its record_size of \(most) bytes")
+        case .overQuota(let most):
+            NodeError(.full, "the limit for the records of one user is \(most); delete some first")
         case .tooLarge: NodeError(.full, "the set \(name) is full: it may have \(FieldValue.maxBytes) bytes as JSON")
         case .tooManyEntries:
             NodeError(

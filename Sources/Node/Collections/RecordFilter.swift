@@ -13,6 +13,7 @@ package struct RecordFilter: Sendable {
     package let snapshot: RecordQuery
     /// The conditions, each with the place of its column.
     private let tests: [(place: Int, test: RecordQuery.Test)]
+    private let alternatives: [(place: Int, test: RecordQuery.Test)]
     /// The places of the columns that a search looks at.
     private let searched: [Int]
 
@@ -24,6 +25,8 @@ package struct RecordFilter: Sendable {
         query.order = query.cheapestOrder
         let columns: [CollectionLayout.Column] = selection.layout.columns
         tests = query.conditions.compactMap { column, test in columns.firstIndex(of: column).map { ($0, test) } }
+        alternatives = query.alternatives.compactMap { column, test in columns.firstIndex(of: column).map { ($0, test) }
+        }
         (snapshot, searched) = (query, query.searchedColumns.compactMap(columns.firstIndex))
     }
 
@@ -40,6 +43,7 @@ package struct RecordFilter: Sendable {
     private func matches(_ values: [FieldValue.Content]?) -> Bool {
         guard let values else { return false }
         return tests.indices.allSatisfy { tests[$0].test.isMet(by: values[tests[$0].place]) }
+            && (alternatives.isEmpty || alternatives.contains { $0.test.isMet(by: values[$0.place]) })
             && snapshot.words.allSatisfy { word in
                 searched.contains { if case .string(let text) = values[$0] { word.occurs(in: text) } else { false } }
             }

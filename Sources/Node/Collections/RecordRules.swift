@@ -14,6 +14,10 @@ package final class RecordRules: Sendable {
     package static let timeToLiveAdvice: String =
         "the collection declares no ttl; declare `ttl: never` to give one to single records"
 
+    /// For a new record with another id than its key gives.
+    package static let derivedIDExpectation: String =
+        "expected no id, since the node derives it from the key; create the record by POST"
+
     /// The milliseconds and the counter in the last new id.
     private static let lastTick: LockedBox<UInt64> = LockedBox(0)
 
@@ -29,6 +33,8 @@ package final class RecordRules: Sendable {
     let sets: [ArraySlice<UInt8>]
     /// The fields that have a default, with its value.
     private let defaults: [(field: FieldDeclaration, value: RecordWrite.Value)]
+    /// The required fields that no schema asks for, since a token or the stored record may supply them.
+    private let suppliable: [CollectionLayout.Column]
     /// A hash of the fields' names and types, which decide what a read shows of a record.
     private let shape: UInt64
 
@@ -40,10 +46,14 @@ package final class RecordRules: Sendable {
         defaults = fields.compactMap { field in
             field.defaultValue.flatMap(field.value).map { (field, (field.column.storedName, $0)) }
         }
+        let suppliable: [CollectionLayout.Column] = fields.filter {
+            $0.isRequired && $0.defaultValue == nil
+                && ($0.column == declaration.owner || $0.column == declaration.team?.column || $0.writers != nil)
+        }.map(\.column)
+        self.suppliable = suppliable
         let whole = fields.map { field -> Schema.Property in
             guard field.isRequired else { return .optional(field.name, field.schema) }
-            // The owner may come from the token: see `checkOwner`.
-            let isSupplied: Bool = field.defaultValue != nil || field.column == declaration.owner
+            let isSupplied: Bool = field.defaultValue != nil || suppliable.contains(field.column)
             return isSupplied ? .notNull(field.name, field.schema) : .required(field.name, field.schema)
         }
         let changes = zip(fields, whole).map { field, property -> Schema.Property in
@@ -51,11 +61,14 @@ package final class RecordRules: Sendable {
             if field.column.kind == .plain, !property.isRequired { return property }
             return field.isRequired ? .notNull(field.name, field.patchSchema) : .optional(field.name, field.patchSchema)
         }
-        let repeated: [Schema.Property] =
+        var repeated: [Schema.Property] =
             [
                 .optional("id", .newRecordID.readOnly), .optional("created_at", .timestamp.readOnly),
                 .optional(ExportedRecord.member, .any.noted("Of a line of an export; ignored.").readOnly),
             ] + (declaration.layout.hasExpiry ? [.optional("expires_at", .timestamp.readOnly)] : [])
+        if !declaration.layout.references.isEmpty {
+            repeated.append(.optional("_expand", .any.noted("Of a read with `expand`; ignored.").readOnly))
+        }
         create =
             .closedObject(named: "\(declaration.name).create", [.optional("id", .newRecordID)] + whole)
             .locatingMissingMembers
@@ -89,7 +102,11 @@ package final class RecordRules: Sendable {
     }
 
     /// The write for an id and a body that have passed `check`. `timeToLive` overrides that of the collection.
-    package func write(_ action: RecordWrite.Action, id: String?, _ body: JSONObject, timeToLive: TimeToLive?)
+    /// `kept`: the fields that the caller will take out of an update, so that only a new record needs them.
+    package func write(
+        _ action: RecordWrite.Action, id: String?, _ body: JSONObject, timeToLive: TimeToLive?,
+        keeping kept: [String] = []
+    )
         throws(NodeError) -> RecordWrite
     {
         guard timeToLive == nil || declaration.timeToLive != nil else {
@@ -101,8 +118,8 @@ package final class RecordRules: Sendable {
                 RequestFault(message: "expected the id in the path", location: "body.id", value: body["id"])
             ])
         }
-        if action == .create || action == .put { try checkOwner(in: body) }
-        let key = try key(id ?? given ?? Self.newID())
+        if action == .create || action == .put { try checkSupplied(in: body, besides: kept) }
+        let key = try key(id ?? given ?? declaration.derivedID(of: body) ?? Self.newID())
         var write: RecordWrite =
             switch action {
             case .create, .put, .sync: RecordWrite(action, key, values(in: body, isWhole: false))
@@ -113,16 +130,18 @@ package final class RecordRules: Sendable {
         write.createdAtMilliseconds = Self.createdAt(in: body)
         write.timeToLive = timeToLive ?? declaration.timeToLive
         if action == .put { write.valuesForRecord = keepingHidden(values(in: body, isWhole: true), isImport: false) }
+        if action == .put { write.lacking = suppliable.first { body[$0.name] == nil }?.storedName }
+        if !declaration.key.isEmpty { write.check = { [self] in keyRejection(from: $0, to: $1) } }
         return write
     }
 
     /// A record that has passed `replace`. `updates`: where it exists, the fields that it names are written if they differ.
     package func imported(_ record: JSONObject, updates: Bool) throws(NodeError) -> RecordWrite {
-        let key = try key(record["id"]?.recordID ?? Self.newID())
+        let key = try key(record["id"]?.recordID ?? declaration.derivedID(of: record) ?? Self.newID())
         // An exported record keeps its expiry. Null stands for none.
         let given = declaration.layout.hasExpiry ? record["expires_at"].flatMap(FieldType.timestamp.content) : nil
         let expiry: [RecordWrite.Value] = given.map { [(UserRecord.expiryName, FieldValue($0))] } ?? []
-        try checkOwner(in: record)
+        try checkSupplied(in: record)
         let named: [RecordWrite.Value] = values(in: record, isWhole: false, setsTimes: false) + expiry
         // A file's own times stay.
         let times: [RecordWrite.Value] = values(in: JSONObject(), isWhole: false).filter { time in
@@ -133,6 +152,9 @@ package final class RecordRules: Sendable {
         write.createdAtMilliseconds = Self.createdAt(in: record)
         if expiry.isEmpty { write.timeToLive = declaration.timeToLive }
         guard updates else { return write }
+        if !declaration.key.isEmpty {
+            write.check = { [self] old, new in old.flatMap { keyRejection(from: $0, to: new) } }
+        }
         let others: [RecordWrite.Value] = named.filter { value in !times.contains { $0.name == value.name } }
         write.valuesForRecord = { [own = keepingHidden(others)] record in
             let values: [RecordWrite.Value] = own(record)
@@ -141,13 +163,24 @@ package final class RecordRules: Sendable {
         return write
     }
 
-    /// Throws for a whole record that lacks its required owner.
-    private func checkOwner(in body: JSONObject) throws(NodeError) {
-        guard let owner = declaration.owner, body[owner.name] == nil,
-            declaration.fields.contains(where: { $0.column == owner && $0.isRequired && $0.defaultValue == nil })
-        else { return }
-        let message: String = "expected required property \(owner.name) to be present"
-        throw NodeError(faults: [RequestFault(message: message, location: "body.\(owner.name)")])
+    /// The default of the field with this stored name.
+    package func defaultValue(of name: ArraySlice<UInt8>) -> FieldValue? {
+        defaults.first { $0.value.name == name }?.value.value
+    }
+
+    /// Throws for a whole record that lacks one of `suppliable`.
+    private func checkSupplied(in body: JSONObject, besides kept: [String] = []) throws(NodeError) {
+        guard let name = suppliable.first(where: { body[$0.name] == nil && !kept.contains($0.name) })?.name else {
+            return
+        }
+        let message: String = "expected required property \(name) to be present"
+        throw NodeError(faults: [RequestFault(message: message, location: "body.\(name)")])
+    }
+
+    private func keyRejection(from old: UserRecord?, to new: UserRecord) -> FieldRejection? {
+        guard let old else { return declaration.derivedID(of: new) == new.key.id ? nil : FieldRejection([], .otherID) }
+        return declaration.key.first { FieldValue(old.content(of: $0)) != FieldValue(new.content(of: $0)) }
+            .map { FieldRejection($0.storedName, .fixed) }
     }
 
     /// Makes the record what it was at its export. It is no new input, so no rule, default or time to live applies.

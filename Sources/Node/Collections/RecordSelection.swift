@@ -38,8 +38,8 @@ package struct RecordSelection: Sendable {
     private(set) var cursorRecord: (id: String, hash: String)?
     let layout: CollectionLayout
     private let columns: [Column]
-    /// See `require`.
-    private var required: (column: Column, value: FieldValue)?
+    /// See `confine`.
+    private var confinement: [RecordQuery.Condition]?
     private var faults: RequestFaults = RequestFaults()
 
     /// All records, by id.
@@ -78,10 +78,24 @@ package struct RecordSelection: Sendable {
         refuse("q", "expected at most \(Self.wordLimits.count) words of up to \(Self.wordLimits.bytes) bytes")
     }
 
-    /// Keeps the records whose column has exactly this text. No cursor can tell of another record then.
-    package mutating func require(_ column: CollectionLayout.Column, toBe text: String) {
-        query.conditions.append((column, .compare(.equal, .string(text))))
-        required = (column, FieldValue(.string(text)))
+    /// Keeps the records in which one of the columns has one of its texts. No cursor can tell of another record then.
+    package mutating func confine(to all: [(column: CollectionLayout.Column, texts: [FieldValue])]) {
+        let tests: [RecordQuery.Condition] = all.filter { !$0.texts.isEmpty }.map { column, texts in
+            let values: [FieldValue.Content] = texts.map { $0.content(as: .string) }
+            return (column, values.count == 1 ? .compare(.equal, values[0]) : .oneOf(values))
+        }
+        confinement = tests
+        if tests.count > 1 {
+            query.alternatives = tests
+        } else {
+            query.conditions.append(tests.first ?? (layout.key, .oneOf([])))
+        }
+    }
+
+    /// Keeps the records with these ids. In a view, an id of another type finds nothing.
+    package mutating func keep(ids: [String]) {
+        guard layout.view == nil else { return add(condition: "id:in", ids) }
+        query.conditions.append((.id, .oneOf(ids.map(FieldValue.Content.string))))
     }
 
     /// Gives a row for each group in place of the records. `groups` has `field` or `field:period`, and `totals` has `count`
@@ -159,6 +173,7 @@ package struct RecordSelection: Sendable {
         let (text, operation): (String, String) = (texts.first ?? "", parts.count > 1 ? parts[1] : "eq")
         let test: RecordQuery.Test?
         switch operation == "eq" && texts.count > 1 ? "in" : operation {
+        case "in" where texts == [""] && column.type != .string: test = .oneOf([])
         case "in": test = .oneOf(texts.compactMap { value($0, of: column, at: name) })
         case "null": test = value(text, of: column, at: name).map { .isNull($0 == .boolean(true)) }
         case "has":
@@ -180,6 +195,15 @@ package struct RecordSelection: Sendable {
         guard let test else { return }
         // Two ids may spell the same time.
         let isExact: Bool = column == query.layout.key && ["eq", "ne", "in"].contains(operation)
+        // One team of several can use its index for the order too.
+        if case .compare(.equal, let value) = test, column.isTyped,
+            confinement?.contains(where: { $0.column == column && $0.test.isMet(by: value) }) == true
+        {
+            query.alternatives = []
+            if confinement?.count == 1 {
+                query.conditions.removeAll { $0.column == column && $0.test.isMet(by: value) }
+            }
+        }
         query.conditions.append((column, column.isTyped ? test.byValue : Self.untyped(test, readsTimes: !isExact)))
     }
 
@@ -260,7 +284,7 @@ package struct RecordSelection: Sendable {
 
     /// Takes the values of a long cursor from the record that `cursorRecord` names; `nil`: there is none.
     mutating func completeCursor(from record: UserRecord?) throws(NodeError) {
-        let isShown: Bool = required.map { record?[$0.column.storedName] == $0.value } ?? true
+        let isShown: Bool = confinement?.contains { $0.test.isMet(by: record?.content(of: $0.column) ?? .null) } ?? true
         let values = (isShown ? record : nil).map { record in query.sortKeys.map { record.content(of: $0.column) } }
         guard let values, Self.hash(of: values) == cursorRecord?.hash else {
             faults.add("the last record of the page before has changed; begin again", at: "query.cursor", nil)

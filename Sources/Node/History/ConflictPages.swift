@@ -59,15 +59,18 @@ package struct ConflictPages: Sendable {
 }
 
 extension Node {
-    /// Takes the conflicts of one record off the list of every node; with `field`, only those of that field. With
-    /// `owner`, only those of that owner.
-    package func dismissConflicts(of id: String, field: String?, owner: FieldValue? = nil, in rules: RecordRules)
+    /// Takes the conflicts of one record off the list of every node; with `field`, only those of that field.
+    /// `isShown` chooses among them.
+    package func dismissConflicts(
+        of id: String, field: String?, in rules: RecordRules,
+        where isShown: @escaping @Sendable (Conflict) -> Bool = { _ in true }
+    )
         async throws(NodeError)
     {
         if let field, !rules.declaration.fields.contains(where: { $0.name == field }) {
             throw NodeError(faults: [RequestFault(message: "expected a declared field", location: "body.field")])
         }
-        var pages: ConflictPages = ConflictPages(of: [rules.declaration], id: id) { owner == nil || $0.owner == owner }
+        var pages: ConflictPages = ConflictPages(of: [rules.declaration], id: id) { isShown($0) }
         while !pages.isAtEnd {
             let found: [ConflictPages.Found] = try await pages.next(upTo: RecordRules.maximumBatchCount, from: self)
             let chosen: [ConflictPages.Found] = found.filter { field == nil || $0.column.name == field }

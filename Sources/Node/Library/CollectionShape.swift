@@ -57,7 +57,9 @@ final class CollectionShape: Sendable {
         var faults: RequestFaults = RequestFaults()
         // The type of a record may have `created_at`, also when it is new.
         rules.check(action == .create ? .put : action, id: id, .object(body), &faults)
-        if action == .put, (body["id"] ?? .null) == .null { faults.add("expected an id", at: "body.id", nil) }
+        if action == .put, (body["id"] ?? .null) == .null, rules.declaration.key.isEmpty {
+            faults.add("expected an id", at: "body.id", nil)
+        }
         for name in ["created_at", "expires_at"] where [.patch, .upsert].contains(action) && body[name] != nil {
             guard !rules.declaration.fields.contains(where: { $0.name == name }) else { continue }
             faults.add("cannot be set; `expires:` gives the expiry", at: "body.\(name)", nil)

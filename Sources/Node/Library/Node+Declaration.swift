@@ -43,6 +43,37 @@ extension Node {
         /// of `access` reaches only those. It does not bind Swift code.
         public func owned(by field: String) -> Declaration { setting("owner", to: .string(field)) }
 
+        /// The same collection, whose records belong to the team that this string field names. The role `team` of `access`
+        /// reaches those of the teams in a JWT's `claim`. It does not bind Swift code.
+        public func shared(byTeam field: String, claim: String) -> Declaration {
+            setting("team", to: ["field": .string(field), "claim": .string(claim)])
+        }
+
+        /// The same collection with these roles for each verb of its routes, in place of `access`.
+        public func allowing(read: [String], create: [String] = [], update: [String] = [], delete: [String] = [])
+            -> Declaration
+        {
+            func list(_ names: [String]) -> JSONValue { .array(names.map(JSONValue.string)) }
+            return setting(
+                "access",
+                to: ["read": list(read), "create": list(create), "update": list(update), "delete": list(delete)])
+        }
+
+        /// The same collection, whose ids are derived from these fields. They are required and cannot change, also in Swift
+        /// code. Give the record's type the property `id: String?`.
+        public func keyed(by fields: [String]) -> Declaration {
+            setting("key", to: .array(fields.map(JSONValue.string)))
+        }
+
+        /// The same collection with limits for each user of its routes who has no named role. `writes` is such as `"60/m"`.
+        public func limited(records: Int? = nil, recordBytes: Int? = nil, writes: String? = nil) -> Declaration {
+            let limits: JSONValue = .object(ifAny: [
+                "records": records.map { .integer($0) }, "record_size": recordBytes.map { .integer($0) },
+                "writes": writes.map(JSONValue.string),
+            ])
+            return setting("limits", to: limits)
+        }
+
         /// The same collection with an index for ``Condition/search(_:)``. The results are the same as without it.
         public func indexedForSearch() -> Declaration { setting("search", to: .boolean(true)) }
 
@@ -138,9 +169,17 @@ extension Node {
         public static func json(required: Bool) -> Field { Field("json", required) }
 
         /// A renamed field, which keeps the values of its first name.
-        public func stored(as name: String) -> Field {
+        public func stored(as name: String) -> Field { setting("stored_as", to: .string(name)) }
+
+        /// A field that only these roles may change over the routes. It does not bind Swift code.
+        public func writable(by roles: [String]) -> Field { setting("write", to: .array(roles.map(JSONValue.string))) }
+
+        /// A string with the id of a record in this collection. It gets an index, and the routes can expand it.
+        public func referencing(_ collection: String) -> Field { setting("references", to: .string(collection)) }
+
+        private func setting(_ key: String, to value: JSONValue) -> Field {
             var field: Field = self
-            field.members = members.filter { $0.0 != "stored_as" } + [("stored_as", .string(name))]
+            field.members = members.filter { $0.0 != key } + [(key, value)]
             return field
         }
     }

@@ -6,7 +6,7 @@ internal import ACSStore
 extension Node {
     /// A `SELECT` over declared collections, with a column `id` that differs in each row.
     public struct View: Sendable {
-        let json: JSONValue
+        private(set) var json: JSONValue
 
         /// - Parameters:
         ///   - sql: it sees no expired record.
@@ -18,6 +18,16 @@ extension Node {
                 "sql": .string(sql), "access": readers.map { ["read": .array($0.map(JSONValue.string))] },
                 "owner": owner.map(JSONValue.string),
             ])
+        }
+
+        /// The same view, of which the role `team` reads the rows whose column is among the values of a JWT's `claim`.
+        public func shared(byTeam column: String, claim: String) -> View {
+            guard case .object(var object) = json else { return self }
+            object.members.removeAll { $0.name == "team" }
+            object.append("team", ["field": .string(column), "claim": .string(claim)])
+            var view: View = self
+            view.json = .object(object)
+            return view
         }
     }
 

@@ -12,7 +12,7 @@ package struct CollectionDeclaration: Sendable, Equatable {
     package static let indexLimits: (count: Int, columnCount: Int) = (32, 8)
 
     /// The table of the collection.
-    package let layout: CollectionLayout
+    package internal(set) var layout: CollectionLayout
     /// In the order of the layout's fields, without `expires_at`.
     package var fields: [FieldDeclaration]
     /// `nil`: writes through this node give no record a time to live.
@@ -21,28 +21,37 @@ package struct CollectionDeclaration: Sendable, Equatable {
     package var writeConcern: WriteConcern?
     /// Who may read over the REST API.
     package var readers: Access = Access(followsServer: true)
-    /// Who may write over the REST API.
-    package var writers: Access = Access(followsServer: true)
+    /// Who may write over the REST API, unless `verbWriters` has the verb.
+    var writers: Access = Access(followsServer: true)
     /// The field with the `sub` of the JWT that a record belongs to.
     package var owner: CollectionLayout.Column?
+    /// `nil`: records belong to no team.
+    package var team: Team?
+    var verbWriters: [Verb: Access] = [:]
+    /// The fields that the id is derived from.
+    package var key: [CollectionLayout.Column] = []
+    /// `nil`: none are declared.
+    package var limits: UserLimits?
 
     /// A valid name of a collection.
     package var name: String { layout.name }
 
     /// The declaration with the keys of the configuration.
     package var json: [(String, JSONValue)] {
-        func names(_ access: Access) -> JSONValue {
-            .array(((access.isPublic ? ["public"] : []) + access.roles.sorted()).map { .string($0) })
-        }
+        let rights: [(String, JSONValue)] =
+            [("read", readers.json), ("write", writers.json)]
+            + Verb.writes.compactMap { verb in verbWriters[verb].map { (verb.rawValue, $0.json) } }
         let members: [(String, JSONValue?)] = [
             ("fields", .object(JSONObject(fields.map { ($0.name, $0.json) }))),
             ("indexes", .array(layout.indexes.map { .array($0.map { .string($0.name) }) })),
             ("ttl", timeToLive?.json), ("write_concern", writeConcern.map { .string($0.text) }),
             ("history", layout.history.map { TimeToLive.milliseconds($0.milliseconds).json }),
             ("history_size", layout.history.map { .integer($0.bytes) }),
-            ("access", readers.followsServer ? nil : ["read": names(readers), "write": names(writers)]),
+            ("access", readers.followsServer ? nil : .object(JSONObject(rights))),
             ("owner", owner.map { .string($0.name) }), ("view", layout.view == nil ? nil : true),
             ("search", layout.hasSearchIndex ? JSONValue.boolean(true) : nil),
+            ("team", team.map { ["field": .string($0.column.name), "claim": .string($0.claim)] }),
+            ("key", key.isEmpty ? nil : JSONValue.array(key.map { .string($0.name) })), ("limits", limits?.json),
         ]
         return members.compactMap { name, value in value.map { (name, $0) } }
     }
@@ -83,6 +92,10 @@ package struct FieldDeclaration: Sendable, Equatable {
     var format: TextFormat?
     /// For a timestamp: each write sets it to the present time.
     package var isAutomatic: Bool = false
+    /// Who may change it over the REST API; `nil`: each caller that may write the record.
+    package var writers: Access?
+    /// For a string: the collection or view whose ids it holds.
+    package var references: String?
 
     /// The name that clients use.
     package var name: String { column.name }
@@ -105,6 +118,7 @@ package struct FieldDeclaration: Sendable, Equatable {
             ("minimum", minimum.map { .number($0) }), ("maximum", maximum.map { .number($0) }),
             ("format", format.map { .string($0.rawValue) }), ("auto", isAutomatic ? "updated" : nil),
             ("stored_as", stored == name ? nil : .string(stored)),
+            ("write", writers?.json), ("references", references.map(JSONValue.string)),
         ]
         return .object(JSONObject(members.compactMap { name, value in value.map { (name, $0) } }))
     }
@@ -120,6 +134,7 @@ extension CollectionDeclaration {
             let layout = CollectionLayout(shown.string("name") ?? "", fields: fields.map(\.column) + expiry)
         else { return nil }
         self.init(layout: layout, fields: fields)
+        key = shown.strings("key").compactMap { name in layout.fields.first { $0.name == name } }
     }
 }
 
@@ -134,6 +149,6 @@ extension FieldDeclaration {
             minimumLength: number("min_length").flatMap { Int($0) },
             maximumLength: number("max_length").flatMap { Int($0) },
             choices: shown.strings("enum"), minimum: number("minimum"), maximum: number("maximum"),
-            format: shown.string("format").flatMap(TextFormat.init))
+            format: shown.string("format").flatMap(TextFormat.init), references: shown.string("references"))
     }
 }

@@ -4,16 +4,9 @@ internal import ACSStore
 
 /// Reads the values of the keys `collections` and `views`, and collects every fault with its key and its line.
 struct DeclarationReader {
-    private typealias Entry = (name: String, node: YAMLNode, path: String)
+    typealias Entry = (name: String, node: YAMLNode, path: String)
 
     private static let indexLimits = CollectionDeclaration.indexLimits
-    /// Keys that need a leader, and what works without one.
-    private static let refusals = [
-        "unique": "two nodes can both take the same value, even as an id; one winner needs one node",
-        "references":
-            "one node can delete a record while another refers to it; keep the id in a string, and join in a view",
-    ]
-    private static let otherNames = ["relation": "references", "reference": "references", "foreign_key": "references"]
 
     private(set) var faults: [ConfigurationFault] = []
     /// The views that were read.
@@ -44,15 +37,18 @@ struct DeclarationReader {
         for entry in all.prefix(CollectionDeclaration.maximumCount) {
             let faultCount: Int = faults.count
             checkName(of: entry)
-            let parts: [Entry] = entries(of: entry.node, at: entry.path, keys: ["sql", "access", "owner"])
+            let parts: [Entry] = entries(of: entry.node, at: entry.path, keys: ["sql", "access", "owner", "team"])
             guard let sql = parts.first(where: { $0.name == "sql" }) else {
                 if faults.count == faultCount { fault(entry, "expected sql, found nothing") }
                 continue
             }
             let view: ViewSource = ViewSource(
                 name: entry.name, sql: text(sql) ?? "", line: sql.node.line,
-                readers: parts.first { $0.name == "access" }.map { access($0, keys: ["read"]).readers },
-                owner: parts.first { $0.name == "owner" }.flatMap { text($0) })
+                readers: parts.first { $0.name == "access" }.map { access($0, keys: ["read"])["read"] ?? Access() },
+                owner: parts.first { $0.name == "owner" }.flatMap { text($0) },
+                team: parts.first { $0.name == "team" }.flatMap { team($0) }.map {
+                    .init(field: text($0.field) ?? "", claim: $0.claim)
+                })
             if faults.count == faultCount { views.append(view) }
         }
     }
@@ -70,7 +66,10 @@ struct DeclarationReader {
         checkName(of: entry)
         let parts = entries(
             of: entry.node, at: entry.path,
-            keys: ["fields", "indexes", "ttl", "write_concern", "history", "history_size", "access", "owner", "search"])
+            keys: [
+                "fields", "indexes", "ttl", "write_concern", "history", "history_size", "access", "owner", "search",
+                "team", "key", "limits",
+            ])
         let fields = parts.first { $0.name == "fields" }.map { self.fields($0) } ?? []
         guard faults.count == faultCount else { return nil }
         let ttl = parts.first { $0.name == "ttl" && !$0.node.isAbsent }
@@ -84,25 +83,22 @@ struct DeclarationReader {
         let concern = parts.first { $0.name == "write_concern" && !$0.node.isAbsent }.flatMap {
             parsed($0, WriteConcern.expectation, WriteConcern.init)
         }
-        let rights = parts.first { $0.name == "access" }.map { access($0) }
         let history: HistoryLimits? = history(parts)
-        let owner: FieldDeclaration? = parts.first { $0.name == "owner" }.flatMap { entry in
-            parsed(entry, "a declared field of the type string") { name in
-                fields.first { $0.name == name && $0.type == .string }
-            }
-        }
         let search: JSONValue? = parts.first { $0.name == "search" && !$0.node.isAbsent }.flatMap {
             value($0, .boolean, .boolean)
         }
-        guard faults.count == faultCount, var layout = CollectionLayout(entry.name, fields: columns, indexes: indexes)
+        guard
+            var layout = CollectionLayout(
+                entry.name, fields: columns, indexes: faults.count == faultCount ? indexes : [])
         else { return nil }
-        (layout.history, layout.owner) = (history, owner?.column.storedName)
+        layout.history = history
+        layout.references = Set(fields.filter { $0.references != nil }.map(\.column.storedName))
         layout.hasSearchIndex = search == JSONValue.boolean(true)
         layout.automatic = Set(fields.filter(\.isAutomatic).map(\.column.storedName))
         var declaration = CollectionDeclaration(
-            layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern, owner: owner?.column)
-        if let rights { (declaration.readers, declaration.writers) = rights }
-        return declaration
+            layout: layout, fields: fields, timeToLive: timeToLive, writeConcern: concern)
+        readRights(parts, into: &declaration)
+        return faults.count == faultCount ? declaration : nil
     }
 
     private mutating func history(_ parts: [Entry]) -> HistoryLimits? {
@@ -124,21 +120,7 @@ struct DeclarationReader {
         }
     }
 
-    /// A right that is not named is nobody's. An `access` without a value is a fault, since it may have lost its lines.
-    private mutating func access(_ all: Entry, keys: [String] = ["read", "write"]) -> (readers: Access, writers: Access)
-    {
-        if all.node.isAbsent { fault(all, "expected a mapping with \(keys.joined(separator: " and ")), found nothing") }
-        var rights = (readers: Access(), writers: Access())
-        for entry in entries(of: all.node, at: all.path, keys: keys) {
-            let items = entry.node.text == nil || entry.node.isAbsent ? elements(entry) : [entry]
-            let names = Set(items.compactMap { text($0) })
-            let access = Access(isPublic: names.contains("public"), roles: names.subtracting(["public"]))
-            if entry.name == "read" { rights.readers = access } else { rights.writers = access }
-        }
-        return rights
-    }
-
-    private mutating func parsed<Value>(_ entry: Entry, _ expectation: String, _ parse: (String) -> Value?) -> Value? {
+    mutating func parsed<Value>(_ entry: Entry, _ expectation: String, _ parse: (String) -> Value?) -> Value? {
         guard let text = text(entry) else { return nil }
         if let value = parse(text) { return value }
         fault(entry, "expected \(expectation), found \(ConfigurationFault.quoted(text))")
@@ -169,7 +151,7 @@ struct DeclarationReader {
     private mutating func field(_ entry: Entry) -> FieldDeclaration? {
         let keys = [
             "type", "required", "default", "min_length", "max_length", "enum", "minimum", "maximum", "stored_as",
-            "format", "auto",
+            "format", "auto", "write", "references",
         ]
         let faultCount = faults.count
         let parts =
@@ -185,6 +167,8 @@ struct DeclarationReader {
         }
         var field = FieldDeclaration(column: column)
         for part in parts where !part.node.isAbsent { readRule(part, into: &field) }
+        field.writers = parts.first { $0.name == "write" }.map { roles($0) }
+        if field.isAutomatic, field.writers != nil { fault(entry, "no caller can choose this value; leave out write") }
         if field.minimumLength ?? 0 > field.maximumLength ?? .max { fault(entry, "expected min_length <= max_length") }
         if let least = field.minimum, let most = field.maximum,
             type == .integer ? Int64(least) ?? 0 > Int64(most) ?? 0 : Double(least) ?? 0 > Double(most) ?? 0
@@ -221,7 +205,9 @@ struct DeclarationReader {
         case ("format", .string): field.format = parsed(entry, "email or uri", FieldDeclaration.TextFormat.init)
         case ("auto", .timestamp):
             field.isAutomatic = parsed(entry, "updated") { $0 == "updated" ? true : nil } ?? false
-        case ("type", _), ("default", _), ("stored_as", _): break
+        case ("references", .string): field.references = text(entry)
+        case ("references", _): fault(entry, "needs the type string, since ids are texts")
+        case ("type", _), ("write", _), ("default", _), ("stored_as", _): break
         default: fault(entry, "does not apply to the type \(field.typeName)")
         }
     }
@@ -270,13 +256,13 @@ struct DeclarationReader {
         return nil
     }
 
-    private mutating func text(_ entry: Entry) -> String? {
+    mutating func text(_ entry: Entry) -> String? {
         if let text = entry.node.text, entry.node.flaw == nil { return text }
         fault(entry, entry.node.flaw ?? "expected a single value, found \(entry.node.kind)")
         return nil
     }
 
-    private mutating func elements(_ entry: Entry) -> [Entry] {
+    mutating func elements(_ entry: Entry) -> [Entry] {
         if case .list(let nodes) = entry.node.content {
             return nodes.enumerated().map { ("", $1, "\(entry.path)[\($0)]") }
         }
@@ -285,7 +271,7 @@ struct DeclarationReader {
     }
 
     /// The entries of a mapping. `keys`: the only ones that it may have.
-    private mutating func entries(of node: YAMLNode, at path: String, keys: [String]? = nil) -> [Entry] {
+    mutating func entries(of node: YAMLNode, at path: String, keys: [String]? = nil) -> [Entry] {
         guard case .mapping(let all) = node.content, node.flaw == nil else {
             if !node.isAbsent { fault(node, path, node.flaw ?? "expected a mapping, found \(node.kind)") }
             return []
@@ -305,11 +291,18 @@ struct DeclarationReader {
         return entries
     }
 
+    /// Advice for the keys and types of other products.
     private static func refusal(_ name: String) -> String? {
-        refusals[otherNames[name] ?? name].map { "not possible without a leader: \($0)" }
+        switch name {
+        case "unique":
+            "not possible without a leader: two nodes can both take the same value; with `key: [FIELD]` the two become one record"
+        case "references", "relation", "reference", "foreign_key":
+            "declare a reference as a field, such as {type: string, references: artists}"
+        default: nil
+        }
     }
 
-    private mutating func fault(_ entry: Entry, _ message: String) { fault(entry.node, entry.path, message) }
+    mutating func fault(_ entry: Entry, _ message: String) { fault(entry.node, entry.path, message) }
 
     private mutating func fault(_ node: YAMLNode, _ path: String, _ message: String) {
         faults.append(ConfigurationFault(location: path, line: node.line, message: message))

@@ -4,6 +4,11 @@ internal import ACSStore
 
 /// A view as the configuration has it. Its SQL is checked once all collections are known.
 struct ViewSource: Sendable, Equatable {
+    struct Team: Equatable {
+        let field: String
+        let claim: String
+    }
+
     let name: String
     let sql: String
     /// That of the SQL.
@@ -11,6 +16,7 @@ struct ViewSource: Sendable, Equatable {
     /// `nil`: it has no `access`.
     let readers: Access?
     let owner: String?
+    let team: Team?
 
     func compiled(over collections: [CollectionDeclaration]) throws(ConfigurationFault) -> CollectionDeclaration {
         func fault(_ key: String, _ message: String) -> ConfigurationFault {
@@ -31,13 +37,17 @@ struct ViewSource: Sendable, Equatable {
             throw fault(
                 "", "expected access, such as {read: [office]}, since the view reads the guarded \(guarded.name)")
         }
-        let column: CollectionLayout.Column? = layout.columns.first { $0.name == owner && $0.type == .string }
-        if let owner, column == nil {
-            throw fault(".owner", "expected a column with texts, found \(ConfigurationFault.quoted(owner))")
+        func column(_ name: String, at key: String) throws(ConfigurationFault) -> CollectionLayout.Column {
+            if let column = layout.columns.first(where: { $0.name == name && $0.type == .string }) { return column }
+            throw fault(key, "expected a column with texts, found \(ConfigurationFault.quoted(name))")
         }
         return CollectionDeclaration(
             layout: layout, fields: layout.columns.filter { $0 != layout.key }.map { FieldDeclaration(column: $0) },
-            readers: readers ?? Access(followsServer: true), writers: Access(), owner: column)
+            readers: readers ?? Access(followsServer: true), writers: Access(),
+            owner: try owner.map { (name) throws(ConfigurationFault) in try column(name, at: ".owner") },
+            team: try team.map { (team) throws(ConfigurationFault) in
+                .init(column: try column(team.field, at: ".team.field"), claim: team.claim)
+            })
     }
 }
 

@@ -31,13 +31,10 @@ package struct GivenSettings: Sendable {
         guard !collections.isEmpty else { return others }
         var reader: DeclarationReader = DeclarationReader()
         let own: JSONObject = JSONObject(collections.sorted { $0.key < $1.key }.map { ($0, $1) })
-        let given: [CollectionDeclaration] = reader.read(YAMLNode(.object(own)) { $0 }).map { declaration in
-            guard declaration.readers.followsServer, let replaced = others.first(where: { $0.name == declaration.name })
-            else { return declaration }
-            var guarded: CollectionDeclaration = declaration
-            guarded.owner = guarded.owner ?? guarded.layout.fields.first { $0 == replaced.owner }
-            (guarded.readers, guarded.writers) = (replaced.readers, replaced.writers)
-            return guarded
+        var given: [CollectionDeclaration] = reader.read(YAMLNode(.object(own)) { $0 })
+        for index in given.indices {
+            guard let replaced = others.first(where: { $0.name == given[index].name }) else { continue }
+            do { try given[index].inheritRights(of: replaced) } catch { throw ConfigurationError(faults: [error]) }
         }
         let all: [CollectionDeclaration] = others.filter { collections[$0.name] == nil } + given
         guard reader.faults.isEmpty else { throw ConfigurationError(faults: reader.faults) }
@@ -57,7 +54,7 @@ package struct GivenSettings: Sendable {
             guard view.readers == nil, let replaced = others.first(where: { $0.name == view.name }) else { return view }
             return ViewSource(
                 name: view.name, sql: view.sql, line: view.line, readers: replaced.readers,
-                owner: view.owner ?? replaced.owner)
+                owner: view.owner ?? replaced.owner, team: view.team ?? replaced.team)
         }
         return others.filter { views[$0.name] == nil } + given
     }

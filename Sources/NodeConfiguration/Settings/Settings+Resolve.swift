@@ -36,11 +36,13 @@ extension Settings {
         settings.declarationFiles = [path, collectionsPath].compactMap(\.self)
         settings.views = try given.views(besides: draft.views)
             .compiled(over: settings.collections, path: viewsPath ?? collectionsPath)
-        settings.warnings += settings.views.compactMap(\.slownessWarning) + settings.ownerWarnings
+        settings.warnings += settings.views.compactMap(\.slownessWarning) + settings.accessWarnings
         if !isReload, let fault = settings.cluster?.keyringFault ?? settings.cluster?.clearFault {
             throw ConfigurationError(path: path, faults: [fault])
         }
-        guard settings.roleFaults.isEmpty else { throw ConfigurationError(path: path, faults: settings.roleFaults) }
+        guard settings.declarationFaults.isEmpty else {
+            throw ConfigurationError(path: path, faults: settings.declarationFaults)
+        }
         if let fault = draft.rpcFault { throw ConfigurationError(path: path, faults: [fault]) }
         // A failed command leaves such a file, and the defaults are open to every host.
         if let path, text.allSatisfy(\.isWhitespace) {

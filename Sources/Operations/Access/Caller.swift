@@ -14,6 +14,8 @@ package struct Caller: Sendable {
     private var identityFault: Identity.Fault?
     /// That of a valid JWT.
     package private(set) var subject: String?
+    /// See `Identity.claim`; `nil` without a valid JWT.
+    package private(set) var claim: (@Sendable (String) -> [String])?
     private var realm: String = ""
     /// The admin tokens have judged the request. They give every right or none.
     private var isJudgedAsAdmin: Bool = false
@@ -21,14 +23,20 @@ package struct Caller: Sendable {
     /// A caller without roles, whom the server has admitted.
     package init() {}
 
-    /// `isAdmin`: the request is for an admin operation. `identity`: the result of `API.identify`.
+    /// `isAdmin` and `admitsAdmin`: see `Operation`. `identity`: the result of `API.identify`.
     init(
-        _ request: HTTPRequest, isAdmin: Bool, tokens: AccessTokens?, api: API,
+        _ request: HTTPRequest, isAdmin: Bool, admitsAdmin: Bool = false, tokens: AccessTokens?, api: API,
         identity: Result<Identity, Identity.Fault>? = nil
     ) {
         realm = api.title
         if isAdmin, let adminTokens = api.adminTokens {
             (isJudgedAsAdmin, fault) = (true, adminTokens.refusal(of: request))
+            return
+        }
+        if admitsAdmin, (try? identity?.get()) == nil, let adminTokens = api.adminTokens,
+            adminTokens.refusal(of: request) == nil
+        {
+            isJudgedAsAdmin = true
             return
         }
         let own = tokens?.refusal(of: request)
@@ -45,7 +53,7 @@ package struct Caller: Sendable {
         switch identity {
         case .success(let found)? where !found.isKeyValid(): identityFault = .invalid("its key was withdrawn")
         case .success(let found)? where found.expiry ?? .infinity > Double(WallClock.milliseconds()) / 1_000:
-            (fault, subject, roles) = (nil, found.subject, found.roles)
+            (fault, subject, roles, claim) = (nil, found.subject, found.roles, found.claim)
             roles.insert(Access.authenticated)
             if subject == nil { roles.remove(Access.owner) } else { roles.insert(Access.owner) }
         case .success?: identityFault = .invalid("it has expired")
@@ -54,21 +62,19 @@ package struct Caller: Sendable {
         }
     }
 
-    /// The subject whose data alone this caller reaches; `nil`: it reaches all, or `refusal` refuses it.
-    package func owner(under access: Access) -> String? {
-        guard let subject, access.roles.contains(Access.owner), !access.isPublic,
-            !(access.followsServer && passesServer),
-            !access.roles.contains(where: { $0 != Access.owner && roles.contains($0) })
-        else { return nil }
-        return subject
+    /// Whether a token admits the caller, by another role than the excluded ones.
+    package func hasRole(in access: Access, besides isExcluded: (String) -> Bool = { _ in false }) -> Bool {
+        if isJudgedAsAdmin { return fault == nil }
+        return access.followsServer && passesServer || access.roles.contains { roles.contains($0) && !isExcluded($0) }
     }
 
     /// The 401 or 403 for this caller; `nil`: it has access.
     package func refusal(by access: Access) -> Problem? {
-        if isJudgedAsAdmin { return fault?.problem(realm: realm) }
-        if access.isPublic || (access.followsServer && passesServer) || !access.roles.isDisjoint(with: roles) {
-            return nil
-        }
+        hasRole(in: access) || access.isPublic && !isJudgedAsAdmin ? nil : refusal
+    }
+
+    /// The answer for a right that this caller lacks.
+    package var refusal: Problem {
         var problem: Problem = fault?.problem(realm: realm) ?? Self.forbidden(realm: realm)
         if case .invalid(let reason)? = identityFault { problem.detail += ": \(reason)" }
         return identityFault == .noKeys ? .noKeys : problem
@@ -77,7 +83,8 @@ package struct Caller: Sendable {
     /// Whether this caller has every right that an earlier one had.
     func hasRights(of earlier: Caller) -> Bool {
         if isJudgedAsAdmin { return fault == nil }
-        return roles.isSuperset(of: earlier.roles) && (passesServer || !earlier.passesServer)
+        return !earlier.isJudgedAsAdmin && roles.isSuperset(of: earlier.roles)
+            && (passesServer || !earlier.passesServer)
     }
 
     /// RFC 6750 §3.1.

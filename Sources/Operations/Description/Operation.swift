@@ -87,6 +87,10 @@ package struct Operation: Sendable {
     package var isOpen: Bool
     /// Whether the operation is for operators alone: see `API.adminTokens`.
     package var isAdmin: Bool
+    /// Whether an admin token opens the operation too, with every right.
+    package var admitsAdmin: Bool = false
+    /// For a public operation: whether a long answer depends on the token, and so ends when that is withdrawn.
+    package var showsMoreToTokens: Bool = false
     /// See `QueryRule`.
     package var queryRule = QueryRule.ignored
     /// For `QueryRule.free`: parameters that only the document needs. They are made when it is.

@@ -96,12 +96,15 @@ package final class Responder: Sendable {
         do {
             response = try await answer(call)
         } catch let problem as Problem {
+            if call.client.isCrowdedOut(by: problem, user: call.caller.subject) { noteCrowded(call) }
             response = (call.match.isStream ? problem.emptyStream(for: call.request) : nil) ?? problem.response()
+            if call.match.operationID == Operation.docs.id { DocsEndpoint.askForToken(in: &response, to: call.request) }
         }
         // The answer to a successful write is always sent, so the client learns of the change.
         if response.body.contentLength ?? 0 >= SharedRoom.minimumBytes, !call.match.reportsHealth,
-            call.request.method.isRead || response.status.code >= 400, !call.client.hasRoom()
+            call.request.method.isRead || response.status.code >= 400, !call.client.hasRoom(for: call.caller.subject)
         {
+            noteCrowded(call)
             response = Problem.crowded.response()
         }
         status = response.status.code
@@ -115,6 +118,11 @@ package final class Responder: Sendable {
         return response
     }
 
+    private func noteCrowded(_ call: Call) {
+        observer?.shareUsedUp(
+            client: call.client.address(), user: call.caller.subject, operationID: call.match.operationID)
+    }
+
     private func answer(_ call: Call) async throws -> Response {
         if let refusal = call.refusal { throw refusal }
         if call.isGuest, !call.match.reportsHealth { throw Problem.crowded }
@@ -126,6 +134,7 @@ package final class Responder: Sendable {
             call.identity = await identify(token)
         }
         let (endpoint, segments) = try admit(call)
+        if let user = call.caller.subject, !call.client.admitUser(user, call.request) { throw Problem.crowded }
         var faults = RequestFaults(showsValues: !endpoint.operation.isAdmin)
         var arguments = Arguments(client: call.client, caller: call.caller, headers: call.request.headerFields)
         if !endpoint.operation.answer.events.isEmpty {
@@ -207,7 +216,8 @@ package final class Responder: Sendable {
     private func checkToken(_ call: Call) throws(Problem) {
         guard !call.match.isOpen else { return }
         call.caller = Caller(
-            call.request, isAdmin: call.match.isAdmin, tokens: tokens, api: api, identity: call.identity)
+            call.request, isAdmin: call.match.isAdmin, admitsAdmin: call.match.admitsAdmin, tokens: tokens, api: api,
+            identity: call.identity)
         // A role is no stranger, and learns that a path does not exist.
         guard call.match.route != nil || call.caller.roles.isEmpty,
             let refusal = call.caller.refusal(by: call.match.access ?? Access(followsServer: true))
@@ -218,11 +228,16 @@ package final class Responder: Sendable {
 
     /// Tells whether the token of an admitted request still opens its answer; `nil`: the answer needs no token.
     private func repeatedCheck(of call: Call, _ operation: Operation) -> (@Sendable () -> Bool)? {
-        guard hasTokens, !operation.isOpen, operation.isAdmin || operation.access?.isPublic != true else { return nil }
+        // A public list may show more to a token, such as the records that it refers to.
+        let isPublic: Bool = operation.access?.isPublic == true && !operation.isAdmin && !operation.showsMoreToTokens
+        guard hasTokens, !operation.isOpen, !isPublic else { return nil }
         return {
-            [self, request = call.request, first = call.caller, identity = call.identity, isAdmin = operation.isAdmin]
+            [self, request = call.request, first = call.caller, identity = call.identity]
             in
-            Caller(request, isAdmin: isAdmin, tokens: tokens, api: api, identity: identity).hasRights(of: first)
+            Caller(
+                request, isAdmin: operation.isAdmin, admitsAdmin: operation.admitsAdmin, tokens: tokens, api: api,
+                identity: identity
+            ).hasRights(of: first)
         }
     }
 

@@ -25,6 +25,8 @@ package struct RouteTable: Sendable {
 
         /// Whether the operation is for operators alone.
         var isAdmin: Bool { found?.operation.isAdmin == true }
+        /// An admin token also learns that a path does not exist.
+        var admitsAdmin: Bool { found?.operation.admitsAdmin != false }
         /// Whether the operation answers with a stream of events.
         var isStream: Bool { found?.operation.answer.events.isEmpty == false }
         /// Whether the operation reports the state of the service.

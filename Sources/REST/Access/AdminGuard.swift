@@ -8,7 +8,9 @@ struct AdminGuard: Sendable {
     /// Those with `access`.
     private let guarded: [CollectionDeclaration]
 
-    init(_ collections: [CollectionDeclaration]) { guarded = collections.filter { !$0.readers.followsServer } }
+    init(_ collections: [CollectionDeclaration]) {
+        guarded = collections.filter { !$0.readers.followsServer || $0.fields.contains { $0.writers != nil } }
+    }
 
     /// Any other endpoint stays as it is.
     func around(_ endpoint: Endpoint) -> Endpoint {
@@ -17,12 +19,14 @@ struct AdminGuard: Sendable {
         operation.access = Access(followsServer: true)
         if operation.path.contains("{collection}") || operation.id == Operation.declarations.id {
             // The endpoint knows the collection, and judges the caller by it.
-            operation.access = guarded.reduce(Access(followsServer: true)) { $0.union($1.readers).union($1.writers) }
+            operation.access = guarded.reduce(Access(followsServer: true)) {
+                $0.union($1.admission(to: Rights.Verb.allCases))
+            }
         }
         return endpoint.wrapped(as: operation) { [guarded, rights = Self.rightsToAll(for: operation)] arguments, run in
             for collection in guarded {
-                if rights.read { try arguments.caller.demand(collection.readers, to: collection) }
-                if rights.write { try arguments.caller.demand(collection.writers, to: collection) }
+                if rights.read { try arguments.caller.demand([.read], to: collection) }
+                if rights.write { try arguments.caller.demand(Rights.Verb.writes, to: collection) }
             }
             return try await run(arguments)
         }
@@ -42,8 +46,14 @@ struct AdminGuard: Sendable {
 
 extension Caller {
     /// Throws the 401 or 403 of an admin operation that lacks a right to this collection.
-    func demand(_ access: Access, to collection: CollectionDeclaration) throws(Problem) {
-        guard var problem = refusal(by: access) else { return }
+    func demand(_ verbs: [Rights.Verb], to collection: CollectionDeclaration) throws(Problem) {
+        let rights: Rights = .init(self, collection)
+        // Such an operation writes any field of any id, and counts nothing.
+        let isFree: Bool =
+            rights.protectedFields.isEmpty && rights.update == .all
+            && !verbs.contains(where: rights.limitedVerbs.contains)
+        guard !verbs.allSatisfy({ rights[$0] == .all && ($0 == .read || isFree) }) else { return }
+        var problem: Problem = refusal
         problem.detail +=
             "; without node.http.admin_token, this operation obeys the access of the collection \(collection.name)"
         throw problem

@@ -17,26 +17,28 @@ final class LiveQuery: Sendable {
     private let wantsSnapshot: Bool
     /// All that `filter` was made of, as bytes: Swift takes texts for equal that a filter tells apart.
     private let key: [UInt8]
-    /// For a reader that follows only its own records: the place of the owner's column, and its subject.
-    private let owner: (place: Int, subject: String)?
+    private let reach: Reach
+    /// The places of these columns among the values of an event.
+    private let places: (owner: Int?, team: Int?)
 
     /// Throws `invalid` with all faults of the query.
     init(_ arguments: Arguments, _ resource: RecordResource, _ node: Node) throws(NodeError) {
         let declaration: CollectionDeclaration = resource.declaration
-        filter = RecordFilter(try RecordList(arguments, declaration, isLive: true).selection)
+        let list: RecordList = try .init(arguments, declaration, isLive: true)
+        filter = RecordFilter(list.selection)
         (self.resource, self.node, wantsSnapshot) = (resource, node, arguments.boolean("snapshot") == true)
         var caller: ListCaller = ListCaller(arguments)
         // The status is sent before a snapshot, so no 503 can tell of a long wait.
         caller.isPatient = true
         self.caller = caller
-        owner = Owner(arguments.caller, declaration, \.readers).flatMap { owner in
-            declaration.layout.columns.firstIndex(of: owner.column).map { ($0, owner.subject) }
-        }
+        reach = list.rights.read
+        let columns: [CollectionLayout.Column] = declaration.layout.columns
+        places = (columns.firstIndex { $0 == declaration.owner }, columns.firstIndex { $0 == declaration.team?.column })
         let texts: [String] =
-            ["\(UInt(bitPattern: ObjectIdentifier(resource)))", owner.map { "=" + $0.subject } ?? ""]
+            ["\(UInt(bitPattern: ObjectIdentifier(resource)))"]
             + arguments.query.filter { $0.name != "snapshot" }.flatMap { [$0.name, $0.value] }
         // No text of UTF-8 has this byte.
-        key = texts.flatMap { Array($0.utf8) + [0xff] }
+        key = reach.bytes + texts.flatMap { Array($0.utf8) + [0xff] }
     }
 
     var view: EventView<ChangeEvent> {
@@ -48,7 +50,7 @@ final class LiveQuery: Sendable {
             return { try await self.caller.run { try await self.nextPart(of: rest) } }
         }
         view.hasEnded = { [resource] in resource.isReplaced.isSet }
-        guard owner != nil else { return view }
+        guard reach != .all else { return view }
         view.ownData = { event in
             guard self.isGivenAway(event) else { return nil }
             var data: ByteBuffer = ByteBuffer()
@@ -58,10 +60,11 @@ final class LiveQuery: Sendable {
         return view
     }
 
-    /// Whether the record belongs to somebody else after the change. For its former owner that is a delete.
+    /// Whether the record is out of reach after the change. For the reader that is a delete.
     private func isGivenAway(_ event: ChangeEvent) -> Bool {
-        guard let owner, let new = event.new else { return false }
-        return FieldValue(new[owner.place]) != FieldValue(.string(owner.subject))
+        guard reach != .all, let new = event.new else { return false }
+        func value(_ place: Int?) -> FieldValue { place.map { FieldValue(new[$0]) } ?? .null }
+        return !reach.contains(Ownership(owner: value(places.owner), team: value(places.team)))
     }
 
     private func wantsAny(of events: [ChangeEvent]) -> Bool {
@@ -115,7 +118,7 @@ extension RecordResource {
             answer: .events(
                 note: "Events, until the node stops.",
                 ["created": event, "updated": event, "deleted": event, "left": event])
-        ).onRecords(query: .free).open(to: declaration.readers)
+        ).onRecords(query: .free).open(to: declaration.admission(to: [.read]))
         operation.freeParameters = { [layout = declaration.layout] in
             RecordList.freeParameters(of: layout, isLive: true)
         }

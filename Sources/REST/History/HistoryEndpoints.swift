@@ -9,7 +9,7 @@ internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
 
-/// History, undo, conflicts and compaction. Each needs the rights to read and to write.
+/// History, undo, conflicts and compaction. Each needs the rights to read, and to update or delete.
 struct HistoryEndpoints: Sendable {
     let node: Node
     let resources: [RecordResource]
@@ -19,7 +19,7 @@ struct HistoryEndpoints: Sendable {
     func all(_ consistency: Consistency) -> [Endpoint] {
         let kept: [RecordResource] = resources.filter { $0.declaration.layout.history != nil }
         let writers: Access = resources.reduce(Access(followsServer: resources.isEmpty)) {
-            $0.union($1.declaration.writers)
+            $0.union($1.declaration.admission(to: [.update, .delete]))
         }
         let common: [Endpoint] = [
             consistency.around(Endpoint(.listConflicts.open(to: writers)) { try await conflicts($0, among: kept) }),
@@ -37,28 +37,38 @@ struct HistoryEndpoints: Sendable {
             }
     }
 
-    private func refusal(of caller: Caller, by resource: RecordResource) -> Problem? {
-        caller.refusal(by: resource.declaration.writers) ?? caller.refusal(by: resource.declaration.readers)
-    }
-
-    private func owner(_ caller: Caller, of resource: RecordResource) -> Owner? {
-        Owner(caller, resource.declaration, \.readers) ?? Owner(caller, resource.declaration, \.writers)
-    }
-
-    /// Throws unless the caller has both rights to this record. Returns the caller if it has them only as the owner.
-    private func admit(_ caller: Caller, to key: RowKey, of resource: RecordResource) async throws -> Owner? {
-        if let problem = refusal(of: caller, by: resource) { throw problem }
-        guard let owner = owner(caller, of: resource) else { return nil }
-        guard try await owner.ownsLastVersion(of: key, resource.declaration, on: node) else {
-            throw Problem.noSuchRecord
+    /// Throws unless the caller may see the history of this record. It must be known to have been in reach at its end.
+    private func admit(_ caller: Caller, to key: RowKey, of resource: RecordResource) async throws -> Rights {
+        let rights: Rights = .init(caller, resource.declaration)
+        guard rights.hasHistory else { throw caller.refusal }
+        guard !rights.hasWholeHistory else { return rights }
+        var last: UserRecord? = try await node.row(key)?.record
+        if last == nil {
+            do throws(NodeError) {
+                let versions: [RecordVersion] = try await node.versions(
+                    of: key, in: resource.declaration, before: nil, limit: 2
+                ).versions
+                if versions.first?.mayFollowUnseenWrites == false { last = versions.compactMap(\.record).first }
+            } catch { guard error.code == .notFound else { throw error } }
         }
-        return owner
+        guard last != nil, !rights.hides(last) else { throw Problem.noSuchRecord }
+        return rights
     }
 
     private func resource(named name: String?, for caller: Caller) throws(Problem) -> RecordResource {
         guard let resource = resources.first(where: { $0.declaration.name == name }) else { throw .noSuchCollection }
-        if let problem = refusal(of: caller, by: resource) { throw problem }
+        guard Rights(caller, resource.declaration).hasHistory else { throw caller.refusal }
         return resource
+    }
+
+    /// Ends a long answer once a reload has changed the caller's rights.
+    private func guarded(_ body: ResponseBody, of all: [RecordResource], for caller: Caller) -> ResponseBody {
+        guard body.contentLength == nil else { return body }
+        return body.guarded {
+            all.allSatisfy {
+                !$0.isReplaced.isSet || $0.presentRights(of: caller, on: node) == Rights(caller, $0.declaration)
+            }
+        }
     }
 
     private func time(in body: JSONObject) throws(Problem) -> Int64 {
@@ -72,7 +82,7 @@ struct HistoryEndpoints: Sendable {
         let (key, limit): (RowKey, Int64?) = (
             try resource.rules.key(arguments.text("id") ?? ""), arguments.integer("limit")
         )
-        let owner: Owner? = try await admit(arguments.caller, to: key, of: resource)
+        let rights: Rights = try await admit(arguments.caller, to: key, of: resource)
         let count: Int = limit.map(Int.init) ?? 100
         var cursor: Int64?
         if let given = arguments.text("cursor") {
@@ -81,8 +91,8 @@ struct HistoryEndpoints: Sendable {
         let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller) {
             var page: (versions: [RecordVersion], next: Int64?) = try await node.versions(
                 of: key, in: resource.declaration, before: cursor, limit: count)
-            // The history of an owner begins where the record became its own.
-            if let owner, let other = page.versions.firstIndex(where: { $0.record.map(owner.owns) == false }) {
+            // The history of a confined caller begins where the record came into its reach.
+            if let other = page.versions.firstIndex(where: { rights.hides($0.record) }) {
                 page = (Array(page.versions[..<other]), nil)
             }
             cursor = page.next
@@ -102,49 +112,52 @@ struct HistoryEndpoints: Sendable {
             let cursor: String = try await node.cursor(at: place, of: key, in: resource.declaration, limit: count)
             headers.setNextPage("\(resource.location(of: key))/history?limit=\(limit)&cursor=\(cursor)")
         }
-        return Response(status: .ok, headers: headers, body: body)
+        return Response(status: .ok, headers: headers, body: guarded(body, of: [resource], for: arguments.caller))
     }
 
     private func undo(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
         let key: RowKey = try resource.rules.key(arguments.text("id") ?? "")
-        if let problem = refusal(of: arguments.caller, by: resource) { throw problem }
+        let asked: Rights = .init(arguments.caller, resource.declaration)
+        guard asked.hasHistory else { throw arguments.caller.refusal }
+        // An undo makes the node ask its peers, so it counts even if it then writes nothing.
+        if asked.isLimited(in: [.update, .delete]) { try resource.count(writes: 1, of: arguments) }
         let target: Node.UndoTarget =
             try arguments.body.string("version").map(Node.UndoTarget.version) ?? .time(time(in: arguments.body))
         _ = try await node.catchUp()
-        let owner: Owner? = try await admit(arguments.caller, to: key, of: resource)
+        let rights: Rights = try await admit(arguments.caller, to: key, of: resource)
         let (past, undo): (PastRecord, RecordWrite?) = try await node.planUndo(of: key, to: target, by: resource.rules)
         if past.then == nil, past.now == nil {
             _ = try await node.versions(of: key, in: resource.declaration, before: nil, limit: 1)
         }
-        if let owner, past.then.map(owner.owns) == false { throw Problem.otherOwner }
-        guard var write = undo else {
+        if rights.hides(past.then) { throw Problem.otherOwner }
+        guard let undo else {
             await node.cover([key])
             return .json(.ok, JSONValue.null)
         }
-        if let owner { write.condition = { $0?.record.map(owner.owns) != false && undo?.condition?($0) != false } }
-        let outcomes: [RecordOutcome] = try await node.write([write], .atomic)
-        await node.cover([write], outcomes)
-        guard outcomes.first != .refused else { throw NodeError.undoOvertaken }
+        let plan: RecordResource.Plan = resource.plan(undoing: past, by: undo, rights)
+        try resource.checkRightsHold(rights, of: arguments.caller, on: node)
+        let outcomes: [RecordOutcome] = try await node.write([plan.write], .atomic)
+        await node.cover([plan.write], outcomes)
+        if outcomes.first == .refused { throw plan.verdict?.value ?? Problem(NodeError.undoOvertaken) }
         guard past.then != nil, let outcome = outcomes.first else { return .json(.ok, JSONValue.null) }
-        let plan: RecordResource.Plan = RecordResource.Plan(write: write, broken: nil, miss: nil)
-        return .json(
-            .ok, try resource.answer(to: outcome, of: plan, for: arguments.caller).row.map(resource.json) ?? .null)
+        return .json(.ok, try resource.answer(to: outcome, of: plan).row.map(resource.json) ?? .null)
     }
 
     private func conflicts(_ arguments: Arguments, among kept: [RecordResource]) async throws -> Response {
-        var chosen: [RecordResource] = kept.filter { refusal(of: arguments.caller, by: $0) == nil }
+        var chosen: [RecordResource] = kept.filter { Rights(arguments.caller, $0.declaration).hasHistory }
         if let name = arguments.text("collection") {
             chosen = [try resource(named: name, for: arguments.caller)]
             _ = try chosen[0].declaration.historyLimits
         }
+        let rights: [String: Rights] = Dictionary(
+            uniqueKeysWithValues: chosen.map { ($0.declaration.name, Rights(arguments.caller, $0.declaration)) })
         var pages: ConflictPages = ConflictPages(
             of: chosen.map(\.declaration), id: arguments.text("id"), after: arguments.text("cursor")
-        ) { [chosen, caller = arguments.caller] (conflict) throws(NodeError) in
-            let key: RowKey = conflict.key
-            guard let resource = chosen.first(where: { $0.declaration.name == key.collection }) else { return false }
-            guard let owner = owner(caller, of: resource) else { return true }
-            guard conflict.owner == owner.value else { return false }
-            return try await node.row(key)?.record.map(owner.owns) != false
+        ) { (conflict) throws(NodeError) in
+            guard let rights = rights[conflict.key.collection], rights.hasHistory(of: conflict.ownership) else {
+                return false
+            }
+            return rights.hasWholeHistory ? true : !rights.hides(try await node.row(conflict.key)?.record)
         }
         let limit: Int? = arguments.integer("limit").map(Int.init)
         let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller) {
@@ -172,26 +185,38 @@ struct HistoryEndpoints: Sendable {
             }
             headers.setNextPage("\(basePath)\(Operation.listConflicts.path)?\(query.joined(separator: "&"))")
         }
-        return Response(status: .ok, headers: headers, body: body)
+        return Response(status: .ok, headers: headers, body: guarded(body, of: chosen, for: arguments.caller))
     }
 
     private func dismiss(_ arguments: Arguments) async throws -> Response {
         let resource: RecordResource = try resource(named: arguments.body.string("collection"), for: arguments.caller)
-        let (id, owner): (String, Owner?) = (arguments.body.string("id") ?? "", owner(arguments.caller, of: resource))
+        let (id, rights): (String, Rights) = (
+            arguments.body.string("id") ?? "", Rights(arguments.caller, resource.declaration)
+        )
         let key: RowKey = try resource.rules.key(id)
-        if let owner, try await node.row(key)?.record.map(owner.owns) == false { throw Problem.noSuchRecord }
-        // A deleted record may have the owner's conflicts, whatever this node knows of its versions.
-        var visible: ConflictPages = ConflictPages(of: [resource.declaration], id: id) { $0.owner == owner?.value }
-        if owner != nil, try await visible.next(upTo: 1, from: node).isEmpty {
-            _ = try await admit(arguments.caller, to: key, of: resource)
+        try resource.checkRightsHold(rights, of: arguments.caller, on: node)
+        if !rights.hasWholeHistory {
+            if rights.hides(try await node.row(key)?.record) { throw Problem.noSuchRecord }
+            // A deleted record may have the caller's conflicts, whatever this node knows of its versions.
+            var visible: ConflictPages = .init(of: [resource.declaration], id: id) {
+                rights.hasHistory(of: $0.ownership)
+            }
+            if try await visible.next(upTo: 1, from: node).isEmpty {
+                _ = try await admit(arguments.caller, to: key, of: resource)
+            }
         }
-        try await node.dismissConflicts(
-            of: id, field: arguments.body.string("field"), owner: owner?.value, in: resource.rules)
+        try await node.dismissConflicts(of: id, field: arguments.body.string("field"), in: resource.rules) { conflict in
+            rights.hasHistory(of: conflict.ownership)
+                && rights.protectedFields.allSatisfy {
+                    $0.column.storedName != conflict.field || $0.reach.contains(conflict.ownership)
+                }
+        }
         return Response(status: .noContent)
     }
 
     private func undoCollection(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
+        try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let time: Int64 = try time(in: arguments.body)
         let notAsked: [String] = arguments.body.string("after") == nil ? try await node.catchUp() : []
         let (changes, next) = try await node.undo(
@@ -207,6 +232,7 @@ struct HistoryEndpoints: Sendable {
 
     private func compact(_ arguments: Arguments) async throws -> Response {
         let rules: RecordRules = try resource(named: arguments.text("collection"), for: arguments.caller).rules
+        try arguments.caller.demand(Rights.Verb.allCases, to: rules.declaration)
         let (id, after): (String?, String?) = (arguments.body.string("id"), arguments.body.string("after"))
         let isDryRun: Bool = arguments.body.boolean("dry_run") == true
         let notAsked: JSONValue? = JSONValue.notAsked(id != nil || after == nil ? try await node.catchUp() : [])
@@ -220,6 +246,13 @@ struct HistoryEndpoints: Sendable {
             .object(ifAny: [
                 "ids": .array(ids.map(JSONValue.string)), "after": next.map(JSONValue.string), "not_asked": notAsked,
             ]))
+    }
+}
+
+extension Rights {
+    /// `nil` stands for a delete, which shows nothing.
+    fileprivate func hides(_ version: UserRecord?) -> Bool {
+        version.map { !hasHistory(of: ownership(of: $0)) } == true
     }
 }
 

@@ -64,8 +64,9 @@ extension RecordResource {
             answer: Operation.Answer(
                 status: .ok, note: "The record as it is now; null if there was none then.",
                 schema: .either(.null, shown)),
-            errors: [.noSuchRecord, .beyondHistory])
-        return (list.onRecords().open(to: declaration.writers), undo.onRecords().open(to: declaration.writers))
+            errors: [.noSuchRecord, .beyondHistory] + refusals)
+        let writers: Access = declaration.admission(to: [.update, .delete])
+        return (list.onRecords().open(to: writers), undo.onRecords().open(to: writers))
     }
 }
 

@@ -5,10 +5,14 @@ internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
+internal import NIOCore
 
 /// The requests of a batch, each judged as if it had come alone.
 struct RecordBatch {
     static let maximumCount = RecordRules.maximumBatchCount
+
+    /// Has room for a base path, and for the longest id with each byte percent-encoded.
+    private static let maximumURLLength: Int = 8_192
 
     static let schema = Schema.closedObject(
         named: "Batch", [.required("requests", .array(of: request, upTo: maximumCount))])
@@ -19,7 +23,7 @@ struct RecordBatch {
         named: "BatchRequest",
         [
             .required("method", .string(values: ["POST", "PUT", "PATCH", "DELETE"])),
-            .required("url", .string().example("/api/products")), .optional("body", .any),
+            .required("url", .string(length: 0...maximumURLLength).example("/api/products")), .optional("body", .any),
             .optional(
                 "headers",
                 .object(
@@ -59,13 +63,15 @@ struct RecordBatch {
             let resource = parts[2].flatMap({ all[$0] }), !parts.contains(nil)
         else { throw Problem(status: .notFound, detail: "the url is not that of a collection or a record") }
         guard resource.declaration.layout.view == nil else { throw .readOnlyView }
-        if let refusal = caller.refusal(by: resource.declaration.writers) { throw refusal }
+        let rights: Rights =
+            resource === resources.last ? plans[plans.count - 1].rights : Rights(caller, resource.declaration)
+        guard Rights.Verb.writes.contains(where: { rights[$0] != .nothing }) else { throw caller.refusal }
         let id = parts.count == 4 && parts[3] != "" ? parts[3] : nil
         guard let method = request.string("method").flatMap({ HTTPRequest.Method($0) }),
             (method == .post) == (id == nil)
         else { throw .wrongBatchMethod }
         var faults = RequestFaults()
-        resource.rules.check(RecordResource.action(of: method), id: id, request["body"] ?? .null, &faults)
+        resource.rules.check(RecordWrite.Action(method), id: id, request["body"] ?? .null, &faults)
         var (ttl, creates): (String?, Bool) = (nil, false)
         for item in query.split(separator: UInt8(ascii: "&")) {
             let text: String = PercentEncoding.decode(item) ?? ""
@@ -83,29 +89,48 @@ struct RecordBatch {
         for (name, _) in request.object("headers").pairs where !Self.headers.contains(name.lowercased()) {
             faults.add("unknown header", at: "headers.\(name.prefix(100))", nil)
         }
-        let broken = try resource.brokenRules(faults.list, method, request.object("body"), for: caller)
         let conditions = try Preconditions(headers: request.object("headers"))
-        plans.append(
-            try resource.plan(
-                method, id: id, method == .delete ? JSONObject() : request.object("body"), despite: broken,
-                if: conditions,
-                ttl: ttl, creates: creates, for: caller))
+        let asked: RecordResource.Request = .init(
+            action: RecordWrite.Action(method, creates: creates), id: id,
+            body: method == .delete ? JSONObject() : request.object("body"), faults: faults.list,
+            conditions: conditions, ttl: ttl)
+        plans.append(try resource.plan(asked, for: caller, rights))
         resources.append(resource)
         preconditions.append(conditions)
     }
 
-    /// Throws the problem of the first request that has failed.
-    func answer(to outcomes: [RecordOutcome]) throws(Problem) -> JSONValue {
-        var responses: [JSONValue] = []
-        for (resource, outcome) in zip(resources, outcomes) {
-            let answer: RecordResource.Answer
-            do { answer = try resource.answer(to: outcome, of: plans[responses.count], for: caller) } catch {
-                throw Self.placed(preconditions[responses.count].explaining(error), at: responses.count)
+    /// Call this just before the writes. They count towards the rates of all their collections, or of none.
+    func admit(_ arguments: Arguments, on node: Node) throws(Problem) {
+        var counts: [(resource: RecordResource, count: Int)] = []
+        do throws(Problem) {
+            for (resource, plan) in zip(resources, plans) where !counts.contains(where: { $0.resource === resource }) {
+                let count: Int = plans.indices.count { resources[$0] === resource && plans[$0].isLimited }
+                try resource.checkRightsHold(plan.rights, of: caller, on: node)
+                try resource.count(writes: count, of: arguments)
+                counts.append((resource, count))
             }
-            responses.append(["status": .integer(answer.status.code), "body": resource.body(of: answer)])
+        } catch {
+            for (resource, count) in counts { try resource.count(writes: -count, of: arguments) }
+            throw error
+        }
+    }
+
+    /// Throws the problem of the first request that has failed.
+    func answer(to outcomes: [RecordOutcome]) throws(Problem) -> ByteBuffer {
+        let answers: [RecordResource.Answer] = try outcomes.indices.map { (index) throws(Problem) in
+            do throws(Problem) { return try resources[index].answer(to: outcomes[index], of: plans[index]) } catch {
+                throw Self.placed(preconditions[index].explaining(error), at: index)
+            }
         }
         if let problem { throw problem }
-        return ["responses": .array(responses)]
+        var text: ByteBuffer = .init(staticString: #"{"responses":["#)
+        for (index, answer) in answers.enumerated() {
+            text.writeString(#"\#(index == 0 ? "" : ","){"status":\#(answer.status.code),"body":"#)
+            text.writeImmutableBuffer(resources[index].body(of: answer))
+            text.writeStaticString("}")
+        }
+        text.writeStaticString("]}")
+        return text
     }
 
     private static func placed(_ problem: Problem, at index: Int) -> Problem {

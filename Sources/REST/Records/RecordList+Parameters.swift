@@ -11,6 +11,7 @@ extension RecordList {
     static let note: String =
         "Each other parameter is a condition: `field=value`, or `field:op=value` with one of \(RecordSelection.operators). "
         + "A repeated `field=value` finds either value. Without `limit` the answer has all records, and is sent while they are read."
+    static let expandNote: String = "References with commas between them. `_expand` then has their records, or null."
     /// The server checks these before the endpoint runs.
     static let parameters: [Operation.Parameter] = [
         .init("sort", in: .query, .string().example("-id"), "Fields with commas between them; `-` descends."),
@@ -29,7 +30,7 @@ extension RecordList {
         }
         let search: Operation.Parameter = option(
             .q, .string(), "Each word occurs in some string field, without regard to case and accents.")
-        let others: [Operation.Parameter] = [
+        var others: [Operation.Parameter] = [
             option(.offset, .integer(0...Int64(RecordSelection.maximumOffset)), "Skips so many records."),
             option(
                 .group, .string(),
@@ -41,6 +42,7 @@ extension RecordList {
             ),
             option(.format, .string(values: ["json", "csv"]), "`csv` gives a table for spreadsheets."),
         ]
+        if !layout.references.isEmpty { others.append(option(.expand, .string(), expandNote)) }
         return [search] + (isLive ? [] : others) + layout.columns.flatMap { conditions(on: $0, in: layout) }
     }
 

@@ -6,13 +6,12 @@ internal import ACSStore
 internal import AutoClusterSyncNode
 internal import Foundation
 internal import HTTPTypes
-internal import Transport
 
 /// The records that a client asks for in the query of a list.
 struct RecordList: Sendable {
     /// A parameter that is no condition. With `_` before it, its name always means the parameter.
     enum Option: String, CaseIterable {
-        case sort, fields, limit, cursor, count, q, offset, group, total, format
+        case sort, fields, limit, cursor, count, q, offset, group, total, format, expand
 
         /// Whether a field of this name takes the name without `_`.
         var yieldsToField: Bool { ![.sort, .fields, .limit, .cursor, .count].contains(self) }
@@ -30,14 +29,16 @@ struct RecordList: Sendable {
     let isPaged: Bool
     private(set) var wantsCount: Bool = false
     private(set) var wantsCSV: Bool
-    private let subject: String?
+    let rights: Rights
+    /// See `Expansion`.
+    private(set) var expanded: String?
     /// The query without the place of the page.
     private var items: [(name: String, value: String)] = []
 
     /// Throws `invalid` with all faults. `isLive`: the query of a stream, which has only conditions, `q` and `snapshot`.
     init(_ arguments: Arguments, _ declaration: CollectionDeclaration, isLive: Bool = false) throws(NodeError) {
-        selection = RecordSelection(declaration, for: arguments.caller)
-        subject = arguments.caller.owner(under: declaration.readers)
+        rights = Rights(arguments.caller, declaration)
+        selection = RecordSelection(declaration, rights)
         wantsCSV = arguments.headers[.accept].map(Self.prefersCSV) ?? false
         var options: [Option: String] = [:]
         var conditions: [(name: String, texts: [String])] = []
@@ -93,7 +94,7 @@ struct RecordList: Sendable {
             selection.sort(
                 by: keys.map { (String($0.dropFirst(["-", "+", " "].contains($0.first) ? 1 : 0)), $0.first == "-") })
         }
-        if let fields = names(.fields) { selection.keep(fields: fields) }
+        if let fields = names(.fields) { selection.keep(fields: fields + (names(.expand) ?? [])) }
         if let count = options[.count]?.lowercased() {
             wantsCount = count == "true" || count == "1"
             if !wantsCount, count != "false", count != "0" { selection.refuse("count", "expected true or false") }
@@ -101,6 +102,10 @@ struct RecordList: Sendable {
         if let format = options[.format] {
             wantsCSV = format == "csv"
             if !wantsCSV, format != "json" { selection.refuse("format", "expected json or csv") }
+        }
+        expanded = options[.expand]
+        if expanded != nil, wantsCSV || selection.query.totals != nil {
+            selection.refuse("expand", "does not apply to totals or CSV")
         }
     }
 
@@ -118,27 +123,11 @@ struct RecordList: Sendable {
         return weight(csvMediaType) > weight("application/json")
     }
 
-    /// For the tag of the answer: what differs between two answers to the same URL.
-    var variant: String {
-        let owner: String? = subject.map {
-            "-" + String(SipHash(key0: 0, key1: 0).hash(Array($0.utf8)) >> 64, radix: 16)
-        }
-        return (owner ?? "") + (wantsCSV ? "-csv" : "")
-    }
-
     /// The query of the page that begins at this place, percent-encoded.
     func queryText(behind cursor: String) -> String {
         let own: [(name: String, value: String)] = [("cursor", cursor)]
         return (items + own).map { name, value in
             "\(PercentEncoding.encode(name, keeping: "_:"))=\(PercentEncoding.encode(value, keeping: "-._~,"))"
         }.joined(separator: "&")
-    }
-}
-
-extension RecordSelection {
-    /// All records that this reader may see.
-    init(_ declaration: CollectionDeclaration, for caller: Caller) {
-        self.init(declaration.layout)
-        if let owner = Owner(caller, declaration, \.readers) { require(owner.column, toBe: owner.subject) }
     }
 }

@@ -49,6 +49,7 @@ extension Operation {
                         .optional("ttl", .any), .optional("write_concern", .string()), .optional("history", .number),
                         .optional("history_size", .integer(0...Int64.max)), .optional("access", .any),
                         .optional("owner", .string()), .optional("view", .boolean), .optional("search", .boolean),
+                        .optional("team", .any), .optional("key", .array(of: .string())), .optional("limits", .any),
                     ])))
     ).onRecords()
 
@@ -80,10 +81,11 @@ extension Operation {
         return operation
     }
 
-    /// Such an operation takes large bodies, and no parameter that it does not know.
+    /// Such an operation takes large bodies, and no parameter that it does not know. An admin token opens it.
     func onRecords(query: QueryRule = .closed) -> Self {
         var operation = self
         (operation.queryRule, operation.maximumBodyBytes) = (query, Self.maximumRecordBytes)
+        operation.admitsAdmin = true
         return operation
     }
 }
@@ -102,7 +104,8 @@ extension RecordResource {
             summary: "List records",
             note: RecordList.note, parameters: RecordList.parameters + [.ifMatch, .ifNoneMatch], answer: answer)
         list.freeParameters = { [layout = declaration.layout] in RecordList.freeParameters(of: layout) }
-        return list.onRecords(query: .free).open(to: declaration.readers)
+        list.showsMoreToTokens = !declaration.layout.references.isEmpty
+        return list.onRecords(query: .free).open(to: declaration.admission(to: [.read]))
     }
 
     /// The read of one row of a view.
@@ -113,7 +116,16 @@ extension RecordResource {
             summary: "Get a row",
             parameters: [.init("id", in: .path, .string(), "The value of the column `id`, percent-encoded.")],
             answer: Operation.Answer(status: .ok, note: "The row.", schema: shown), errors: [.noSuchRecord]
-        ).onRecords().open(to: declaration.readers)
+        ).onRecords().open(to: declaration.admission(to: [.read]))
+    }
+
+    /// What protected fields and limits add to the problems of a write.
+    var refusals: [Problem] {
+        let all: [Problem?] = [
+            declaration.fields.first { $0.writers != nil }.map { .protected(field: $0.name) },
+            declaration.limits?.writes.map { .tooManyWrites($0.text, retryAfterSeconds: 1) },
+        ]
+        return all.compactMap(\.self)
     }
 
     /// The other operations of a collection.
@@ -158,10 +170,13 @@ extension RecordResource {
             one("delete", .delete, "Delete a record", nil, .init(status: .noContent, note: "The record was deleted.")),
         ]
         let guarded = writes.map { write in
-            var write = write.open(to: declaration.writers)
+            var write = write.open(to: declaration.admission(to: RecordWrite.Action(write.method, creates: true).verbs))
+            write.errors += refusals
             guard write.method != .delete else { return write }
-            if declaration.owner != nil {
-                write.errors += [.otherOwner] + (write.method == .patch ? [] : [.noOwnRecord])
+            if declaration.owner != nil || declaration.team != nil {
+                write.errors +=
+                    [declaration.owner == nil ? .otherTeam : .otherOwner]
+                    + (write.method == .patch ? [] : [declaration.noOwnRecord])
             }
             write.judgesBodyFaults = write.method != .post
             if declaration.timeToLive == nil {
@@ -171,8 +186,12 @@ extension RecordResource {
             }
             return write
         }
-        let get = one("get", .get, "Get a record", nil, shown)
-        return (get.open(to: declaration.readers), guarded)
+        var get = one("get", .get, "Get a record", nil, shown)
+        if !declaration.layout.references.isEmpty {
+            get.queryRule = .free
+            get.freeParameters = { [.init("expand", in: .query, .string(), RecordList.expandNote)] }
+        }
+        return (get.open(to: declaration.admission(to: [.read])), guarded)
     }
 }
 

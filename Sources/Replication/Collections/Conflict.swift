@@ -10,7 +10,9 @@ package struct Conflict: Hashable, Sendable {
     package static let defaultLifeMilliseconds: Int64 = 7 * 86_400_000
 
     private static let prefix: [UInt8] = Array("\(collection)/".utf8)
-    private static let names: [ArraySlice<UInt8>] = ["record", "field", "lost", "kept", "time", "origin", "owner"].map {
+    private static let names: [ArraySlice<UInt8>] = [
+        "record", "field", "lost", "kept", "time", "origin", "owner", "team",
+    ].map {
         ArraySlice($0.utf8)
     }
 
@@ -24,8 +26,8 @@ package struct Conflict: Hashable, Sendable {
     package let kept: FieldValue
     /// That of the lost write.
     package let stamp: Stamp
-    /// The owner that the record had on both sides; null if they differed, or if the finder knew of none.
-    package var owner: FieldValue = .null
+    /// The owner and the team that the record had on both sides; null where they differed, or the finder knew of none.
+    package var ownership: Ownership = .init()
 
     /// See the properties.
     package init(key: RowKey, field: ArraySlice<UInt8>, lost: FieldValue, kept: FieldValue, stamp: Stamp) {
@@ -53,7 +55,7 @@ package struct Conflict: Hashable, Sendable {
         let values: [FieldValue] = [
             FieldValue(.string(key.text.string)), FieldValue(tag: FieldType.string.rawValue, bytes: field), lost, kept,
             FieldValue(.integer(Int64(bitPattern: stamp.time.rawValue))),
-            FieldValue(.integer(Int64(bitPattern: stamp.origin.rawValue))), owner,
+            FieldValue(.integer(Int64(bitPattern: stamp.origin.rawValue))), ownership.owner, ownership.team,
         ]
         var write: RecordWrite = RecordWrite(.create, ownKey)
         // Finders may have met different versions. Each writes all fields, so that one finder's values win together.
@@ -63,7 +65,7 @@ package struct Conflict: Hashable, Sendable {
     }
 
     /// Blanks the conflict's own record, which stays until it expires. After a delete, a late finder would create it again.
-    package var dismissal: RecordWrite { RecordWrite(.patch, ownKey, [0, 2, 3, 6].map { (Self.names[$0], .null) }) }
+    package var dismissal: RecordWrite { RecordWrite(.patch, ownKey, [0, 2, 3, 6, 7].map { (Self.names[$0], .null) }) }
 
     /// The `stamp` in a conflict's own record, dismissed or not.
     package static func lostStamp(in record: UserRecord) -> Stamp {
@@ -82,7 +84,9 @@ extension Conflict {
             key: RowKey(.record, ByteString(text)), field: values[1].bytes, lost: values[2], kept: values[3],
             stamp: Self.lostStamp(in: record))
         // A finder of 0.4.0 writes no owner, and its values beat the defaults.
-        if record.fields.shown(Self.names[0])?.stamp == .least { owner = values[6] }
+        if record.fields.shown(Self.names[0])?.stamp == .least {
+            ownership = Ownership(owner: values[6], team: values[7])
+        }
     }
 }
 

@@ -10,9 +10,17 @@ package struct FieldRejection: Error, Hashable, Sendable {
         case tooLarge
         /// A new record needs a value.
         case missing
+        /// The field is part of the key.
+        case fixed
+        /// The key of a new record gives another id.
+        case otherID
+        /// The record would have more `contentBytes` than these.
+        case recordTooLarge(Int)
+        /// The owner has so many records already.
+        case overQuota(Int)
     }
 
-    /// The stored name of the field.
+    /// The stored name of the field; empty if the cause is the whole record.
     package let name: ArraySlice<UInt8>
     /// What is wrong with it.
     package let cause: Cause

@@ -58,6 +58,10 @@ package struct RecordWrite: Sendable {
     package var valuesForRecord: (@Sendable (UserRecord) -> [Value])?
     /// Gets the living record, or `nil`. The write fails unless this holds.
     package var condition: (@Sendable (EncodedRow?) -> Bool)?
+    /// Gets the living record, or `nil`, and the result of a create or an update. The write fails with its rejection.
+    package var check: (@Sendable (UserRecord?, UserRecord) -> FieldRejection?)?
+    /// In an atomic transaction, a create fails if so many living records of the collection have this value.
+    package var quota: (owner: Value, count: Int)?
 
     /// Creates a write without a condition.
     package init(_ action: Action, _ key: RowKey, _ values: [Value] = []) {
@@ -67,8 +71,14 @@ package struct RecordWrite: Sendable {
     /// Whether the write makes a record where there is none, without a further look.
     package var alwaysCreates: Bool { [.create, .put, .sync].contains(action) && condition == nil }
 
-    /// The size of the key and the values.
-    package var bytes: Int { changes.values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count } }
+    /// The size of the key, the values and the elements.
+    package var bytes: Int {
+        var count: Int = changes.values.reduce(key.text.utf8.count) { $0 + $1.name.count + $1.value.bytes.count }
+        for case (_, .edit(let adding, let removing)) in changes.operations {
+            count += adding.byteCount + removing.byteCount
+        }
+        return count
+    }
 }
 
 extension [RecordWrite] {
@@ -92,7 +102,7 @@ package enum RecordOutcome: Hashable, Sendable {
     case missing
     /// The condition does not hold.
     case refused
-    /// A counter or a set cannot take the write.
+    /// The record cannot take the write.
     case rejected(FieldRejection)
 
     /// Whether the write was not carried out.

@@ -51,7 +51,7 @@ extension RecordWriter {
             let old: EncodedRow? = place.map { result.rows[$0].new } ?? found?.row
             let (outcome, new): (RecordOutcome, EncodedRow?) = try plan(write, over: old)
             result.touchedBytes += max(old?.bytes.count ?? 0, new?.bytes.count ?? 0)
-            result.outcomes.append(outcome)
+            result.outcomes.append(place == nil ? outcome : outcome.packed)
             if mode != .separate, outcome.isFailure {
                 // The delete of a hidden record counts although it fails.
                 result.rows = mode == .atomic && place == nil ? new.map { [(found?.stored, $0)] } ?? [] : []
@@ -103,6 +103,7 @@ extension RecordWriter {
             return write.action == .restore ? try renew(record, by: write) : (.rejected(error), nil)
         }
         guard let new else { return (.unchanged(living), nil) }
+        if let rejection = write.check?(record, new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)
         return (.updated(row), row)
     }
@@ -156,6 +157,7 @@ extension RecordWriter {
             }
             new = whole
         }
+        if let rejection = write.check?(nil, new) { return (.rejected(rejection), nil) }
         let row: EncodedRow = try encoded(new)
         return (.created(row), row)
     }

@@ -97,6 +97,10 @@ package struct CollectionLayout: Hashable, Sendable {
     package var automatic: Set<ArraySlice<UInt8>> = []
     /// The stored name of the field with the record's owner.
     package var owner: ArraySlice<UInt8>?
+    /// The stored name of the field with the record's team.
+    package var team: ArraySlice<UInt8>?
+    /// The stored names of the fields that hold the ids of other records.
+    package var references: Set<ArraySlice<UInt8>> = []
     /// Whether each node keeps an index for searches.
     package var hasSearchIndex: Bool = false
     /// See `next`.
@@ -150,10 +154,12 @@ package struct CollectionLayout: Hashable, Sendable {
     /// See `FieldChanges.sets`.
     package var sets: [ArraySlice<UInt8>] { fields.filter { $0.kind == .set }.map(\.storedName) }
 
-    /// The declared indexes, and one each for the owner and the expiry unless a declared one begins with that column.
+    /// The declared indexes, and one each for owner, team, references and expiry unless a declared one begins with it.
     var allIndexes: [[Column]] {
-        guard view == nil, owner != nil || hasExpiry else { return indexes }
-        let implied: [Column] = fields.filter { $0.storedName == owner || $0 == .expiresAt }
+        guard view == nil, owner != nil || team != nil || !references.isEmpty || hasExpiry else { return indexes }
+        let implied: [Column] = fields.filter {
+            $0.storedName == owner || $0.storedName == team || references.contains($0.storedName) || $0 == .expiresAt
+        }
         return indexes + implied.filter { column in !indexes.contains { $0.first == column } }.map { [$0] }
     }
 

@@ -24,14 +24,14 @@ extension RecordQuery {
     /// Whether some index has these columns, and all that the query selects or sorts by.
     func isCovered(reading read: [Column]) -> Bool {
         let needed: [Column] = conditions.map(\.column) + (totalledColumns ?? read + order.map(\.column))
-        return words.isEmpty
+        return words.isEmpty && alternatives.isEmpty
             && layout.allIndexes.contains { index in needed.allSatisfy { $0 == .id || index.contains($0) } }
     }
 
     /// Whether some index has exactly the matching records, in the query's order. SQLite then sorts nothing.
     var isInIndexOrder: Bool {
         let (equal, keys): ([Column], [SortKey]) = (equalColumns, sortKeys)
-        guard words.isEmpty, keys.allSatisfy({ $0.isDescending == keys[0].isDescending }),
+        guard words.isEmpty, alternatives.isEmpty, keys.allSatisfy({ $0.isDescending == keys[0].isDescending }),
             conditions.allSatisfy({ $0.test.isEquality || $0.column == keys[0].column })
         else { return false }
         return (layout.allIndexes + [[]]).contains {

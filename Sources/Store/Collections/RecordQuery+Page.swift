@@ -36,6 +36,14 @@ extension RecordQuery {
             cells[(index * types.count)...].prefix(types.count).map(content)
         }
 
+        /// The values at one place of all `rows`.
+        package func column(_ index: Int) -> [FieldValue.Content] {
+            (0..<rowCount).map { content(of: cells[$0 * types.count + index]) }
+        }
+
+        /// The approximate memory of the page.
+        package var memoryBytes: Int { byteCount + cells.count * MemoryLayout<Cell>.stride }
+
         /// The value of one of `cells`.
         package func content(of cell: Cell) -> FieldValue.Content {
             switch cell {

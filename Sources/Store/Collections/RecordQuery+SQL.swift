@@ -43,6 +43,7 @@ extension RecordQuery {
         let select: String = "SELECT count(*)"
         guard totals == nil else { return SQLText("SELECT count(*) FROM (", [statement(select, in: [[]])], "", ")") }
         guard let time = expiredUpTo, let expired = sources[layout.name]?.expired, words.isEmpty, candidates == nil,
+            alternatives.isEmpty,
             expired == .few || expired == .many && conditions.isEmpty
         else { return statement(select, in: [[]]) }
         // All rows less the expired ones, since a test of each row would have to read the table.
@@ -60,6 +61,9 @@ extension RecordQuery {
     /// `select`, the source with the conditions and groups of the query, and `end`.
     func statement(_ select: String, in ranges: [[Condition]], _ end: [SQLText] = []) -> SQLText {
         var filter: [SQLText] = conditions.map { $0.test.sql(on: qualified($0.column)) } + search
+        if !alternatives.isEmpty {
+            filter.append(SQLText("(", alternatives.map { $0.test.sql(on: qualified($0.column)) }, " OR ", ")"))
+        }
         var later: [SQLText] = []
         if !ranges.contains(where: \.isEmpty) {
             // A column of a view may mix texts and numbers. Without its affinity, a cursor compares as the rows sort.

@@ -14,6 +14,8 @@ package struct RecordQuery: Sendable {
     package let layout: CollectionLayout
     /// All of them must hold.
     package var conditions: [Condition] = []
+    /// One of them must hold too, unless there are none.
+    package var alternatives: [Condition] = []
     /// Each must occur in some column of the type `string`.
     package var words: [SearchWord] = []
     /// `nil`: a row for each record. Otherwise `order`, `columns` and `cursor` are about the columns of the totals.

@@ -39,8 +39,9 @@ extension RowWriter {
             return
         }
         let drop: HybridTime? = try lastDrop(of: name)
-        let owners: Set<FieldValue> = Set(
-            [ours, theirs].filter { !$0.isDeleted }.map { side in layout?.owner.map { side[$0] } ?? .null })
+        let sides: [Ownership] = [ours, theirs].filter { !$0.isDeleted }.map {
+            Ownership(of: $0, owner: layout?.owner, team: layout?.team)
+        }
         for var conflict in conflicts where layout?.automatic.contains(conflict.field) != true {
             guard drop.map({ conflict.stamp.time > $0 }) != false, try row(conflict.ownKey) == nil else { continue }
             guard try table.records.takeRoom(forConflictOf: name, at: wallReading.milliseconds) else {
@@ -48,7 +49,7 @@ extension RowWriter {
                 continue
             }
             arrival = nil
-            conflict.owner = owners.count == 1 ? owners.first ?? .null : .null
+            conflict.ownership = sides.reduce(sides.first ?? Ownership()) { $0.intersection($1) }
             if let row = try create(conflict.create(forMilliseconds: life), over: nil).1 {
                 try writeLocal(row, over: nil)
             }

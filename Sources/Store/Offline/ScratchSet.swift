@@ -18,16 +18,9 @@ package final class ScratchSet {
         return hasRoom ? "" : ":memory:"
     }
 
-    /// Where no directory takes temporary files, as in some containers, all of the database is in memory.
-    static var path: String {
-        let places: [String?] = [Environment["SQLITE_TMPDIR"], Environment["TMPDIR"], "/var/tmp", "/tmp", "."]
-        let hasRoom: Bool = places.contains { $0.map { access($0, W_OK | X_OK) == 0 } == true }
-        return hasRoom ? "" : ":memory:"
-    }
-
-    /// An empty set.
+    /// An empty set. Where no directory takes temporary files, as in some containers, all of it is in memory.
     package init() throws(StoreError) {
-        let connection: Connection = try Connection(path: ScratchSet.path, mode: .readWrite)
+        let connection: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
         try connection.execute(
             """
             PRAGMA journal_mode = OFF; PRAGMA cache_size = -4096;

@@ -4,7 +4,7 @@ package struct ListCaller: Sendable {
     @TaskLocal package static var current: ListCaller?
 
     /// Callers with different ids take turns.
-    let id: Int
+    package let id: Int
     /// A list fails with `cancelled` once this is false. Must return at once, on any thread.
     package var isThere: @Sendable () -> Bool
     /// Whether lists wait for a reader without a bound, as the parts of an answer that has begun must.

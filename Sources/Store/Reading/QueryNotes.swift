@@ -34,5 +34,5 @@ final class QueryNotes: Sendable {
 }
 
 extension RecordQuery {
-    fileprivate var isWholeTable: Bool { conditions.isEmpty && words.isEmpty && !isComputed }
+    fileprivate var isWholeTable: Bool { conditions.isEmpty && alternatives.isEmpty && words.isEmpty && !isComputed }
 }

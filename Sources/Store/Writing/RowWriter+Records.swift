@@ -25,6 +25,7 @@ extension RowWriter: RecordWriter {
                 outcomes += created.lazy.map(\.0)
             } else {
                 let plan: RecordPlan<StoredRow> = try plan(Array(run), mode: mode)
+                if let refused = try outcomesOverQuota(writes, plan, connection) { return refused }
                 try touch(plan.touchedBytes)
                 for (old, new) in plan.rows { try writeLocal(new, over: old) }
                 outcomes += plan.outcomes

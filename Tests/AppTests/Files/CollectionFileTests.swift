@@ -139,6 +139,7 @@ struct CollectionFileTests {
         Form("id,n\n1,9\n2,?\n", "n='9' id='1'", "n='?' id='2'", note: "--null '?'"),
         Form("id,n\n1,9\n2,-\n", "n=9 id='1'", "n=null id='2'", options: "--null -"),
         Form("id,p\n1,$3.50\n", "p='$3.50' id='1'", note: "has a unit"),
+        Form("\"id\",zip,n\n\"a\",\"10115\",5\n", "zip='10115' n=5 id='a'"),
         Form("id,zip\n1,01234\n2,50667\n", "zip='01234' id='1'", "zip='50667' id='2'"),
     ]
 

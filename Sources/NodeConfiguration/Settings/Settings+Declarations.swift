@@ -1,0 +1,85 @@
+internal import ACSAPIValues
+internal import ACSStore
+
+/// The checks of declarations against each other, and against the tokens.
+extension Settings {
+    /// For each key that has no effect, and for data that is probably open by accident.
+    var accessWarnings: [ConfigurationFault] {
+        var warnings: [ConfigurationFault] = []
+        let isOpen: Bool = http.jwt != nil && http.tokens == nil
+        if isOpen {
+            let message: String = "does not guard the todos, so anybody may read and write them; set node.http.token"
+            warnings.append(ConfigurationFault(location: "node.http.jwt", message: message))
+        }
+        for each in collections + views {
+            func warn(_ key: String, _ message: String) { warnings.append(each.fault(key, message)) }
+            let (named, writers): (Set<String>, Access) = (each.namedRoles, each.admission(to: [.create, .update]))
+            let hasStrangers: Bool =
+                writers.isPublic || http.jwt != nil && writers.roles.contains(where: each.isRoleOfStrangers)
+            if each.owner != nil, !named.contains(Access.owner), http.jwt == nil || !hasStrangers {
+                warn(".owner", "has no effect unless access names owner, as in {read: [owner]}")
+            } else if each.owner != nil, each.team == nil, !named.contains(Access.owner) {
+                warn(".owner", "confines nobody unless access names owner, as in {read: [owner]}")
+            }
+            if each.team != nil, !named.contains(CollectionDeclaration.Team.role) {
+                warn(".team", "shares no record unless access names team, as in {read: [team]}")
+            }
+            if isOpen, each.readers.followsServer {
+                warn("", "is open to anybody, also without a JWT; declare its access, or set node.http.token")
+            }
+            if hasStrangers, each.limits == nil {
+                warn(
+                    "",
+                    "strangers may write without limits, and fill the disks; declare limits: {record_size: 16KiB, writes: 60/m}"
+                )
+            } else if each.limits != nil, each.readers.followsServer {
+                warn(".limits", "has no effect unless access names owner, team, authenticated or public")
+            }
+        }
+        return warnings
+    }
+
+    /// For each role that no token can have, each owner without a field, and each reference to nothing.
+    var declarationFaults: [ConfigurationFault] {
+        let ofJWT: Set<String> = http.jwt == nil ? [] : [Access.owner, Access.authenticated]
+        var faults: [ConfigurationFault] = ofJWT.intersection(http.roles.keys).sorted().map {
+            ConfigurationFault(
+                location: "\(SettingsTable.rolesKey).\($0)",
+                message: "node.http.jwt needs this name; choose another one")
+        }
+        let names: Set<String> = Set((collections + views).map(\.name))
+        for each in collections + views {
+            let rights: [Access] = [each.readers, each.writers] + each.verbWriters.values
+            faults += roleFaults(Set(rights.flatMap(\.roles)), in: each).map { each.fault(".access", $0) }
+            for field in each.fields {
+                faults += roleFaults(field.writers?.roles ?? [], in: each).map {
+                    each.fault(".fields.\(field.name).write", $0)
+                }
+                guard let target = field.references, !names.contains(target) else { continue }
+                let message: String = "expected a declared collection, found \(ConfigurationFault.quoted(target))"
+                faults.append(each.fault(".fields.\(field.name).references", message))
+            }
+        }
+        return faults
+    }
+
+    private func roleFaults(_ roles: Set<String>, in declaration: CollectionDeclaration) -> [String] {
+        roles.sorted().compactMap { role in
+            let isOfJWT: Bool = declaration.isRoleOfStrangers(role)
+            if http.jwt != nil, role == Access.owner, declaration.owner == nil {
+                return "names owner, so expected `owner: FIELD` beside access, found nothing"
+            }
+            guard http.roles[role] == nil, http.jwt?.rolesClaim == nil, http.jwt == nil || !isOfJWT else { return nil }
+            let need: String? =
+                isOfJWT ? "node.http.jwt" : role == CollectionDeclaration.Team.role ? "the key team" : nil
+            return "expected public or a role of \(SettingsTable.rolesKey), found \(ConfigurationFault.quoted(role))"
+                + (need.map { ", which needs \($0)" } ?? "")
+        }
+    }
+}
+
+extension CollectionDeclaration {
+    fileprivate func fault(_ key: String, _ message: String) -> ConfigurationFault {
+        ConfigurationFault(location: "\(layout.view == nil ? "collections" : "views").\(name)\(key)", message: message)
+    }
+}

@@ -1,0 +1,129 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+internal import Hummingbird
+internal import NIOCore
+internal import Transport
+
+/// Answers the reads of collections and views.
+struct RecordReads: Sendable {
+    private typealias Source = (resource: RecordResource, rights: Rights)
+
+    let node: Node
+    let lists: Lists
+    /// All collections and views, by name.
+    let resources: [String: RecordResource]
+
+    func list(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
+        var list: RecordList = try .init(arguments, resource.declaration)
+        try await node.completeCursor(of: &list.selection)
+        let expansion: Expansion = try .init(list.expanded, of: resource, among: resources, for: arguments.caller)
+        let sources: [Source] = [(resource, list.rights)] + expansion.targets.map { ($0.resource, $0.rights) }
+        let tag: EntityTag = try tag(of: sources, suffix: list.wantsCSV ? "-csv" : "")
+        var headers: HTTPFields = .json(tag)
+        if let answer = try Preconditions(arguments).answer(for: tag, headers) { return answer }
+        var query: RecordQuery = list.selection.query
+        if list.wantsCount, let name = HTTPField.Name("X-Total-Count") {
+            let count: Int = try await ListCaller(arguments).run { [query] in try await node.count(query) }
+            headers[name] = String(count)
+        }
+        query.maxBytes = list.isPaged ? RecordSelection.maximumPageBytes : 256 << 10
+        if !list.isPaged, !expansion.targets.isEmpty { query.limit = Expansion.partRowCount }
+        var parts: RecordParts = RecordParts(query)
+        var next: String?
+        let form: RecordForm = RecordForm(query.columns.map(\.name))
+        let table: CSVForm? = list.wantsCSV ? CSVForm(query.columns.map { ($0.name, $0.type == .json) }) : nil
+        if table != nil {
+            headers[.contentType] = "\(RecordList.csvMediaType); charset=utf-8"
+            headers[.contentDisposition] = "attachment; filename=\"\(resource.declaration.name).csv\""
+        }
+        let frame: Lists.Frame = table.map { Lists.Frame(start: $0.header) } ?? .array
+        let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller, in: frame) {
+            [list, query] in
+            guard let page = list.isPaged ? try await node.page(query) : try await parts.next(from: node) else {
+                throw Problem.unexpected
+            }
+            if list.isPaged { next = list.selection.next(after: page) }
+            let referenced: Expansion.Records = try await expansion.records(from: node) {
+                page.column(query.columns.firstIndex(of: $0) ?? 0)
+            }
+            let bytes: Int = page.memoryBytes + referenced.bytes
+            return Lists.Part(count: page.rowCount, bytes: bytes, isLast: list.isPaged || parts.isAtEnd) {
+                if let table {
+                    table.write(page.row($0).map(\.json), to: &$1)
+                } else {
+                    form.write(row: $0, of: page, to: &$1)
+                    referenced.write(row: $0, to: &$1)
+                }
+            }
+        }
+        if let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
+        guard body.contentLength == nil else { return Response(status: .ok, headers: headers, body: body) }
+        let guarded: ResponseBody = body.guarded { [caller = arguments.caller] in
+            sources.allSatisfy { $0.presentRights(of: caller, on: node)?.reads(allOf: $1) == true }
+        }
+        return Response(status: .ok, headers: headers, body: guarded)
+    }
+
+    func row(of view: RecordResource, _ arguments: Arguments) async throws -> Response {
+        var selection: RecordSelection = .init(view.declaration, Rights(arguments.caller, view.declaration))
+        selection.add(condition: "id", [arguments.text("id") ?? ""])
+        selection.limit(to: 1)
+        // An id of the wrong type is no condition.
+        guard (try? selection.finish()) != nil else { throw Problem.noSuchRecord }
+        let page: RecordQuery.Page = try await ListCaller(arguments).run { [query = selection.query] in
+            try await node.page(query)
+        }
+        guard page.rowCount > 0 else { throw Problem.noSuchRecord }
+        var text: ByteBuffer = ByteBuffer()
+        view.form.write(row: 0, of: page, to: &text)
+        return .json(.ok, text)
+    }
+
+    func get(_ resource: RecordResource, _ arguments: Arguments) async throws -> Response {
+        let rights: Rights = .init(arguments.caller, resource.declaration)
+        if let (name, _) = arguments.query.first(where: { $0.name != "expand" && $0.name != "_expand" }) {
+            throw Problem.invalid(
+                RequestFaults(list: [RequestFault(message: "unknown parameter", location: "query.\(name.prefix(100))")])
+            )
+        }
+        let names: String? = arguments.query.isEmpty ? nil : arguments.query.map(\.value).joined(separator: ",")
+        let expansion: Expansion = try .init(names, of: resource, among: resources, for: arguments.caller)
+        // The record's own tag says nothing about those that it refers to.
+        let ofAll: EntityTag? =
+            expansion.targets.isEmpty
+            ? nil : try tag(of: [(resource, rights)] + expansion.targets.map { ($0.resource, $0.rights) })
+        guard let row = try await node.row(resource.rules.key(arguments.text("id") ?? "")), rights.mayRead(row)
+        else { throw Problem.noSuchRecord }
+        let tag: EntityTag = ofAll ?? resource.tag(of: row)
+        if let answer = try Preconditions(arguments).answer(for: tag, .json(tag)) { return answer }
+        var text: ByteBuffer = resource.text(row)
+        if ofAll != nil {
+            try await ListCaller(arguments).run {
+                try await expansion.records(from: node) { [row.record?.content(of: $0) ?? .null] }
+            }.write(row: 0, to: &text)
+        }
+        return .json(.ok, text, .json(tag))
+    }
+
+    /// Take it before the first read, so that the answer is never older than its tag.
+    private func tag(of sources: [Source], suffix: String = "") throws(Problem) -> EntityTag {
+        guard let figures = node.figures else { throw .unavailable }
+        // An expiry changes a list without a commit. So the time counts too, until the sweep.
+        let isTimed: Bool =
+            figures.nextExpiry ?? .max <= figures.wallMilliseconds
+            || sources.contains { $0.resource.declaration.layout.view?.isVolatile == true }
+        var text: String = node.fingerprint
+        for (resource, rights) in sources {
+            text += resource.digest
+            if rights.read != .all {
+                text += "-" + String(SipHash(key0: 0, key1: 0).hash(rights.read.bytes) >> 64, radix: 16)
+            }
+        }
+        return EntityTag(isWeak: true, opaque: text + (isTimed ? "-\(figures.wallMilliseconds)" : "") + suffix)
+    }
+}

@@ -1,0 +1,125 @@
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSOperations
+internal import ACSReplication
+internal import ACSStore
+internal import AutoClusterSyncNode
+internal import HTTPTypes
+
+/// The record that a caller's write makes if there is none: its owner, its team, and whether the caller may choose its id.
+struct Creation {
+    private static let colon: UInt8 = .init(ascii: ":")
+
+    /// That of the request, with owner and team from the token.
+    private(set) var body: JSONObject
+    private(set) var ownership: Ownership = .init()
+    /// Why the caller may not make the record.
+    private(set) var refusal: Problem?
+    /// The fields whose values the token decides.
+    private(set) var supplied: [ArraySlice<UInt8>] = []
+
+    /// `id`: that in the path; `nil` for a `POST`.
+    init(_ given: JSONObject, id: String?, by caller: Caller, _ rights: Rights, _ declaration: CollectionDeclaration) {
+        body = given
+        if rights.create == .nothing { refusal = caller.refusal }
+        if rights.create.isConfined || rights.update != .all { body.members.removeAll { $0.name == "created_at" } }
+        func isBound(_ column: Rights.Column) -> Bool {
+            rights.create.isConfined || rights.protectedFields.contains { $0.column == column }
+        }
+        let chosen: String? = id ?? given["id"]?.recordID
+        if let column = declaration.team?.column {
+            setTeam(column, isBound: isBound(column), among: rights.membership.teams)
+        }
+        if let column = declaration.owner {
+            let (named, own): (FieldValue?, FieldValue?) = (value(of: column), rights.membership.subject)
+            // An owner of the caller's choice would evade the quota, or use up that of another user.
+            if isBound(column) || rights.limitedVerbs.contains(.create) && declaration.limits?.recordCount != nil {
+                if named != nil && named != own { refusal = refusal ?? .otherOwner }
+                if own == nil, rights.create.isConfined { refusal = refusal ?? .noSubject }
+                if let own { supply(own, as: column) }
+            } else if named == nil, let own, !Self.mayBeAnothers(chosen, than: own, declaration) {
+                supply(own, as: column)
+            }
+            ownership.owner = value(of: column) ?? .null
+        }
+        guard let chosen, refusal == nil, rights.create != .all || rights.update != .all else { return }
+        refusal = refusal(of: chosen, isInPath: id != nil, rights, declaration)
+    }
+
+    private func value(of column: Rights.Column) -> FieldValue? {
+        body.string(column.name).map { FieldValue(.string($0)) }
+    }
+
+    private mutating func supply(_ value: FieldValue, as column: Rights.Column) {
+        supplied.append(column.storedName)
+        guard self.value(of: column) == nil else { return }
+        body.members.removeAll { $0.name == column.name }
+        body.append(column.name, column.content(of: value).json)
+    }
+
+    private mutating func setTeam(_ column: Rights.Column, isBound: Bool, among teams: [FieldValue]) {
+        ownership.team = value(of: column) ?? (isBound && teams.count == 1 ? teams[0] : .null)
+        guard isBound else { return }
+        if teams.contains(ownership.team) {
+            supply(ownership.team, as: column)
+        } else if ownership.team == .null, teams.count > 1 {
+            refusal = refusal ?? .invalid("expected one of the token's teams, since it has several", at: column.name)
+        } else {
+            refusal = refusal ?? .foreignTeam
+        }
+    }
+
+    /// Whether another user may have created this id on another node. Of two owners from tokens, the later one would win.
+    private static func mayBeAnothers(_ id: String?, than subject: FieldValue, _ declaration: CollectionDeclaration)
+        -> Bool
+    {
+        guard let id, id.utf8.contains(colon), !id.utf8.starts(with: subject.bytes + [colon]) else { return false }
+        return declaration.access(to: .create).roles.contains(where: declaration.isRoleOfStrangers)
+    }
+
+    /// Two creates of one id merge. So a caller chooses only such ids whose records it may update, on whichever node.
+    private func refusal(of id: String, isInPath: Bool, _ rights: Rights, _ declaration: CollectionDeclaration)
+        -> Problem?
+    {
+        let expectation: String
+        if !declaration.key.isEmpty {
+            guard id != declaration.derivedID(of: body) else { return nil }
+            expectation = RecordRules.derivedIDExpectation
+        } else if rights.update.contains(ownership) {
+            let start: [UInt8] = idStart(declaration)
+            let name: Substring.UTF8View = id.utf8.dropFirst(start.count)
+            if id.utf8.starts(with: start), !name.isEmpty, !name.contains(Self.colon) { return nil }
+            expectation = "expected \(declaration.idRule), or no id"
+        } else {
+            expectation = "expected no id, since the caller may not update the record"
+        }
+        guard isInPath else { return .invalid(expectation, at: "id", body["id"]) }
+        return rights.update == .nothing ? .chosenID : declaration.noOwnRecord
+    }
+
+    /// Only the owner may have colons, so no id fits two pairs of owner and team.
+    private func idStart(_ declaration: CollectionDeclaration) -> [UInt8] {
+        var start: [UInt8] = declaration.owner == nil ? [] : Array(ownership.owner.bytes) + [Self.colon]
+        guard declaration.team != nil else { return start }
+        for byte in ownership.team.bytes {
+            start += byte == Self.colon ? Array("%3A".utf8) : byte == UInt8(ascii: "%") ? Array("%25".utf8) : [byte]
+        }
+        return start + [Self.colon]
+    }
+}
+
+extension CollectionDeclaration {
+    fileprivate var idRule: String {
+        guard key.isEmpty else { return "derived from its key, so create it by POST" }
+        guard team != nil else { return "SUB:NAME, with the sub of the token and no colon in NAME" }
+        return (owner == nil ? "TEAM:NAME, with" : "SUB:TEAM:NAME, with the sub of the token,")
+            + " the record's team and no colon in NAME"
+    }
+
+    /// The same for a missing record and for one that is out of reach.
+    var noOwnRecord: Problem {
+        Problem(
+            status: .notFound,
+            detail: "record not found; the id of \(team == nil ? "an owner" : "a member")'s new record is \(idRule)")
+    }
+}

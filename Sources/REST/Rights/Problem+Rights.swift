@@ -1,0 +1,31 @@
+internal import ACSAPIValues
+internal import ACSOperations
+internal import HTTPTypes
+
+/// The answers to writes that exceed a caller's rights or limits.
+extension Problem {
+    static let otherOwner: Problem = forbidden("an owner cannot give a record another owner")
+    static let otherTeam: Problem = forbidden("a member cannot move a record to another team")
+    static let foreignTeam: Problem = forbidden("a new record must belong to a team that the access token names")
+    static let noSubject: Problem = forbidden("a new record needs an owner, and the access token has no sub")
+    static let chosenID: Problem = forbidden("choosing an id needs the right to update; create the record by POST")
+    static let longerTimeToLive: Problem = forbidden("ttl can only shorten the time to live of the collection")
+    static let earlierEnd: Problem = forbidden("a shorter ttl for an existing record needs the right to delete it")
+    static let changedRights: Problem = .init(
+        status: .serviceUnavailable, detail: "the rights to the collection have changed; repeat the request",
+        headers: [.retryAfter: "1"])
+
+    static func forbidden(_ detail: String) -> Problem { Problem(status: .forbidden, detail: detail) }
+
+    static func protected(field name: String) -> Problem { forbidden("the caller may not write the field \(name)") }
+
+    static func tooManyWrites(_ rate: String, retryAfterSeconds: Int) -> Problem {
+        Problem(
+            status: .tooManyRequests, detail: "the limit for the writes of one user is \(rate)",
+            headers: [.retryAfter: String(retryAfterSeconds)])
+    }
+
+    static func invalid(_ message: String, at member: String, _ value: JSONValue? = nil) -> Problem {
+        .invalid(RequestFaults(list: [RequestFault(message: message, location: "body.\(member)", value: value)]))
+    }
+}
