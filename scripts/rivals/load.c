@@ -4,8 +4,7 @@
 //
 // Twelve `#` in a row in the first request stand for its number. For `grpc` a request is the HEADERS frame of a
 // connection's first call, the HEADERS frame of its later calls, and a DATA frame. The output is the number of answers
-// and the bytes of their bodies. An HTTP/1.1 answer must have the status and a Content-Length, and a gRPC answer a
-// message.
+// and the bytes of their bodies. An HTTP/1.1 answer must have the status, and a gRPC answer a message.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
@@ -25,6 +24,7 @@ enum { END_STREAM = 1, ACK = 1 };
 
 // The preface, empty settings, and a window of 1 GiB for the connection's answers.
 static const char GREETING[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" "\0\0\0\4\0\0\0\0\0" "\0\0\4\10\0\0\0\0\0\100\0\0\0";
+static const char LAST_CHUNK[] = "\r\n0\r\n\r\n";
 // A WINDOW_UPDATE for the connection.
 static const char ANOTHER_MEBIBYTE[] = "\0\0\4\10\0\0\0\0\0\0\20\0\0";
 
@@ -83,8 +83,10 @@ static bool read_http1(struct connection *c, int status) {
     const char *end = strstr(text, "\r\n\r\n");
     if (!end) return false;
     const char *length = strcasestr(text, "\r\ncontent-length:");
-    if (!length || atoi(text + strlen("HTTP/1.1")) != status) errx(1, "expected %d, got:\n%s", status, text);
-    if (c->in_count < end + 4 - text + strtoul(strchr(length, ':') + 1, NULL, 10)) return false;
+    if (atoi(text + strlen("HTTP/1.1")) != status) errx(1, "expected %d, got:\n%s", status, text);
+    // CouchDB sends its pages in chunks. Their JSON cannot end like the last chunk.
+    if (!length && strcmp(text + c->in_count - strlen(LAST_CHUNK), LAST_CHUNK)) return false;
+    if (length && c->in_count < end + 4 - text + strtoul(strchr(length, ':') + 1, NULL, 10)) return false;
     body_bytes += c->in_count - (end + 4 - text);
     c->in_count = 0;
     return true;
