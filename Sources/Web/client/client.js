@@ -389,7 +389,7 @@ export class Collection {
         const { headers, signal } = options;
         const answer = await this.#client.request("GET", "/api", { headers, signal }).catch(() => undefined);
         /** @type {{ name: string, key?: string[] }[]} */
-        const collections = Array.isArray(answer?.value) ? answer.value : [];
+        const collections = answer && Array.isArray(answer.value) ? answer.value : [];
         return collections.some(({ name, key }) => name === this.#name && key?.length);
     }
 
