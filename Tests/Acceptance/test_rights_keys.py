@@ -24,7 +24,7 @@ def test_a_key_has_one_record_and_cannot_change():
         for client in [ann, office]:
             assert name in client.expect(409, RATE, TEA | {"customer": "ann"}).text
             assert locations(client.expect(422, RATE, {})) == ["body.product"]
-            assert locations(client.expect(422, RATE, TEA | {"id": "ann:second"})) == ["body.id"]
+            assert locations(client.expect(422, RATE, TEA | {"id": "ann:2", "customer": "ann"})) == ["body.id"]
             for method, product in [("PATCH", "mate"), ("PATCH", None), ("PUT", "mate")]:
                 client.expect(422, f"{method} {path}", {"product": product})
             assert client.expect(200, f"PUT {path}", TEA | {"stars": 4}).json["customer"] == "ann"
@@ -37,6 +37,7 @@ def test_a_key_has_one_record_and_cannot_change():
         bob.expect(404, f"PUT {path}", TEA)
         ann.expect(201, f"PUT {path}", TEA)
         assert ann.get("/api/ratings").ids == [name]
+        assert office.expect(201, RATE, TEA).json["customer"] == "eve"
         for customer, product in [("bob", "tea"), ("an", "ntea"), ("ann", "Tea"), ("a:b", "c"), ("a", "b:c")]:
             user(node, customer).expect(201, RATE, {"product": product})
 
@@ -67,6 +68,9 @@ def test_an_import_derives_ids_and_earlier_records_keep_theirs(tmp_path):
 
 def test_both_sides_of_a_cut_make_one_rating_and_reset_no_protected_field():
     with serving({"ratings": RATINGS, "cards": CARDS}, count=2) as [a, b]:
+        # A node takes records alone only if it knows that its peer can store them.
+        for node in [a, b]:
+            staff(node).expect(201, "POST /api/cards?w=all", {})
         b.stop()
         name = user(a, "ann").expect(201, RATE, TEA | {"stars": 2}).json["id"]
         staff(a).expect(200, f"PATCH /api/ratings/{name}", {"paid": True})
