@@ -122,18 +122,17 @@ def test_a_tab_keeps_its_token_and_the_form_knows_the_rights(stage):
     secret.touch(0o600)
     secret.write_text(SECRET)
     login = {"secret_file": str(secret), "roles_claim": "roles"}
-    with declared(stage, {"cards": CARDS, **MUSIC}, NODE, admin_token=ADMIN, jwt=login).running() as node:
+    collections = {"cards": CARDS, "notes": {"fields": {"text": "string"}}}
+    with declared(stage, collections, NODE, admin_token=ADMIN, jwt=login).running() as node:
         node.token = ADMIN
         other = node.ask("POST", "/api/cards", {"title": "Bob's", "board": "red", "author": "bob"})["id"]
         page = LivePage(stage, node)
         submit(page, "#page-token", ADMIN)
-        expect("the admin token opens all collections", lambda: page.shown(COLLECTIONS), ["albums", "artists", "cards"])
-        page.click('#page-tabs [href="#/cards"]')
+        expect("the admin token opens all collections", lambda: page.shown(COLLECTIONS), ["cards", "notes"])
         page.reload()
         expect("also after a reload", lambda: page.shown(IDS), [other])
         page.click("#page-schema-open")
         page.expect("the schema names the rights", "#page-schema", "update staff, team")
-        glance(page, "schema")
         reference(page, node)
         page.open(node.url)
         claims = {"sub": "ann", "groups": ["red"], "exp": int(time.time()) + 3600}
@@ -157,7 +156,7 @@ def reference(page, node):
     for accepted, kind in [("text/html", "text/html"), ("*/*", "application/problem+json")]:
         status, headers, body = node.exchange("GET", "/docs", headers={"Accept": accepted, "Authorization": ""})
         check("its 401 names no collection", (status, headers.get_content_type()) == (401, kind)
-              and "WWW-Authenticate" in headers and b"albums" not in body)
+              and "WWW-Authenticate" in headers and b"/api/cards" not in body)
     submit(page, "#page-lock-token", NODE)
     page.expect("the node's token opens it too", "main h2", "Cards")
 
@@ -173,7 +172,7 @@ def rights(page, node, other):
     fixed = page.run("[...document.querySelectorAll('#page-record [readonly]')].map(one => one.value)")
     check("its key cannot be edited", fixed == ["Bob's", "red", "bob"], fixed)
     submit(page, "#page-field-rank", "1")
-    expect("a protected field is refused", lambda: page.shown("#page-record .fault"), lambda faults: len(faults) == 1)
+    page.expect("a protected field is refused", "#page-record-fault", "may not write the field rank")
     glance(page, "protected")
     page.fill("#page-field-rank", "0")
     submit(page, "#page-field-text", "Seen")

@@ -4,9 +4,15 @@ import { make } from "../frame/page.js";
 import { parseExactly } from "./live-node.js";
 import { shortened, valueText } from "./live-view.js";
 
+/** Like `valueText`. Midnight in UTC shows as its date alone. */
+export function briefText(value, type) {
+    const text = valueText(value, type);
+    return type === "timestamp" ? text.replace("T00:00:00.000Z", "") : text;
+}
+
 /** A value to read, of about `length` characters at most. */
 export function valueNodes(value, type, length) {
-    if (type !== "set" || !Array.isArray(value)) return shortened(valueText(value, type), length);
+    if (type !== "set" || !Array.isArray(value)) return shortened(briefText(value, type), length);
     const shown = value.slice(0, length / 5)
         .map((text) => [make("span", { class: "element" }, shortened(text, 60)), " "]);
     return [shown, value.length > shown.length && "…"];

@@ -17,11 +17,15 @@ export class RecordRequests {
 
     /** The `sort` for "newest first", or "" where only the order of ids is cheap. An import gives many equal times. */
     get firstOrder() {
-        const { name, isView, indexes = [] } = this.collection;
-        const isCheap = this.access.counts.get(name) <= maximumScannedRecords;
-        if (isView || !(isCheap || indexes.some(([first]) => first === "created_at"))) return "";
-        const twin = isCheap && idTwin(this.collection);
-        return twin ? `-created_at,-${twin}` : "-created_at";
+        const { isView, indexes = [] } = this.collection;
+        if (isView || !(this.#isSmall || indexes.some(([first]) => first === "created_at"))) return "";
+        return `-created_at,-${this.idOrder}`;
+    }
+
+    /** The field to sort ids by. Ids are texts, and sort as 1, 10, 100, so an integer that repeats them is better. */
+    get idOrder() {
+        const twin = idTwin(this.collection);
+        return this.#isSmall && this.collection.fields[twin]?.type === "integer" ? twin : "id";
     }
 
     /** The requests of the collection that a field refers to; `undefined` if there is none that the reader may read. */
@@ -103,6 +107,10 @@ export class RecordRequests {
 
     dismiss(id, field) {
         return this.#send("POST", "/api/_conflicts/dismiss", { collection: this.collection.name, id, field });
+    }
+
+    get #isSmall() {
+        return this.access.counts.get(this.collection.name) <= maximumScannedRecords;
     }
 
     #path(id) {

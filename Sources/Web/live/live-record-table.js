@@ -26,6 +26,11 @@ function columnsOf({ fields, ttl, isView }, access) {
     return ttl ? [...columns, { name: "expires_at", type: "timestamp", isFixed: true }] : columns;
 }
 
+/** The node's order, except that 10 comes before 9 among the records of one millisecond. */
+function newestFirst(a, b) {
+    return (a.created_at < b.created_at) - (a.created_at > b.created_at) || b.id.length - a.id.length;
+}
+
 export class RecordTable {
     key = "id";
     keptRows = 1000;
@@ -135,6 +140,7 @@ export class RecordTable {
             this.#showColumns();
             this.#filters.take(new URLSearchParams(location.hash.split("?")[1]));
         }
+        if (this.#sort && !this.#filters.sort) answer.value.sort(newestFirst);
         // The id of a view's row may be a number, which is an object here and so no key.
         return { ...answer, value: answer.value.map((record) => ({ ...record, id: valueText(record.id) })) };
     }
@@ -243,10 +249,8 @@ export class RecordTable {
     }
 
     #restart() {
-        const { firstOrder } = this.requests;
-        // Ids are texts, and would sort as 1, 10, 100.
-        const idField = this.#twin && firstOrder.endsWith(this.#twin) ? this.#twin : "id";
-        this.#sort = this.#filters.sort.replace(/^(-?)id$/, `$1${idField}`) || firstOrder;
+        const { firstOrder, idOrder } = this.requests;
+        this.#sort = this.#filters.sort.replace(/^(-?)id$/, `$1${this.#twin ? idOrder : "id"}`) || firstOrder;
         this.selection.clear();
         this.#follow();
         this.list.restart();

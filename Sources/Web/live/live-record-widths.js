@@ -1,11 +1,13 @@
 // Gives each column of a table the width of its content. Rows are grids of their own, so the browser cannot do that.
 
+import { briefText } from "./live-record-fields.js";
 import { referenceText } from "./live-record-names.js";
-import { valueText } from "./live-view.js";
 
 const measuredRows = 100;
 /** In pixels. A cell has `padding`, and a column is at least as wide as the `filter` above it. */
-const cellPixels = { padding: 18, filter: 66, element: 18, usualText: 200, longestText: 640 };
+const cellPixels = {
+    padding: 18, filter: 66, element: 18, usualText: 200, usualLink: 140, usualID: 100, longestText: 640,
+};
 /** On a narrow screen a row is a card: a `frame` with the id, and a `line` for each other column. */
 const cardPixels = { frame: 62, line: 24 };
 /** Where room is scarce, this share of a column's texts still fits. */
@@ -46,7 +48,7 @@ export class ColumnWidths {
             const [usual, longest] = [all[Math.floor(fittingShare * all.length)], all.at(-1)];
             // A number or a time that is cut would mislead.
             const isText = ["string", "json", "set"].includes(type);
-            const limit = cellPixels.usualText / (name === "id" ? 2 : 1);
+            const limit = name === "id" ? cellPixels.usualID : target ? cellPixels.usualLink : cellPixels.usualText;
             const width = this.#widths[index];
             width.needs = Math.max(width.needs, isText ? Math.min(usual, limit) : longest);
             width.wants = Math.max(width.wants, width.needs, Math.min(longest, cellPixels.longestText));
@@ -59,7 +61,7 @@ export class ColumnWidths {
             return this.#width(value.slice(0, 20).join("").slice(0, 100)) + cellPixels.element * value.length;
         }
         // The table shows all digits equally wide.
-        return this.#width(valueText(value, type).slice(0, 100).replace(/\d/g, "0"));
+        return this.#width(briefText(value, type).slice(0, 100).replace(/\d/g, "0"));
     }
 
     #useFont(font) {
