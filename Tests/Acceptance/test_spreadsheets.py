@@ -163,5 +163,5 @@ def test_a_file_without_ids_gets_those_of_the_key(table: Table) -> None:
     assert "line 4: an earlier record has the key user 'bob'" in likes.take(text + "bob,1,3\n", status=1)[1]
     assert "line 2, article" in likes.take("user,article\nann,\n", status=1)[1]
     assert likes.take(saved(likes.export()) + ",,eve,2,3\n", "--update")[0] == [1, 0, 0]
-    assert likes.take('{"user": "ann", "article": 1, "stars": 4}', "--replace") == ([0, 1, 2], "")
+    assert likes.take('[{"user": "ann", "article": 1, "stars": 4}]', "--replace") == ([0, 1, 2], "")
     assert likes.values("stars") == {made: 4}

@@ -1,4 +1,4 @@
-/// Sets of texts by key, in 4 MiB of memory and a temporary file like a `ScratchSet`. For one thread at a time.
+/// Lists of texts by key, in 4 MiB of memory and a temporary file like a `ScratchSet`. For one thread at a time.
 package final class ScratchMap {
     private let connection: Connection
     private let insertion: Statement
@@ -10,19 +10,19 @@ package final class ScratchMap {
         try connection.execute(
             """
             PRAGMA journal_mode = OFF; PRAGMA cache_size = -4096;
-            CREATE TABLE texts (name TEXT, text TEXT, PRIMARY KEY (name, text)) WITHOUT ROWID; BEGIN
+            CREATE TABLE texts (name TEXT, text TEXT); CREATE INDEX by_name ON texts (name); BEGIN
             """)
-        let insertion: Statement = try Statement("INSERT OR IGNORE INTO texts VALUES (?, ?)", on: connection)
-        let lookup: Statement = try Statement("SELECT text FROM texts WHERE name = ? ORDER BY text", on: connection)
+        let insertion: Statement = try Statement("INSERT INTO texts VALUES (?, ?)", on: connection)
+        let lookup: Statement = try Statement("SELECT text FROM texts WHERE name = ? ORDER BY rowid", on: connection)
         self.insertion = insertion
         self.lookup = lookup
         self.connection = connection
     }
 
-    /// Keys and texts are compared byte for byte.
+    /// Keys are compared byte for byte.
     package func insert(_ text: String, at key: String) throws(StoreError) { try insertion.run(key, text) }
 
-    /// The first texts of a key, in the order of their bytes.
+    /// The first texts of a key, in the order of their insertion.
     package func texts(at key: String, limit: Int) throws(StoreError) -> [String] {
         defer { lookup.reset() }
         try lookup.bind(key, at: 1)
