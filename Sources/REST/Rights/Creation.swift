@@ -74,7 +74,8 @@ struct Creation {
         -> Bool
     {
         guard let id, id.utf8.contains(colon), !id.utf8.starts(with: subject.bytes + [colon]) else { return false }
-        return declaration.access(to: .create).roles.contains(where: declaration.isRoleOfStrangers)
+        return declaration.key.isEmpty
+            && declaration.access(to: .create).roles.contains(where: declaration.isRoleOfStrangers)
     }
 
     /// Two creates of one id merge. So a caller chooses only such ids whose records it may update, on whichever node.

@@ -49,7 +49,7 @@ struct WriteGuard: Sendable {
         write.changes.values.removeAll { value in weak.contains { $0.name == value.name } }
         write.defaults.removeAll { value in weak.contains { $0.name == value.name } }
         write.defaults += weak.filter { $0.value != .null }
-        withoutRecord = withoutRecord ?? ofNew
+        if write.action.verbs.contains(.create) { withoutRecord = withoutRecord ?? ofNew }
         let judge: WriteGuard = self
         write.condition = { row in
             verdict.value =
