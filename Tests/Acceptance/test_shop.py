@@ -67,7 +67,7 @@ def test_the_shop_trades_through_a_cut_and_a_kill(stage: Any) -> None:
 
 
 def check_configuration(path: pathlib.Path) -> None:
-    result = subprocess.run([executable(), "check-config", "-config", str(path)], capture_output=True, text=True)
+    result = subprocess.run([executable(), "check-config", str(path)], capture_output=True, text=True)
     output = result.stdout + result.stderr
     check("check-config has no warning", result.returncode == 0 and "warn" not in output.lower(), output)
 
@@ -223,7 +223,7 @@ def contact(stage: Any, page: Any, port: int) -> None:
     for ticket in "abcd":
         status_of(visitor, "POST", "/api/messages", {"ticket": ticket, "email": "dora@example.com", "text": "Hello?"})
     send("Anyone there?")
-    expect("the sixth message has to wait", lambda: page.text("#contact .fault"),
+    expect("a message beyond the limit has to wait", lambda: page.text("#contact .fault"),
            lambda text: re.fullmatch(r"Refused: too many at once, try again in \d+ s\.", text))
     check_names(page, "shop")
     stage.picture(page, "shop-contact")
@@ -240,7 +240,11 @@ def customers(stage: Any, page: Any, script: subprocess.Popen[str], port: int) -
     expect("a search ignores case and accents", lambda: texts(".offers span"), ["Café crème 3.00"])
     lose_answer(page, "/api/orders")
     page.click(".offers [value=coffee]")
+    expect("the client repeats an order whose answer is lost", lambda: [
+        event["response"]["status"] for event in page.events_named("Network.responseReceived")
+        if event["type"] == "Fetch" and event["response"]["url"].endswith("/api/orders")], [201, 409])
     expect("a customer sees her order, once", orders, ["coffee", "waiting"])
+    check("without an error", page.text("#customer .fault") == "", page.text("#customer .fault"))
     page.fill("#customer input", "")
     log_in(page, "ben")
     page.click(".offers [value=tea]")
