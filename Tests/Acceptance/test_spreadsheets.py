@@ -32,7 +32,7 @@ class Table:
         return {each["id"]: each[field] for each in self.client.get(f"/api/{self.name}?limit=1000").json}
 
     def export(self, query: str = "") -> str:
-        return self.client.get(f"/api/{self.name}?format=csv&limit=1000{query}").text[1:]
+        return str(self.client.get(f"/api/{self.name}?format=csv&limit=1000{query}").text[1:])
 
     def words(self, command: str, *options: str) -> list[str]:
         return [executable(), command, "--url", self.node.url, "--collection", self.name, *options]
@@ -114,7 +114,7 @@ def test_damaged_ids_find_their_records(table: Table) -> None:
     assert counts == [0, 0, 0] and "2 cells of 'id', first '1581' for '01581' in line 3" in notes
     assert "can stand for each of '007', '7'" in table.take("id,text\n7,x\n7,y\n", "--replace", status=1)[1]
     assert "has rounded" in table.take("id,text\n4.00638E+12,x\n", "--replace", status=1)[1]
-    table.take(f"id,created_at,text\n1581,{CREATED},edited\n7,{CREATED},a\n", "--update")
+    table.take(f"id,created_at,text\n1581,2026-01-02 03:04:05.678000+00:00,edited\n7,{CREATED},a\n", "--update")
     assert table.values() == {"007": "a", "7": "a", "01581": "edited"}
 
 

@@ -1,4 +1,5 @@
 internal import ACSAPIValues
+internal import ACSNodeConfiguration
 internal import ACSREST
 internal import ACSReplication
 internal import ACSStore
@@ -131,6 +132,7 @@ struct SavedTable {
         cells.allSatisfy { cell in
             let old: JSONValue = record[cell.name] ?? .null
             if compare(cell, with: old) != .other || cell.column.value == old { return true }
+            if cell.type == .timestamp { return isSameTime(cell, as: old) }
             if case .boolean(let truth) = old { return FieldBoolean.read(cell.column.value) == truth }
             if cell.type == .number, case .number(let number) = old { return Double(cell.text) == Double(number) }
             return cell.type == .json && (try? JSONValue(parsing: cell.text.utf8)) == old
@@ -138,7 +140,15 @@ struct SavedTable {
     }
 
     private func hasSameCreation(_ cells: [Cell], _ record: JSONObject) -> Bool {
-        cells.contains { $0.name == "created_at" && $0.column.value == record["created_at"] }
+        cells.contains { $0.name == "created_at" && isSameTime($0, as: record["created_at"] ?? .null) }
+    }
+
+    private func isSameTime(_ cell: Cell, as old: JSONValue) -> Bool {
+        if cell.column.value == old { return true }
+        guard case .string(let text) = old, let time = try? FieldTime(cell.text, order: reading.dateOrder) else {
+            return false
+        }
+        return Timestamp.parse(time.standard) == Timestamp.parse(text)
     }
 
     /// Whether an export gives the text its first apostrophe, which then stays through an edit.
