@@ -25,8 +25,7 @@ struct RecordEndpoints: Sendable {
 
     var tags: [API.Tag] {
         [API.Tag(Operation.collectionsTag, "The collections that the configuration declares.")]
-            + resources.map(\.declaration.name).map { API.Tag("/api/\($0)", "The records of the collection `\($0)`.") }
-            + views.map(\.declaration.name).map { API.Tag("/api/\($0)", "The rows of the view `\($0)`.") }
+            + (resources + views).map { API.Tag("/api/\($0.declaration.name)", $0.declaration.documentNote) }
     }
 
     func all(_ consistency: Consistency, _ imports: ImportEndpoints) -> [Endpoint] {
