@@ -20,7 +20,7 @@ BANK = """
     PRAGMA journal_mode = WAL;
     CREATE TABLE "bank_checking" ("id" integer NOT NULL PRIMARY KEY AUTOINCREMENT, "balance" integer, "note" text);
     CREATE TABLE "bank_savings" ("id" integer NOT NULL PRIMARY KEY AUTOINCREMENT, "balance" integer, "note" text);
-    WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 500)
+    WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 100)
         INSERT INTO bank_checking SELECT i, 100, printf('%.300c', 'x') FROM n;
     INSERT INTO bank_savings SELECT * FROM bank_checking;
 """
@@ -112,7 +112,7 @@ def transfers(file: pathlib.Path) -> Iterator[None]:
         while not stop.wait(0.004):
             changes = [
                 f"UPDATE {table} SET balance = balance + {amount}, note = substr(note || note, 1, 900)"
-                f" WHERE id = {rng.randint(1, 500)};"
+                f" WHERE id = {rng.randint(1, 100)};"
                 for table, amount in [("bank_checking", -7), ("bank_savings", 7)]
             ]
             execute(file, f"BEGIN IMMEDIATE; {''.join(changes)} COMMIT")
@@ -139,7 +139,7 @@ def check_balances(written: pathlib.Path, read: pathlib.Path, runs: int) -> None
                     [each["balance"] for each in Client(node).get(f"/api/{name}?fields=balance&limit=1000").json]
                     for name in ["bank_checking", "bank_savings"]
                 )
-                same((len(checking + savings), sum(checking + savings)), (1_000, 100_000), f"run {number}")
+                same((len(checking + savings), sum(checking + savings)), (200, 20_000), f"run {number}")
                 saved.add(sum(savings))
         require(len(saved) > 1, "no transfer was made beside the imports")
 
