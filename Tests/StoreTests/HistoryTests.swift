@@ -213,7 +213,7 @@ struct StoreHistoryTests {
             Conflict(key: productKey("tea"), field: ArraySlice("name".utf8), lost: .null, kept: kept, stamp: .least)
         }
         var found = [conflict(kept: .null), conflict(kept: FieldValue(.string("of another owner")))]
-        found[0].owner = FieldValue(.string("ann"))
+        found[0].ownership.owner = FieldValue(.string("ann"))
         var records: [UserRecord] = []
         for each in isOwnedFirst ? found : found.reversed() {
             clock.milliseconds += 1
