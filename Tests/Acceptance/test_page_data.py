@@ -64,6 +64,8 @@ def references(page, node):
     page.expect("an empty table says so", "#page-records-empty", "No records yet")
     create(page, "artist", "Nobody")
     page.expect("a typed word does not pass for an id", "#page-fault-artist", "choose a record of artists")
+    page.fill("#page-field-artist", "band 109")
+    expect("the closest name comes first", lambda: page.shown(CHOICES)[:2], ["Band 109", "Band 1099"])
     page.fill("#page-field-artist", "quoted")
     expect("the picker finds a name", lambda: page.shown(CHOICES), [MARKUP])
     glance(page, "picker")

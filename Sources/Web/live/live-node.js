@@ -36,7 +36,9 @@ export function parseExactly(text) {
 /** A `ClientError` in the page's words. Without a `status` no answer came, and a write may have taken place. */
 class NodeFault extends Error {
     constructor({ status, problem }) {
-        const reason = problem?.errors?.[0]?.message ?? problem?.detail ?? `status ${status}`;
+        // The reader does not know that the page writes by batches.
+        const detail = problem?.detail?.replace(/^request \d+: /, "");
+        const reason = problem?.errors?.[0]?.message ?? detail ?? `status ${status}`;
         super(status ? `The node says: ${reason}.` : "The node did not answer.");
         this.status = status;
         this.errors = problem?.errors;

@@ -77,7 +77,7 @@ export class RecordFilters {
         const input = make("input", {
             id: `page-filter-${name}`, type: "search", name, "data-type": target ? "reference" : type,
             "aria-label": `Filter by ${name}`, autocomplete: "off",
-            placeholder: target ? "choose" : type === "set" ? "has" : textTypes.includes(type) ? "text" : "= < >",
+            placeholder: target ? "pick" : type === "set" ? "has" : textTypes.includes(type) ? "text" : "= < >",
         });
         const picker = target && new RecordPicker(input, target, ({ id }) => {
             input.value = `= ${id}`;

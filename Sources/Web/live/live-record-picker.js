@@ -4,8 +4,14 @@ import { make } from "../frame/page.js";
 import { recordName } from "./live-record-names.js";
 import { quoted, valueText } from "./live-view.js";
 
-const offeredRecords = 20;
+const offeredRecords = 50;
 const pickerPauseMilliseconds = 150;
+
+/** Enter takes the first choice, so "Rock" must come before "Rock And Roll". */
+function choiceRank({ id, name = "" }, text) {
+    const [own, typed] = [name.toLowerCase(), text.toLowerCase()];
+    return [id === text, own === typed, own.startsWith(typed), own.includes(typed), true].indexOf(true);
+}
 
 /** The input becomes a combobox. `list` must stand beside it. A choice has an `id`, and may have a `name`. */
 export class RecordPicker {
@@ -36,7 +42,7 @@ export class RecordPicker {
         input.addEventListener("keydown", (event) => this.#press(event));
     }
 
-    /** The record with this id, and then those with these words. Throws a `NodeFault`. */
+    /** The record with this id, and then those with these words, the closest names first. Throws a `NodeFault`. */
     async search(text) {
         const { requests } = this;
         // The id of a view may be a number, which a word cannot be compared with.
@@ -44,7 +50,8 @@ export class RecordPicker {
             [text && requests.find(text).catch(() => undefined), requests.search(text, offeredRecords)]);
         const all = [exact, ...found].filter(Boolean)
             .map((record) => ({ id: valueText(record.id), name: recordName(requests.collection, record) }));
-        return all.filter(({ id }, index) => index === 0 || id !== all[0].id);
+        return all.filter(({ id }, index) => index === 0 || id !== all[0].id)
+            .sort((a, b) => (text ? choiceRank(a, text) - choiceRank(b, text) : 0));
     }
 
     close() {
