@@ -42,13 +42,13 @@ struct SharingTests {
         await store.close()
     }
 
-    @Test("As a disk fills, clients stop first, then merges, and then history gives way; free pages count as room")
+    @Test("As a disk fills, clients stop first, and then merges and history; free pages count as room")
     func disk() {
-        let rooms = [128, 127, 63, 31].map { (free: Int64) in
+        let rooms = [128, 127, 64, 63].map { (free: Int64) in
             DiskRoom(capacity: 1_000 << 20, fileBytes: 990 << 20, freePageBytes: (free - 10) << 20)
         }
         #expect(rooms.map(\.admitsWrites) == [true, false, false, false])
-        #expect(rooms.map(\.admitsMerges) == [true, true, false, false])
-        #expect(rooms.map(\.historyBytesToFree) == [0, 0, 0, 1_048_576])
+        #expect(rooms.map(\.admitsMerges) == [true, true, true, false])
+        #expect(rooms.map(\.historyBytesToFree) == [0, 0, 0, 163_840])
     }
 }

@@ -185,14 +185,15 @@ final class HistoryTables {
         return excess
     }
 
-    /// Removes about so many bytes from the old end of each history, whatever its limits.
+    /// Removes about so many bytes in all from the old ends of the histories, whatever their limits.
     func trimOldest(bytes: Int64, _ connection: borrowing Connection) throws(StoreError) {
-        var excess: [String: Int64] = [:]
+        var starts: [String: Int64] = [:]
         for (name, table) in tables {
             defer { table.ends.reset() }
-            if try table.ends.step() { excess[name] = table.ends.integer(0) + bytes }
+            if try table.ends.step() { starts[name] = table.ends.integer(0) }
         }
-        try trim(excess, connection)
+        let share: Int64 = bytes / Int64(max(1, starts.count))
+        try trim(starts.mapValues { $0 + share }, connection)
     }
 
     /// Takes the result of `excess`.

@@ -17,8 +17,9 @@ struct DiskRoom: Equatable {
     /// Whether peers may do more than delete. They stop later than clients, so nodes with equal disks stay equal.
     var admitsMerges: Bool { unusedBytes >= reserve / 2 }
 
-    /// What each history gives up in one transaction. With history, the delete of a small record takes more than it frees.
-    var historyBytesToFree: Int64 { min(max(0, reserve / 4 - unusedBytes), reserve / 8) }
+    /// What the histories give up in one transaction. With history, the delete of a small record takes more than it frees.
+    /// Each removed version may add a page of an index to the log, so the log's room is a limit.
+    var historyBytesToFree: Int64 { max(0, min(reserve / 2 - unusedBytes, (capacity - fileBytes) / 64)) }
 
     /// The small rows that the log has room for in one transaction.
     var rowsPerTransaction: Int { Int(max(8, (capacity - fileBytes) / Self.logBytesPerRow)) }
