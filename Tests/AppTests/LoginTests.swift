@@ -46,7 +46,8 @@ struct LoginTests {
         #expect(fill("ann") == 335)
         #expect(proxy.of(user: "ann").isUsedUp && !proxy.of(user: "ben").isUsedUp)
         proxy.of(user: "ann").give(335)
-        #expect([fill("ann"), fill("ben"), fill(nil), fill("eve")] == [335, 223, 445, 0])
+        let taken = [fill("ann"), fill("ben"), fill(nil), fill("eve")]
+        #expect(taken == [335, 223, 445, 0])
     }
 
     @Test("The requests and bodies of a user are bounded until they end")
