@@ -106,9 +106,13 @@ final class HistoryTables {
     /// Empties a collection's history, if it has one.
     func clear(_ collection: String, at now: Int64, _ connection: borrowing Connection) throws(StoreError) {
         guard tables[collection] != nil else { return }
+        let notes: String = Self.notes(of: collection)
+        let since: Int64 = try connection.integer("SELECT coalesce((SELECT at FROM \(notes) WHERE place = 0), \(now))")
+        // A delete with a condition would write each page to the log, which a nearly full disk has no room for.
         try connection.execute(
             """
-            DELETE FROM \(Self.table(of: collection)); DELETE FROM \(Self.notes(of: collection)) WHERE place > 0;
+            DELETE FROM \(Self.table(of: collection)); DELETE FROM \(notes);
+            INSERT INTO \(notes) VALUES (0, \(since), 0, 0, NULL);
             UPDATE acs_histories SET complete_since = max(complete_since, \(now)) WHERE name = '\(collection)'
             """)
     }
