@@ -160,7 +160,7 @@ def reference(page, node):
         check("its 401 names no collection", (status, headers.get_content_type()) == (401, kind)
               and "WWW-Authenticate" in headers and b"/api/cards" not in body)
     submit(page, "#page-lock-token", NODE)
-    page.expect("the node's token opens it too", "main h2", "Cards")
+    page.expect("the node's token opens it too, with the rights", "main h2 ~ .note", "May change rank: staff.")
 
 
 def rights(page, node, other):
