@@ -78,8 +78,9 @@ node:
       key: null
       # With this file, clients need a certificate that one of the file's certificates has signed.
       client_ca: null
-    # A token that every request has to show: "Authorization: Bearer TOKEN". Only /health/live and /health/ready need
-    # none. A token has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at the end.
+    # A token that every request has to show: "Authorization: Bearer TOKEN". Only /health/live, /health/ready,
+    # /client.js and the page / need none. A token has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at
+    # the end.
     token: null
     # A file with up to 100 such tokens, one a line, in place of token. Blank lines and comments with # are ignored.
     # SIGHUP makes the node read the file again.
@@ -203,8 +204,9 @@ cluster:
   # start.
   encrypt_key_file: null
 
-  # Up to 8 keys, instead of encrypt_key: the first one seals, and all open. The word clear stands for no key, while a
-  # cluster goes from clear to sealed or back. "auto-cluster-sync keys" changes the keys of a running cluster.
+  # Up to 8 keys, instead of encrypt_key: the first key encrypts, and any key decrypts. The word clear stands for no
+  # key, while a cluster goes from clear to encrypted or back. "auto-cluster-sync keys" changes the keys of a running
+  # cluster.
   encrypt_keys: null
 
   # The file in which the node keeps its keys once "auto-cluster-sync keys" has changed them. The file then overrides

@@ -54,7 +54,7 @@ extension SettingsTable {
             ) { $0.clientCA = $1 },
             Setting(
                 "node.http.token", .accessToken, default: "null",
-                "A token that every request has to show: \"Authorization: Bearer TOKEN\". Only /health/live and /health/ready need none. A token "
+                "A token that every request has to show: \"Authorization: Bearer TOKEN\". Only /health/live, /health/ready, /client.js and the page / need none. A token "
                     + "has 16 to 512 characters of A-Z a-z 0-9 - . _ ~ + /, with = only at the end."
             ) { $0.token = $1 },
             Setting(

@@ -11,8 +11,8 @@ extension SettingsTable {
         ) { $0.keyFile = $1 },
         Setting.list(
             "cluster.encrypt_keys", upTo: Keyring.maxCount, "keys", .keyringEntry,
-            "Up to 8 keys, instead of encrypt_key: the first one seals, and all open. The word clear stands for no key, while a "
-                + "cluster goes from clear to sealed or back. \"auto-cluster-sync keys\" changes the keys of a running cluster.",
+            "Up to 8 keys, instead of encrypt_key: the first key encrypts, and any key decrypts. The word clear stands for no key, while a "
+                + "cluster goes from clear to encrypted or back. \"auto-cluster-sync keys\" changes the keys of a running cluster.",
             \.cluster.encryptKeys),
         Setting(
             NodeSettings.keyringFileSetting, .path,

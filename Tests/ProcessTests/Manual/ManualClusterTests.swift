@@ -18,6 +18,9 @@ struct ManualClusterTests {
         let ports = [7946: members[0].port, 7947: members[1].port, 7949: members[2].port, 8083: members[2].httpPort]
         let yaml = adding.yaml.replacing(/\b\d{4}\b/) { match in "\(ports[Int(match.output) ?? 0] ?? 0)" }
         try yaml.write(to: cluster.directory.appendingPathComponent("node-4.yaml"), atomically: true, encoding: .utf8)
+        try FileManager.default.copyItem(
+            at: Procedure.repository.appendingPathComponent("configs"),
+            to: cluster.directory.appendingPathComponent("configs"))
         let node = try adding.start("-config")
         try await cluster.have(["a"], on: [0, 1, 2])
         let info = try adding.run("curl", on: 2)

@@ -15,7 +15,7 @@ final class Procedure {
         case losing = "Losing a node"
         case comingBack = "A node comes back"
         case merging = "Two clusters become one"
-        case deleted = "Deleted todos"
+        case deleted = "The room of deleted records"
         case changingKey = "Changing the key"
         case backup = "Backup and restore"
         case undelete = "Undelete"

@@ -1,0 +1,192 @@
+"""Types the manual's recipes into a shell, against nodes with the collection of `make run`, and checks their results.
+
+Only the ports and paths are replaced. Tests/ProcessTests/Manual follows the procedures with todos.
+"""
+
+import contextlib
+import json
+import re
+import shlex
+import shutil
+
+import pytest
+from harness.nodes import ROOT, Node, await_equal, await_whole, eventually, executable, run, start_cluster, todo_path
+
+PRODUCTS = "/api/products"
+
+
+def block(page, heading, words):
+    """The only block of code below the heading that has these words."""
+    text = (ROOT / f"docs/{page}.md").read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
+    [code] = [code for code in re.findall(r"^```\w+\n(.*?)^```", text, re.MULTILINE | re.DOTALL) if words in code]
+    return code
+
+
+def follow(node, page, heading, words=""):
+    """Runs a block against the node, in the node's folder, and returns the output. Each command has to succeed."""
+    code = re.sub(r"localhost:\d+", f"{node.host}:{node.port}", block(page, heading, words))
+    code = code.replace("auto-cluster-sync", shlex.quote(executable()))
+    setup = f"cd {shlex.quote(str(node.database.parent))}; export no_proxy='*'\n"
+    return run("bash", "-e", "-o", "pipefail", "-c", setup + code)
+
+
+def statuses(output):
+    return [int(status) for status in re.findall(r"HTTP/1.1 (\d+)", output)]
+
+
+def ids(node):
+    return [record["id"] for record in node.ask("GET", PRODUCTS + "?sort=id")]
+
+
+def put(node, *names):
+    for name in names:
+        node.ask("PUT", f"{PRODUCTS}/{name}", {"name": name, "price": 350, "stock": 10, "tags": ["new"]})
+
+
+@pytest.fixture
+def new_node(tmp_path):
+    shutil.copytree(ROOT / "configs", tmp_path / "configs")
+    with contextlib.ExitStack() as stack:
+
+        def make(name):
+            node = stack.enter_context(Node(tmp_path, name))
+            node.settings["collections_file"] = "configs/collections.yaml"
+            return node
+
+        yield make
+
+
+@pytest.fixture
+def lone(new_node):
+    node = new_node("lone")
+    del node.settings["cluster"], node.settings["node"]["transport"]
+    node.start_ready()
+    return node
+
+
+@pytest.fixture
+def pair(new_node):
+    nodes = [new_node("node-1"), new_node("node-3")]
+    for node in nodes:
+        node.settings["node"]["database"]["collection_interval"] = 1
+    start_cluster(nodes, executable())
+    eventually(
+        "both nodes have a record",
+        lambda: nodes[0].request("PUT", PRODUCTS + "/tea?w=2", {"name": "Tea"})[0] in (200, 201),
+    )
+    return nodes
+
+
+def test_a_repeated_create_makes_a_second_record_only_without_an_id(pair):
+    a, b = pair
+    assert statuses(follow(a, "consistency", "Write concern")) == [201]
+    repeated = follow(b, "consistency", "Repeating a write")
+    assert statuses(repeated) == [409] and "sync-replicas: 2" in repeated.lower()
+    assert ids(a) == ids(b) == ["sencha", "tea"]
+    assert len({node.ask("POST", PRODUCTS, {"name": "Mate"})["id"] for node in pair}) == 2
+
+
+def test_an_added_node_serves_the_collection(pair, new_node):
+    added = new_node("node-4")
+    values = {
+        "127.0.0.1:7946": pair[0].address,
+        "127.0.0.1:7947": pair[1].address,
+        "127.0.0.1:7949": added.address,
+        "8083": str(added.port),
+        "node-4.db": str(added.database),
+    }
+    text = block("operations", "Adding a node", "seeds:")
+    added.start(text=re.sub("|".join(map(re.escape, values)), lambda found: values[found[0]], text))
+    added.await_synced()
+    assert json.loads(follow(added, "operations", "Adding a node", PRODUCTS)) == [pair[0].ask("GET", PRODUCTS + "/tea")]
+
+
+def test_a_late_edit_shows_in_a_new_todo_but_not_in_a_new_record(pair):
+    a, b = pair
+    a.ask("POST", "/todos", {"extern_id": "tea", "todo": "old"})
+    eventually("the todo arrives", lambda: b.has("tea"))
+    b.kill()
+    a.ask("DELETE", PRODUCTS + "/tea")
+    a.ask("DELETE", todo_path("tea"))
+    a.ask("POST", PRODUCTS, {"id": "tea", "name": "new"})
+    a.ask("POST", "/todos", {"extern_id": "tea", "todo": "new"})
+    a.kill()
+    b.settings["cluster"]["join_timeout"] = 1
+    b.start_ready()
+    b.ask("PATCH", PRODUCTS + "/tea", {"name": "late"})
+    b.ask("PUT", todo_path("tea"), {"todo": "late"})
+    a.start()
+    await_whole(pair)
+    await_equal(pair)
+    assert a.ask("GET", PRODUCTS + "/tea")["name"] == "new"
+    assert a.ask("GET", todo_path("tea"))["todo"] == "late"
+
+
+def test_rescued_records_are_restored_or_dropped(pair):
+    a, b = pair
+    put(a, "mate")
+    eventually("the record arrives", lambda: ids(b) == ["mate", "tea"])
+    b.stop()
+    eventually("one member runs", lambda: [each["status"] for each in a.info()["members"]].count("alive") == 1)
+    follow(a, "operations", "Losing a node")
+    for name in ids(a):
+        a.ask("DELETE", f"{PRODUCTS}/{name}")
+    eventually("the tombstones are gone", lambda: a.info()["collection"]["tombstones"] == 0)
+    b.start()
+    await_whole(pair)
+    eventually("both records are rescued", lambda: b.info()["collection"]["rescued"] == 2)
+    assert follow(b, "operations", "A node comes back", "--collection").count('"_collection":"products"') == 2
+    eventually("one record is back", lambda: ids(a) == ids(b) == ["tea"])
+    eventually("the other is dropped", lambda: b.info()["collection"]["rescued"] == 0)
+
+
+def test_the_only_copy_survives_the_replacement_of_its_database(lone):
+    put(lone, "mate", "tea")
+    lone.add("Buy milk")
+    records = lone.ask("GET", PRODUCTS)
+    for words in ["export products", "export saved"]:
+        follow(lone, "repair", "Replacing a database", words)
+    lone.stop()
+    for path in list(lone.database.parent.glob(lone.database.name + "*")):
+        path.unlink()
+    lone.start_ready()
+    assert ids(lone) == []
+    follow(lone, "repair", "Replacing a database", "import")
+    assert lone.ask("GET", PRODUCTS) == records and lone.todo("Buy milk")
+
+
+def test_undelete_brings_back_the_chosen_record(lone):
+    put(lone, "mate", "tea")
+    tea = lone.ask("GET", PRODUCTS + "/tea")
+    follow(lone, "backup", "Backup and restore")
+    for name in ids(lone):
+        lone.ask("DELETE", f"{PRODUCTS}/{name}")
+    follow(lone, "backup", "Undelete", "--collection")
+    assert lone.ask("GET", PRODUCTS) == [tea]
+
+
+def test_the_examples_of_requests_give_what_their_comments_say(lone):
+    follow(lone, "api", "Records")
+    assert statuses(follow(lone, "api", "Conditional requests")) == [200, 412]
+    assert lone.ask("GET", PRODUCTS + "/assam")["price"] == 450
+    assert '[{"id":"chai","stock":50,"tags":["black"]}]' in follow(lone, "counters", "Counters and sets")
+
+
+def test_a_report_replaces_a_file_but_backup_and_export_do_not(lone, tmp_path):
+    file = tmp_path / "taken"
+    file.write_text("kept")
+    for command in [["backup"], ["export", "--collection", "products"]]:
+        run(executable(), *command, file, "--url", lone.url, statuses=(1,))
+        assert file.read_text() == "kept"
+    run(executable(), "simulate", "plan", "--nodes", 3, "--seconds", 12, "--json", file)
+    assert json.loads(file.read_text())
+
+
+def test_the_settings_name_the_paths_that_need_no_token(lone):
+    lone.stop()
+    lone.settings["node"]["http"]["token"] = "0123456789abcdef"
+    lone.start_ready()
+    [sentence] = re.findall(r"Only (.*) need none", (ROOT / "docs/configuration.md").read_text())
+    paths = ["/", "/client.js", "/docs", "/openapi.json", "/metrics", "/todos", PRODUCTS]
+    paths += [f"/health/{name}" for name in ["live", "ready", "info", "rates"]]
+    assert {path for path in paths if lone.request("GET", path)[0] != 401} == set(re.findall(r"/[\w./]*", sentence))
