@@ -7,6 +7,7 @@ import os
 import pathlib
 import random
 import re
+import shlex
 import sqlite3
 import threading
 from collections.abc import Iterator
@@ -194,6 +195,18 @@ def test_the_times_of_a_table_are_alike_or_named(tmp_path: pathlib.Path) -> None
     times = ["2025-03-02T00:00:00.000Z", "2025-03-01T09:08:00.000Z", "2025-03-02T10:00:00.000Z"]
     same(first[5:], [*times, 1740819600, "2025-03-01T09:00:00.123Z"], "the times after the advice")
     same(set(second[1:]), {None}, "the missing times")
+
+
+@pytest.mark.parametrize("word", ["never", "don't know", "x';echo hi;'"])
+def test_a_word_above_times_or_numbers_gets_advice_for_a_shell(tmp_path: pathlib.Path, word: str) -> None:
+    text = word.replace("'", "''")
+    file = execute(tmp_path / "visits.db", f"""
+        CREATE TABLE visits (id INTEGER PRIMARY KEY, seen TEXT, n INT, due DATETIME);
+        INSERT INTO visits VALUES (1, '{text}', '{text}', NULL), (2, '2025-03-01 09:07:00', 5, NULL);
+    """)
+    advice = re.findall(r"use (--null .*)\.$", command(None, "declare", file)[1], re.MULTILINE)
+    same([shlex.split(each) for each in advice], [["--null", word]] * 2, "the advice")
+    has(command(None, "declare", file, "--null", word)[0], "seen: timestamp", "n: integer")
 
 
 def test_json_columns_are_parsed_once(tmp_path: pathlib.Path) -> None:

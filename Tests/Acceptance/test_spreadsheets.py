@@ -2,10 +2,13 @@
 
 import contextlib
 import csv
+import http.client
 import io
 import itertools
 import json
 import re
+import select
+import socket
 import subprocess
 from collections.abc import Iterator
 
@@ -14,6 +17,8 @@ from harness.clients import Client, Record, cluster
 from harness.nodes import PATIENCE_SECONDS, Node, executable
 
 FIELDS = {"text": {"type": "string", "required": True}, "n": "integer", "x": "number", "doc": "json", "hits": "counter"}
+VISITS = {"fields": {"seen": "timestamp", "x": "number"}}
+TOWNS = {"fields": {"zip": "string"}, "key": ["zip"]}
 LIKES = {"fields": {"user": "string", "article": "integer", "stars": "integer"}, "key": ["user", "article"]}
 TEXTS = ["-2", "'-2", "+47 555", "Bern", "Bern ", " Oslo", " ", "\t", " =1 ", "a\r\nb", "x;=1+3;y", "a\n- b", "'", "'a"]
 CREATED = "2026-01-02T03:04:05.678Z"
@@ -48,8 +53,8 @@ class Table:
 
 @pytest.fixture(scope="module")
 def tables() -> Iterator[list[Table]]:
-    collections = {f"t{number}": {"fields": FIELDS} for number in range(12)}
-    with cluster(1, {"collections": {**collections, "likes": LIKES}}) as [node]:
+    collections = {f"t{number}": {"fields": FIELDS} for number in range(20)}
+    with cluster(1, {"collections": {**collections, "likes": LIKES, "visits": VISITS, "towns": TOWNS}}) as [node]:
         yield [Table(node, name) for name in collections]
 
 
@@ -72,7 +77,8 @@ def test_an_export_that_is_saved_without_an_edit_changes_nothing(table: Table) -
     for export in (table.export(), table.export("&fields=n,text")):
         for text in (export, saved(export), saved(export, ";", numbered=True), saved(export, "\t", quotes_all=True)):
             counts, notes = table.take(text, "--replace")
-            assert counts == [0, 0, 0] and "spreadsheet" not in notes and "apostrophe" not in notes, text
+            assert counts == [0, 0, 0] and "spreadsheet" not in notes and "Kept apostrophes" not in notes, text
+        assert table.take(saved(export), "--replace", "--verbatim")[0] == [0, 0, 0]
     assert table.take(saved(table.export()))[0] == [0, 0, 0]
 
 
@@ -126,6 +132,57 @@ def test_a_new_id_overwrites_no_record_that_is_like_it(table: Table) -> None:
     assert table.take(text, "--replace", "--verbatim") == ([0, 0, 1], "")
 
 
+def test_apostrophes_inside_texts_get_a_note_and_can_be_kept(table: Table) -> None:
+    texts = {"-a": "args = [\n'--force'", "b": "x;'@bob'"}
+    rows = f"""'-a,{CREATED},"{texts["-a"]}"\nb,{CREATED},"{texts["b"]}"\n"""
+    for header in ("id,created_at,text\n", '"id",created_at,text\n'):
+        assert "--keep-apostrophes" in table.take(header + rows, "--dry-run")[1]
+        assert "apostrophes" not in table.take(header + rows, "--update", "--keep-apostrophes")[1]
+        assert table.values() == texts
+    assert "Kept apostrophes" in table.take("""id,text\nc,"todo\n'- milk"\n""")[1]
+
+
+def test_a_damaged_id_may_equal_another_stored_one(table: Table) -> None:
+    table.fill([{"id": "007", "text": "a"}, {"id": "7", "text": "b", "created_at": "2025-01-01T00:00:00Z"}])
+    counts, notes = table.take("id,text\n7,a\n", "--replace", "--dry-run")
+    assert counts == [0, 1, 0] and "'7' for '007'" in notes
+    assert "'7' for '007'" in table.take(f"id,created_at,text\n7,{CREATED},a\n", "--replace")[1]
+    assert table.values() == {"007": "a"}
+
+
+def test_the_day_of_creation_identifies_no_record(table: Table) -> None:
+    table.fill([{"id": "2.10", "text": "Tenth", "created_at": "2026-01-02T00:00:00Z"}])
+    assert "'2.1' for '2.10'" in table.take("id,created_at,text\n2.1,2026-01-02,First\n", "--update")[1]
+    assert table.values() == {"2.10": "Tenth", "2.1": "First"}
+
+
+def test_converted_ids_and_keys_get_a_warning(table: Table) -> None:
+    cells = {"Łodz": "?odz", "1-2": "2-Jan", "2026-03-01": "3/1/26", "5%": "5.00%", "old": "new-1"}
+    table.fill([{"id": text} for text in cells])
+    text = "id,text\n" + "".join(f"{cell},a\n" for cell in cells.values())
+    assert "4 cells of 'id', first '?odz'" in table.take(text, "--replace")[1]
+    towns = Table(table.node, "towns")
+    assert "spreadsheet" not in towns.take("zip\n01581\n", "--replace")[1]
+    assert "1 cell of 'zip', first '1581'" in towns.take("zip\n1581\n", "--replace")[1]
+
+
+def test_cut_times_and_fractions_stay_with_a_warning(table: Table) -> None:
+    visits = Table(table.node, "visits")
+    visits.take(f"id,seen,x\na,{CREATED},0.012345678912\n")
+    for time in ("03:04", "03:04:05", "03:04:06"):
+        counts, notes = visits.take(f"id,seen,x\na,2026-01-02 {time},0.012345679\n", "--update")
+        assert counts == [0, 0, 0] and "1 cell of 'seen'" in notes and "1 cell of 'x'" in notes
+    counts, notes = visits.take("id,seen,x\na,2026-01-02 03:05,0.012\n", "--update")
+    assert counts == [0, 1, 0] and "spreadsheet" not in notes
+
+
+def test_outer_blanks_stay_with_a_note(table: Table) -> None:
+    table.fill([{"id": "a", "text": "Bern "}])
+    counts, notes = table.take('id,text\na,"Bern"\n', "--update")
+    assert counts == [0, 0, 0] and "blanks of stored texts: 1 cell" in notes and "as JSON" in notes
+    assert table.take('[{"id": "a", "text": "Bern"}]', "--update") == ([0, 1, 0], "")
+
+
 def test_no_separator_makes_a_formula_and_each_text_comes_back(table: Table, tables: list[Table]) -> None:
     texts = ["".join(parts) + "=1+2;y" for parts in itertools.product(["", *"x;\n\t\0'\" "], repeat=3)]
     table.fill([{"id": f"r{place}", "text": text, "doc": [text]} for place, text in enumerate(texts)])
@@ -137,19 +194,26 @@ def test_no_separator_makes_a_formula_and_each_text_comes_back(table: Table, tab
 
 
 def test_an_export_waits_for_another(table: Table) -> None:
-    # More than the buffers of a connection hold.
-    for part in range(4):
-        table.fill([{"id": f"r{part}-{place}", "text": "x" * 60_000} for place in range(50)])
+    table.fill([{"id": f"r{place}", "text": "x" * 60_000} for place in range(12)])
     request = f"GET /admin/export/{table.name}"
-    with contextlib.closing(table.client.begin(request)) as first, first.getresponse() as running:
+    # Small segments keep the node's buffer small too, so that this connection cannot hold the export.
+    first = http.client.HTTPConnection(table.client.host, table.client.port)
+    first.sock = socket.socket()
+    first.sock.settimeout(PATIENCE_SECONDS)
+    first.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 8192)
+    first.sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
+    first.sock.connect((first.host, first.port))
+    first.request("GET", f"/admin/export/{table.name}", headers=table.client.headers)
+    with contextlib.closing(first), first.getresponse() as running:
         with contextlib.closing(table.client.begin(request)) as second:
             table.client.get("/api")
+            assert not select.select([second.sock], [], [], 0.2)[0], "the second export did not wait"
             lines = running.read()
             with second.getresponse() as waiting:
                 assert waiting.status == 200 and len(waiting.read()) == len(lines)
     with subprocess.Popen(table.words("export", "--format", "csv"), stdout=subprocess.PIPE) as export:
         words = table.words("import", "--replace", "--json")
-        assert json.loads(subprocess.check_output(words, stdin=export.stdout, timeout=300))["skipped"] == 200
+        assert json.loads(subprocess.check_output(words, stdin=export.stdout, timeout=300))["skipped"] == 12
 
 
 def test_a_file_without_ids_gets_those_of_the_key(table: Table) -> None:

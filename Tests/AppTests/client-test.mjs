@@ -217,7 +217,7 @@ test("a query that cannot be sent as it is throws, and reaches no node", async (
     const queries = [
         ...values.flatMap((value) => [{ id: value }, { "id:in": value }, { "id:ne": value }, { group: value }]),
         { "n:lt": null }, { "tags:has": [] }, { q: [] }, { "a:in": ["x,y"], "a:eq": "z" },
-        new Map([["id", "a"]]), new URLSearchParams("id=a"), Promise.resolve({}), [], "", 7, null,
+        new Map([["id", "a"]]), new URLSearchParams("id=a"), Promise.resolve({}), [], "", 7,
     ];
     for (const query of queries) {
         await assert.rejects(records.list(query), { name: "TypeError", message: /^query/ });
@@ -260,6 +260,34 @@ test("the timeout and a signal end the wait for a login", async (context) => {
     const request = records.get("a", { signal: control.signal });
     control.abort();
     await assert.rejects(request, { name: "AbortError" });
+});
+
+test("the late result of a login serves the requests that wait, and later ones", async (context) => {
+    for (const isWaiting of [false, true]) {
+        const [one, logins] = [await node(context, ok), []];
+        const records = clientOf([one], { token: () => new Promise((resolve) => logins.push(resolve)) }).collection("c");
+        // Only the first wait is short.
+        const { setTimeout } = globalThis;
+        globalThis.setTimeout = (expire) => setTimeout(expire);
+        const first = records.get("a");
+        globalThis.setTimeout = setTimeout;
+        await assert.rejects(first, /no answer from the login/);
+        const waiting = isWaiting && records.get("a");
+        logins[0]("late");
+        await new Promise(setImmediate);
+        await (waiting || records.get("a"));
+        assert.deepEqual([sent(one, "authorization"), logins.length], [["Bearer late"], isWaiting ? 2 : 1]);
+    }
+});
+
+test("null is a query without conditions", async (context) => {
+    const one = await node(context, json(200, []), stream(snapshot() + event("ready")));
+    const records = clientOf([one]).collection("c");
+    await records.list(null, { signal: new AbortController().signal });
+    const list = records.live(null, silent);
+    context.after(() => list.close());
+    await until(() => list.isLive);
+    assert.deepEqual(sent(one, "line"), ["GET /api/c", "GET /events/c?snapshot=true"]);
 });
 
 test("a failed login does not hide that a write may have arrived", async (context) => {

@@ -38,7 +38,7 @@ struct CollectionFile {
     /// `isLast`: see `RecordSource.open`.
     init(
         _ source: RecordSource, into declaration: CollectionDeclaration, mode: Mode = .skip, isLast: Bool = true,
-        stored: StoredRecords? = nil
+        stored: StoredRecords? = nil, isVerbatim: Bool = false
     )
         throws
     {
@@ -54,7 +54,9 @@ struct CollectionFile {
         ids = try ScratchSet()
         if !declaration.key.isEmpty { derived = try DerivedIDs(declaration) }
         if let origin = reader.origin {
-            table = SavedTable(stored, origin: origin, reading: reading, layout: layout, updates: mode != .skip)
+            table = SavedTable(
+                stored, origin: origin, reading: reading, declaration: declaration, updates: mode != .skip,
+                isVerbatim: isVerbatim)
         }
     }
 
@@ -79,6 +81,9 @@ struct CollectionFile {
         notes += table?.findings.notes ?? []
         return notes + exported.notes + reader.notes + valueNotes + reader.doubts
     }
+
+    /// More notes, for an import that both creates and deletes records.
+    var keyNotes: [String] { table?.keyFindings.notes ?? [] }
 
     /// Those of the notes that a reader without a declaration cannot give.
     var valueNotes: [String] {

@@ -16,7 +16,18 @@ struct TextSurvey {
     var hasDeclaredTimes: Bool { declared == .timestamp && misfit == nil && (hasClock || !isDate) }
 
     mutating func note(_ field: Record.Field, in record: Record, by conversion: inout FieldConversion) {
-        guard misfit == nil, field.value != .null else { return }
+        guard field.value != .null else { return }
+        guard misfit == nil else {
+            // Times may follow a word such as "never".
+            if !hasClock, case .string(let text) = field.value, text.utf8.first?.isDecimalDigit == true,
+                text.utf8.contains(UInt8(ascii: ":"))
+            {
+                hasClock =
+                    FieldConversion.needsDateOrder(text)
+                    || (try? conversion.value(of: field, as: .timestamp, in: record)) != nil
+            }
+            return
+        }
         var fits: Bool = declared == .json
         if case .string(let text) = field.value {
             if declared == .json {
@@ -54,7 +65,7 @@ struct TextSurvey {
         guard case .string(let text) = value else { return "\(cause) text of a time. It compares with no timestamp." }
         let advice: String =
             FieldConversion.needsDateOrder(text)
-            ? "Use --date-order dmy or --date-order mdy" : "If it means no value, use --null \(found)"
+            ? "Use --date-order dmy or --date-order mdy" : Dialect.nullAdvice(for: text)
         return "\(cause) readable time. It compares with no timestamp. \(advice)."
     }
 }

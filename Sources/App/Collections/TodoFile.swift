@@ -26,9 +26,10 @@ struct TodoFile {
 
     /// See `RecordReader`.
     init(
-        encoding: TextEncoding = .utf8, dateOrder: FieldTime.DateOrder? = nil, source: @escaping () throws -> [UInt8]?
+        encoding: TextEncoding = .utf8, dateOrder: FieldTime.DateOrder? = nil, dialect: Dialect = Dialect(),
+        source: @escaping () throws -> [UInt8]?
     ) throws {
-        reader = try RecordReader(names: Self.names, encoding: encoding, source: source)
+        reader = try RecordReader(names: Self.names, encoding: encoding, dialect: dialect, source: source)
         conversion = FieldConversion(for: reader, dateOrder: dateOrder)
     }
 

@@ -81,7 +81,7 @@ struct TypeGuess {
             return nil
         }
         let causes: [String?] = [
-            quoted(.other).map { "\($0) is no number. If it means no value, use --null \($0)" },
+            kinds[.other].map { "\(RecordFault.quote($0.first)) is no number. \(Dialect.nullAdvice(for: $0.first))" },
             quoted(.marked).map {
                 let names: String = marks.map(\.rawValue).joined(separator: " or ")
                 return marks.isEmpty

@@ -1,6 +1,9 @@
+internal import ACSREST
+
 /// What the user and the name of a file say about its form. The content decides the rest.
 struct Dialect: Sendable {
     static let quoteAdvice: String = "If the table's quotes are text, use --no-quotes"
+    static let apostropheAdvice: String = "If they belong to the texts, use --keep-apostrophes"
 
     var separator: UInt8?
     /// The line of a table's header, from 1; 0: it has none.
@@ -9,6 +12,8 @@ struct Dialect: Sendable {
     var nulls: Set<String> = []
     /// `false`: a quote in a table is text, as in the TSV of IANA.
     var hasQuotes: Bool = true
+    /// Whether an apostrophe inside a text is never one of `FormulaGuard`, as in the exports of 0.4.0.
+    var keepsApostrophes: Bool = false
     /// In lower case, and without the dot.
     var fileExtension: String = ""
 
@@ -17,6 +22,22 @@ struct Dialect: Sendable {
 
     /// Whether the name of the file promises a record in each line.
     var isJSONLines: Bool { ["jsonl", "ndjson"].contains(fileExtension) }
+
+    /// The end of a sentence on a text that may stand for null.
+    static func nullAdvice(for text: String) -> String {
+        let isShownWhole: Bool = RecordFault.quote(text) == "'\(text)'"
+        return "If it means no value, "
+            + (isShownWhole ? "use --null \(RecordFault.quoteForShell(text))" : "name it with --null")
+    }
+
+    /// A cell without the apostrophes of `FormulaGuard`, and whether it has lost one behind its beginning.
+    func unguarded(_ cell: String) -> (text: String, hasLostInner: Bool) {
+        func leading(_ text: String) -> Int { text.utf8.prefix { $0 == UInt8(ascii: "'") }.count }
+        let text: String = FormulaGuard.removing(from: cell)
+        guard text.utf8.count < cell.utf8.count else { return (cell, false) }
+        let kept: String = String(cell.unicodeScalars.dropFirst(leading(cell) - leading(text)))
+        return keepsApostrophes ? (kept, false) : (text, text.utf8.count < kept.utf8.count)
+    }
 
     /// The name of the format, and advice, for a text that would pass for a table and is none.
     func otherFormat(of text: ArraySlice<UInt8>) -> String? {

@@ -20,6 +20,14 @@ struct RecordFault: Error, Equatable, CustomStringConvertible {
         "'" + escape(text.unicodeScalars.prefix(80)) + (text.unicodeScalars.dropFirst(80).isEmpty ? "'" : "…'")
     }
 
+    /// The same as one word of a shell.
+    static func quoteForShell(_ text: String) -> String {
+        let inner: [String] = quote(text).unicodeScalars.dropFirst().dropLast().map {
+            $0 == "'" ? #"'\''"# : String($0)
+        }
+        return "'\(inner.joined())'"
+    }
+
     /// The same for a heading. Long ones often differ only at their ends.
     static func quoteHeading(_ heading: String) -> String {
         let all: Substring.UnicodeScalarView = heading[...].unicodeScalars

@@ -1,6 +1,5 @@
 internal import ACSAPIValues
 internal import ACSOperations
-internal import ACSREST
 
 /// Reads the rows of CSV or TSV as records.
 struct TableReader {
@@ -25,7 +24,7 @@ struct TableReader {
     }
 
     private enum Oddity: CaseIterable {
-        case repeatedHeading, short, multiline, comment, repeatedHeader, newHeader, likeHeader
+        case repeatedHeading, short, multiline, comment, repeatedHeader, newHeader, likeHeader, apostrophe
 
         func note(line: Int) -> String {
             switch self {
@@ -38,6 +37,9 @@ struct TableReader {
             case .newHeader:
                 "Read line \(line) as a new header, which changes the order of the columns. With --header it is a record."
             case .likeHeader: "Read line \(line) as a record, though it has the words of the header."
+            case .apostrophe:
+                "Removed apostrophes inside texts, where an export puts them before =, +, - or @, the first in line "
+                    + "\(line). \(Dialect.apostropheAdvice)."
             }
         }
     }
@@ -64,7 +66,7 @@ struct TableReader {
     /// The last record so far, unless it is the first.
     private var lastRow: (cells: ArraySlice<String>, line: Int)?
     private var hasRecords: Bool = false
-    private let hasQuotes: Bool
+    private let dialect: Dialect
     private(set) var origin: Origin = .unknown
 
     init(_ input: TextInput, names: FieldNames, dialect: Dialect) throws {
@@ -74,7 +76,7 @@ struct TableReader {
             ? try TableHeader(sampling: input, names: names, dialect: dialect)
             : try TableHeader(in: try input.window(), names: names)
         (self.input, self.names, headerNotes) = (input, names, header?.notes ?? [])
-        hasQuotes = dialect.hasQuotes
+        self.dialect = dialect
         separator = header?.separator ?? UInt8(ascii: ",")
         suggestsDecimalComma = separator == UInt8(ascii: ";") || header?.hasDecimalCommas == true
         guard let header else {
@@ -134,7 +136,8 @@ struct TableReader {
                 && !names.known.contains(columns[cells.count - 1])
             lastWidth = row.cells.count
             guard cells.count <= columns.count, !isShifted else {
-                let quotes: String = "double quotes around it" + (hasQuotes ? "" : ", which --no-quotes rules out")
+                let quotes: String =
+                    "double quotes around it" + (dialect.hasQuotes ? "" : ", which --no-quotes rules out")
                 let count = isShifted ? row.cells.count : cells.count
                 throw RecordFault(
                     line: line,
@@ -153,7 +156,9 @@ struct TableReader {
             }
             if input.line > line + (row.hasLineEnd ? 1 : 0) { note(.multiline, line) }
             (lastRow, hasRecords) = (hasRecords ? (cells, line) : nil, true)
-            let fields = zip(columns, row.cells.indices).map { Record.Field(name: $0, value: value(at: $1, in: row)) }
+            let fields = zip(columns, row.cells.indices).map {
+                Record.Field(name: $0, value: value(at: $1, in: row, line: line))
+            }
             return Record(fields: fields, line: line, size: size, textColumns: origin == .export ? row.quoted : [])
         }
         return nil
@@ -161,10 +166,13 @@ struct TableReader {
 
     private mutating func note(_ kind: Oddity, _ line: Int) { oddRows[kind] = oddRows[kind] ?? line }
 
-    private func value(at index: Int, in row: TableRow) -> JSONValue {
+    private mutating func value(at index: Int, in row: TableRow, line: Int) -> JSONValue {
         let cell: String = row.cells[index]
         guard !cell.isEmpty else { return origin == .export && row.quoted.contains(index) ? "" : .null }
-        return .string(origin == .unknown ? cell : FormulaGuard.removing(from: cell))
+        guard origin != .unknown else { return .string(cell) }
+        let (text, hasLostInner): (String, Bool) = dialect.unguarded(cell)
+        if hasLostInner { note(.apostrophe, line) }
+        return .string(text)
     }
 
     /// The end of a message about a quote. Todos lack the option.
@@ -211,7 +219,7 @@ struct TableReader {
         guard !window.isEmpty else { return nil }
         let (line, limit) = (input.line, input.sizeText)
         let row: TableRow
-        do { row = try TableRow(window, separator: separator, hasQuotes: hasQuotes) } catch {
+        do { row = try TableRow(window, separator: separator, hasQuotes: dialect.hasQuotes) } catch {
             switch error {
             case .unclosedQuote(let index):
                 if input.widen() { return try nextRow() }

@@ -17,7 +17,7 @@
 
 /**
  * @typedef {object} RequestOptions
- * @property {Query} [query]
+ * @property {Query | null} [query]
  * @property {string | readonly string[]} [expand] References whose records come in `_expand`.
  * @property {unknown} [body] Is sent as JSON.
  * @property {Record<string, string>} [headers]
@@ -77,6 +77,11 @@ export class Client {
     #login;
     /** @type {Promise<string | undefined> | undefined} */
     #token;
+    /**
+     * Ends the wait for `#token`.
+     * @type {((token: string | undefined) => void) | undefined}
+     */
+    #acceptToken;
     /** @type {Set<Connection>} */
     #streams = new Set();
 
@@ -90,7 +95,7 @@ export class Client {
         if (this.#urls.length === 0) throw new TypeError("a client needs the URL of a node");
         this.#url = this.#urls[0];
         this.#timeout = timeout;
-        this.#login = async () => (typeof token === "function" ? tokenOfLogin(token, timeout) : token);
+        this.#login = async () => (typeof token === "function" ? tokenOfLogin(token) : token);
     }
 
     /** The node that gets the next request. */
@@ -277,11 +282,27 @@ export class Client {
         }
     }
 
-    /** Concurrent requests share one call of the token's function. */
+    /** Concurrent requests share one call of the token's function. Its result counts also after the timeout. */
     #currentToken() {
-        return this.#token ??= this.#login().catch((error) => {
-            this.#token = undefined;
-            throw error;
+        return this.#token ??= new Promise((resolve, reject) => {
+            /** @param {string | undefined} token */
+            const accept = (token) => {
+                clearTimeout(timer);
+                this.#acceptToken = undefined;
+                resolve(token);
+            };
+            /** @param {unknown} error */
+            const fail = (error) => {
+                clearTimeout(timer);
+                if (this.#acceptToken === accept) this.#token = this.#acceptToken = undefined;
+                reject(error);
+            };
+            const timer = setTimeout(() => fail(new Error("no answer from the login")), this.#timeout);
+            this.#acceptToken = accept;
+            this.#login().then((token) => {
+                this.#acceptToken?.(token);
+                this.#token ??= Promise.resolve(token);
+            }, fail);
         });
     }
 
@@ -321,7 +342,7 @@ export class Collection {
     }
 
     /**
-     * @param {Query} [query]
+     * @param {Query | null} [query]
      * @param {RequestOptions} [options]
      * @returns {Promise<Stored<T>[]>}
      */
@@ -331,7 +352,7 @@ export class Collection {
 
     /**
      * `next` is the `cursor` for the next page. `total` needs `count: true`.
-     * @param {Query} [query]
+     * @param {Query | null} [query]
      * @param {RequestOptions} [options]
      * @returns {Promise<{ records: Stored<T>[], next?: string, total?: number }>}
      */
@@ -423,7 +444,7 @@ export class Collection {
 
     /**
      * Keeps a copy of the records that match the conditions, and calls `onChange` after each change of its state.
-     * @param {Query} conditions
+     * @param {Query | null} conditions
      * @param {(list: LiveList<T>) => void} onChange
      * @param {Pick<RequestOptions, "headers" | "parse">} [options]
      * @returns {LiveList<T>}
@@ -561,9 +582,10 @@ class QueryText {
 
     /**
      * A `Map`, a `Promise` or a `URLSearchParams` has no properties, and would pass for an empty query.
-     * @param {Query | undefined} query
+     * @param {Query | null | undefined} query
      */
-    static entries(query = {}) {
+    static entries(query) {
+        if (query === undefined || query === null) return [];
         if (Object.prototype.toString.call(query) === "[object Object]") return Object.entries(query);
         throw new TypeError("query: expected an object with a property for each condition");
     }
@@ -859,21 +881,14 @@ function originOfNode(url) {
 }
 
 /**
- * Throws unless the login gives a token, or none, in time. An error page in place of a token could not be sent, so no
+ * Throws unless the login gives a token, or none. An error page in place of a token could not be sent, so no
  * 401 would ever replace it.
  * @param {() => string | Promise<string>} login
- * @param {number} timeout
  */
-async function tokenOfLogin(login, timeout) {
-    const control = new AbortController();
-    const timer = setTimeout(() => control.abort(new Error("no answer from the login")), timeout);
-    try {
-        const token = await unlessAborted(Promise.resolve(login()), control.signal) || "";
-        if (typeof token === "string" && /^(?![<{])[!-~]*$/.test(token.trim())) return token.trim();
-        throw new Error("the answer of the login is no token");
-    } finally {
-        clearTimeout(timer);
-    }
+async function tokenOfLogin(login) {
+    const token = await login() || "";
+    if (typeof token === "string" && /^(?![<{])[!-~]*$/.test(token.trim())) return token.trim();
+    throw new Error("the answer of the login is no token");
 }
 
 /**

@@ -44,7 +44,7 @@ struct ImportCommand: AsyncParsableCommand {
     var isForced: Bool = false
     @Flag(
         name: CommandLineNames.both("verbatim"),
-        help: "Take a table's cells as they are, also where a spreadsheet seems to have changed a stored value.")
+        help: "Write a table's cells also where a spreadsheet seems to have damaged a stored value or id.")
     var isVerbatim: Bool = false
     @OptionGroup var options: ReadingOptions
     @OptionGroup var node: NodeOptions
@@ -101,7 +101,9 @@ struct ImportCommand: AsyncParsableCommand {
         let importer: Importer = Importer(client, into: nil, updates: false, isDryRun: isDryRun)
         var isEmpty: Bool { importer.tally.created + importer.tally.skipped == 0 }
         do {
-            var todos = try TodoFile(encoding: options.encoding ?? .utf8, dateOrder: options.dateOrder) {
+            var todos = try TodoFile(
+                encoding: options.encoding ?? .utf8, dateOrder: options.dateOrder, dialect: options.reading.dialect
+            ) {
                 try input.nextPiece().map { Array($0.readableBytesView) }
             }
             defer { todos.notes.forEach(TerminalProgress.warn) }
@@ -155,6 +157,9 @@ struct ImportCommand: AsyncParsableCommand {
                         lacking.popFirst().map { (.string($0), Record(fields: [], line: 0)) }
                     }
                 }
+                if importer.tally.created > 0, importer.tally.deleted > 0 {
+                    records.keyNotes.map(source.locate).forEach(TerminalProgress.warn)
+                }
             }
         } catch {
             await importer.finish(after: error)
@@ -171,10 +176,10 @@ struct ImportCommand: AsyncParsableCommand {
     )
         async throws -> CollectionFile
     {
-        let stored: StoredRecords? =
-            isVerbatim ? nil : try await client.storedRecords(for: source, declaration, mode: mode)
+        let stored: StoredRecords? = try await client.storedRecords(for: source, declaration, mode: mode)
         return try CollectionFile(
-            source.fitted(to: declaration), into: declaration, mode: mode, isLast: isLast, stored: stored)
+            source.fitted(to: declaration), into: declaration, mode: mode, isLast: isLast, stored: stored,
+            isVerbatim: isVerbatim)
     }
 
     /// Asks a person at a terminal before `--replace` deletes more than half of a collection. That takes a reading of its own.

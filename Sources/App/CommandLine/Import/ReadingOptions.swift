@@ -22,6 +22,10 @@ struct ReadingOptions: ParsableArguments {
     var separator: UInt8?
     @Flag(name: CommandLineNames.both("no-quotes"), help: "A quote in a table is text, also at the start of a cell.")
     var hasNoQuotes: Bool = false
+    @Flag(
+        name: CommandLineNames.both("keep-apostrophes"),
+        help: "Keep the apostrophes inside the texts of a table that looks like an export.")
+    var keepsApostrophes: Bool = false
     @Option(
         name: CommandLineNames.both("null"), parsing: .unconditionalSingleValue,
         help: ArgumentHelp("A text that means no value, such as '?'. May be repeated.", valueName: "text"))
@@ -49,7 +53,9 @@ struct ReadingOptions: ParsableArguments {
     var reading: FileReading {
         FileReading(
             encoding: encoding ?? .utf8,
-            dialect: Dialect(separator: separator, headerLine: headerLine, nulls: Set(nulls), hasQuotes: !hasNoQuotes),
+            dialect: Dialect(
+                separator: separator, headerLine: headerLine, nulls: Set(nulls), hasQuotes: !hasNoQuotes,
+                keepsApostrophes: keepsApostrophes),
             idColumn: id, makesNewIDs: makesNewIDs, dateOrder: dateOrder, decimalMark: decimalMark)
     }
 
@@ -66,6 +72,7 @@ struct ReadingOptions: ParsableArguments {
             separator.map { ["--separator", $0 == 9 ? "tab" : String(Unicode.Scalar($0))] },
             hasNoQuotes ? ["--no-quotes"] : nil, encoding == .windows1252 ? ["--encoding", "windows-1252"] : nil,
             dateOrder.map { ["--date-order", $0.rawValue] }, decimalMark.map { ["--decimal-mark", $0.rawValue] },
+            keepsApostrophes ? ["--keep-apostrophes"] : nil,
         ]
         let single: [String] = words.flatMap { $0 ?? [] }
         return single + nulls.flatMap { ["--null", $0] }
@@ -73,12 +80,12 @@ struct ReadingOptions: ParsableArguments {
 
     /// The given options, for people.
     var words: [String] {
-        func quote(_ text: String) -> String { RecordFault.quote(text.replacing("'", with: #"'\''"#)) }
+        func quote(_ text: String) -> String { RecordFault.quoteForShell(text) }
         let separatorName: String? = separator.map { $0 == 9 ? "tab" : quote(String(Unicode.Scalar($0))) }
         let words: [String?] = [
             id.map { "--id \(quote($0))" }, makesNewIDs ? "--new-ids" : nil,
             headerLine.map { $0 == 0 ? "--header none" : "--header \($0)" }, separatorName.map { "--separator \($0)" },
-            hasNoQuotes ? "--no-quotes" : nil,
+            hasNoQuotes ? "--no-quotes" : nil, keepsApostrophes ? "--keep-apostrophes" : nil,
             encoding == .windows1252 ? "--encoding windows-1252" : nil, dateOrder.map { "--date-order \($0.rawValue)" },
             decimalMark.map { "--decimal-mark \($0.rawValue)" },
         ]

@@ -1,6 +1,8 @@
 internal import ACSAPIValues
+internal import ACSNodeConfiguration
 internal import ACSREST
 internal import ACSReplication
+internal import ACSStore
 internal import Foundation
 
 /// How the cell of a table relates to the stored value that an export would have put there.
@@ -14,13 +16,21 @@ enum SavedCell {
     /// Anything else. The cell is read like that of any other table.
     case other
 
+    private static let months: Set<String> = [
+        "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
+    ]
+
     /// `cell` is empty for null.
-    init(_ cell: String, stored: JSONValue, type: FieldType, decimalMark: DecimalMark? = nil) {
+    init(
+        _ cell: String, stored: JSONValue, type: FieldType, decimalMark: DecimalMark? = nil,
+        dateOrder: FieldTime.DateOrder? = nil
+    ) {
         switch stored {
         case .null: self = cell.isEmpty ? .same : .other
         case .boolean(let truth): self = type == .json && cell.lowercased() == "\(truth)" ? .same : .other
         case .number(let number): self = Self.compare(decimalMark?.plain(cell) ?? cell, number: number)
         case .string(let text) where type == .string: self = Self.compare(cell, text: text)
+        case .string(let time) where type == .timestamp: self = Self.compare(cell, time: time, order: dateOrder)
         case .string, .array, .object: self = .other
         }
     }
@@ -38,6 +48,18 @@ enum SavedCell {
     static func isShortened(_ cell: String) -> Bool {
         cell.utf8.dropFirst().contains(UInt8(ascii: "+"))
             && cell.wholeMatch(of: /[0-9]([.,][0-9]+)?[Ee]\+0?[1-9][0-9]/) != nil
+    }
+
+    /// Whether the cell is a date, a time or a percentage as a spreadsheet writes it, or has the `?` of a code page.
+    static func looksConverted(_ cell: String) -> Bool {
+        if cell.utf8.contains(UInt8(ascii: "?")) { return true }
+        guard cell.utf8.count <= 24, cell.utf8.contains(where: \.isDecimalDigit),
+            cell.utf8.contains(where: "/%:.- ".utf8.contains)
+        else { return false }
+        let letters: String = cell.filter(\.isLetter).lowercased()
+        guard ["", "am", "pm"].contains(letters) else { return months.contains(letters) }
+        return cell.utf8.contains(where: "/%:".utf8.contains)
+            || cell.split(separator: ".").map(\.count).dropLast() == [2, 2]
     }
 
     /// The text as `TableRow` reads it, in which each line break is LF.
@@ -90,6 +112,16 @@ enum SavedCell {
         return isRounded(cell, from: number) ? .damaged : .other
     }
 
+    /// A spreadsheet saves a time as it shows it: without an offset, and in whole minutes or seconds.
+    private static func compare(_ cell: String, time: String, order: FieldTime.DateOrder?) -> Self {
+        guard cell != time, let read = try? FieldTime(cell, order: order), !read.hasOffset,
+            let new = Timestamp.parse(read.standard), let old = Timestamp.parse(time), new != old
+        else { return .other }
+        let hasSeconds: Bool = cell.utf8.count { $0 == UInt8(ascii: ":") } > 1
+        let unit: Int64 = hasSeconds ? 1000 : 60_000
+        return new.isMultiple(of: unit) && (-500..<unit).contains(old - new) ? .damaged : .other
+    }
+
     /// Spreadsheets keep 15 digits, and Excel saves only those that it shows.
     private static func isRounded(_ cell: String, from number: String) -> Bool {
         guard let new = DecimalMark.value(of: cell), let old = DecimalMark.value(of: number), old != 0 else {
@@ -99,6 +131,11 @@ enum SavedCell {
         let isWhole: Bool = !cell.utf8.contains(where: ".eE".utf8.contains)
         let distance: Double = abs(new - old)
         if max(count, oldCount) > 15, distance <= abs(old) * 1e-14 { return !isWhole || count <= 15 }
+        // Excel shows nine places of a number below 1, of which the first and the last may be zeros.
+        if abs(old) < 1, cell.utf8.count >= 9, count < oldCount, abs(new * 1e9 - (old * 1e9).rounded()) < 1e-3, new != 0
+        {
+            return true
+        }
         guard !isWhole, count < oldCount, count >= 9 || cell.utf8.contains(UInt8(ascii: "E")) else { return false }
         let lastPlace: Double = log10(abs(old)).rounded(.down) + 1 - Double(max(count, 3))
         return distance < pow(10.0, lastPlace)

@@ -20,19 +20,26 @@ struct SavedTable {
     private typealias Candidate = (id: String, record: JSONObject)
 
     private(set) var findings: SavedTableFindings = SavedTableFindings()
+    /// The key's cells that a spreadsheet may have made, in rows without an id. No stored record is compared with them.
+    private(set) var keyFindings: SavedTableFindings = SavedTableFindings()
     private let stored: StoredRecords?
     private let origin: TableReader.Origin
     private let reading: FileReading
     private let counters: [String]
+    private let key: [String]
     private let updates: Bool
+    /// No cell counts as damaged.
+    private let isVerbatim: Bool
 
     /// Without `stored`, only what a cell shows by itself gets a warning.
     init(
-        _ stored: StoredRecords?, origin: TableReader.Origin, reading: FileReading, layout: CollectionLayout,
-        updates: Bool
+        _ stored: StoredRecords?, origin: TableReader.Origin, reading: FileReading, declaration: CollectionDeclaration,
+        updates: Bool, isVerbatim: Bool
     ) {
         (self.stored, self.origin, self.reading, self.updates) = (stored, origin, reading, updates)
-        counters = layout.counters.map(\.name)
+        counters = declaration.layout.counters.map(\.name)
+        key = declaration.key.map(\.name)
+        self.isVerbatim = isVerbatim
     }
 
     /// Gives a row the id and the values of its record, where they differ by no edit. `taken`: the ids of earlier rows.
@@ -41,6 +48,7 @@ struct SavedTable {
         if let stored, let column = id { match = try find(column, cells, in: row, among: stored, taken) }
         guard let match else {
             if let id { inspect(id, in: row) }
+            if origin != .export, !isVerbatim { inspectIdentity(id, cells, in: row) }
             for cell in cells where cell.type == .string { inspect(cell.column, in: row) }
             return
         }
@@ -52,12 +60,19 @@ struct SavedTable {
             if relation == .same || relation == .damaged { cells[index].value = old }
             guard updates else { continue }
             switch relation {
-            case .same: break
+            case .same:
+                if case .string(let text) = old,
+                    text.utf8.count(where: \.isBlank) > cell.text.utf8.count(where: \.isBlank)
+                {
+                    findings.add(.blanks, cell.column, in: row, stored: old)
+                }
             case .damaged: findings.add(.damagedValue, cell.column, in: row, stored: old)
             case .reformatted: findings.add(.reformatted, cell.column, in: row, stored: old)
             case .other where cell.type == .string:
                 if origin == .unknown, !cell.text.isEmpty, case .string(let text) = old, gainsApostrophe(text) {
-                    cells[index].column.value = .string(FormulaGuard.removing(from: cell.text))
+                    let (edited, hasLostInner): (String, Bool) = reading.dialect.unguarded(cell.text)
+                    cells[index].column.value = .string(edited)
+                    if hasLostInner { findings.add(.lostApostrophe, cell.column, in: row) }
                 } else {
                     inspect(cell.column, in: row)
                 }
@@ -73,11 +88,12 @@ struct SavedTable {
         _ id: Record.Field, _ cells: [Cell], in row: Record, among stored: StoredRecords, _ taken: ScratchSet
     ) throws -> Candidate? {
         let cell: String = id.cell
-        if try hasOwnRow(cell, stored), let record = try stored.record(cell) { return (cell, record) }
+        let named: JSONObject? = try stored.record(cell)
+        let own: JSONObject? = try hasOwnRow(cell, stored) ? named : nil
         func relation(_ other: String) -> SavedCell {
             compare(Cell(name: "id", type: .string, column: id), with: .string(other))
         }
-        let isRepeated: Bool = try stored.rowCount(with: cell) > 1
+        let isRepeated: Bool = try own == nil && stored.rowCount(with: cell) > 1
         var candidates: [Candidate] = []
         for other in try stored.ids(like: cell) where isRepeated || other != cell {
             guard [SavedCell.same, .damaged].contains(relation(other)), try !taken.contains(other),
@@ -85,15 +101,17 @@ struct SavedTable {
             else { continue }
             candidates.append((other, record))
         }
+        if let own { return try choose((cell, own), or: candidates, id, cells, in: row, taken) }
         if candidates.count == 1, relation(candidates[0].id) == .same { return candidates[0] }
         // 7 may be a new record beside 007. So the rest of the row has to show that it is the stored one.
         let coeval: [Candidate] = candidates.filter { hasSameCreation(cells, $0.record) }
         let unedited: Candidate? = (coeval + candidates).first { isUnedited(cells, $0.record) }
-        if let match = unedited ?? (coeval.count == 1 ? coeval.first : nil) {
+        let isKnownByTime: Bool = coeval.count == 1 && (named != nil || hasExactCreation(coeval[0].record))
+        if let match = unedited ?? (isKnownByTime ? coeval.first : nil) {
             if relation(match.id) == .damaged { findings.add(.damagedID, id, in: row, stored: .string(match.id)) }
             return match
         }
-        let isShortened: Bool = origin != .export && SavedCell.isShortened(cell)
+        let isShortened: Bool = origin != .export && !isVerbatim && SavedCell.isShortened(cell)
         guard !isShortened, !isRepeated || candidates.count < 2 else {
             let cause: String =
                 isShortened
@@ -110,6 +128,22 @@ struct SavedTable {
         return nil
     }
 
+    /// The record of a row with the stored id `7`, where `others`, such as `007`, have no row.
+    private mutating func choose(
+        _ own: Candidate, or others: [Candidate], _ id: Record.Field, _ cells: [Cell], in row: Record,
+        _ taken: ScratchSet
+    ) throws -> Candidate {
+        guard !others.isEmpty, !isVerbatim, !isUnedited(cells, own.record) else { return own }
+        let coeval: [Candidate] = ([own] + others).filter { hasSameCreation(cells, $0.record) }
+        if coeval.count == 1 {
+            if coeval[0].id != own.id { findings.add(.damagedID, id, in: row, stored: .string(coeval[0].id)) }
+            return coeval[0]
+        }
+        for other in others { _ = try taken.insert(other.id) }
+        findings.add(.ambiguousID, id, in: row, stored: .string(others[0].id))
+        return own
+    }
+
     /// Whether exactly one row has this id. Beside `''-2`, the cell `'-2` is not that id, but the export of `-2`.
     private func hasOwnRow(_ id: String, _ stored: StoredRecords) throws -> Bool {
         guard try stored.rowCount(with: id) == 1 else { return false }
@@ -123,7 +157,9 @@ struct SavedTable {
             if origin == .export { return cell.column.value == .string(SavedCell.withLineFeeds(text)) ? .same : .other }
         }
         guard origin == .export else {
-            return SavedCell(cell.text, stored: old, type: cell.type, decimalMark: reading.decimalMark)
+            let relation: SavedCell = SavedCell(
+                cell.text, stored: old, type: cell.type, decimalMark: reading.decimalMark, dateOrder: reading.dateOrder)
+            return isVerbatim && relation == .damaged ? .other : relation
         }
         return reading.decimalMark != .comma && old == .number(cell.text) ? .same : .other
     }
@@ -143,6 +179,12 @@ struct SavedTable {
         cells.contains { $0.name == "created_at" && isSameTime($0, as: record["created_at"] ?? .null) }
     }
 
+    /// A new row may have a record's day or hour by chance, but not its millisecond.
+    private func hasExactCreation(_ record: JSONObject) -> Bool {
+        guard case .string(let text)? = record["created_at"], let time = Timestamp.parse(text) else { return false }
+        return !time.isMultiple(of: 1000)
+    }
+
     private func isSameTime(_ cell: Cell, as old: JSONValue) -> Bool {
         if cell.column.value == old { return true }
         guard case .string(let text) = old, let time = try? FieldTime(cell.text, order: reading.dateOrder) else {
@@ -156,10 +198,22 @@ struct SavedTable {
         FormulaGuard.adding(to: text) != text && FormulaGuard.removing(from: text) == text
     }
 
+    /// Looks at the id or the key of a row for which no record was found.
+    private mutating func inspectIdentity(_ id: Record.Field?, _ cells: [Cell], in row: Record) {
+        if let id, id.value != .null {
+            if stored != nil, SavedCell.looksConverted(id.cell) { findings.add(.convertedID, id, in: row) }
+            return
+        }
+        for cell in cells where updates && cell.type == .string && key.contains(cell.name) {
+            guard DecimalMark.value(of: cell.text) != nil || SavedCell.looksConverted(cell.text) else { continue }
+            keyFindings.add(.convertedKey, cell.column, in: row)
+        }
+    }
+
     private mutating func inspect(_ column: Record.Field, in row: Record) {
         guard origin != .export, case .string(let text) = column.value, let first = text.utf8.first else { return }
         if first.isDecimalDigit, SavedCell.isShortened(text) { findings.add(.shortened, column, in: row) }
-        if origin == .unknown, first == UInt8(ascii: "'"), FormulaGuard.removing(from: text) != text {
+        if origin == .unknown, FormulaGuard.removing(from: text) != text {
             findings.add(.apostrophe, column, in: row)
         }
     }
