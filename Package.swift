@@ -47,6 +47,9 @@ let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: 
 /// The tests link the modules of the release build, so that they and their dependencies compile once.
 let testable: [SwiftSetting] = [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
 
+/// The checks of exclusive access at run time take a twentieth of a write's instructions. A debug build keeps them.
+let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+
 /// Optimising the tests would take longer than running them. Nothing imports them, so they need no early interface.
 let unoptimized: [SwiftSetting] = [
     .unsafeFlags(
@@ -73,7 +76,7 @@ func module(
 ) -> Target {
     .target(
         name: name, dependencies: dependencies, path: "Sources/\(folder)", exclude: ["DESIGN.md"] + exclude,
-        swiftSettings: strict + testable + settings)
+        swiftSettings: strict + testable + unchecked + settings)
 }
 
 /// Tests may also import all that their dependencies import. None may depend on `ACSExecutable`, whose static linking

@@ -11,9 +11,8 @@ extension Node {
     ///
     /// - Parameter earlier: a token whose writes the new one covers too. This call waits for them first.
     public func syncToken(after earlier: String? = nil) async throws(NodeError) -> String {
-        var token: SyncToken = try await awaited(earlier ?? "")
-        _ = try await finishWrite(&token, [])
-        return try text(of: token)
+        let token: SyncToken = try await awaited(earlier ?? "")
+        return try text(of: token, with: await confirmWrites([]))
     }
 
     /// Waits until this node has the writes of a ``syncToken(after:)``, for at most 2 s. Later reads show those writes, or
@@ -72,31 +71,31 @@ extension Node {
         throw NodeError(.unavailable, "the node is still taking over about \(count) writes by SQL; try again later")
     }
 
-    /// The form of a token that `awaited` reads.
-    package func text(of token: SyncToken) throws(NodeError) -> String {
+    /// The text that `awaited` reads, for one of its tokens and a later write.
+    package func text(of token: consuming SyncToken, with write: Confirmation) throws(NodeError) -> String {
         guard let store else { throw NodeError(notReady: readiness) }
+        token.add(.init(stream: store.stream, head: write.head), at: driver?.now ?? .zero + .nanoseconds(1))
         return Data(token.encoded(for: store.cluster)).base64EncodedString()
     }
 
-    /// Call this after a write, with a token from `awaited`. Adds the write to the token, and waits for the replicas of
-    /// the concerns. The result is `nil` without a concern.
-    package func finishWrite(_ token: inout SyncToken, _ concerns: [ACSReplication.WriteConcern])
-        async throws(NodeError)
-        -> Wait.End?
-    {
-        guard let store, standsAlone || driver != nil else { throw NodeError(notReady: readiness) }
-        guard let driver else {
-            token.add(.init(stream: store.stream, head: 1), at: .zero + .nanoseconds(1))
-            let isMet = concerns.allSatisfy { $0.isMet(by: 1, of: store.holdupsAlone.count + 1) }
-            return concerns.isEmpty ? nil : Wait.End(isMet ? .met : .timedOut)
-        }
+    /// Waits until the replicas of the concerns have all that this node has written so far.
+    package func confirmWrites(_ concerns: [ACSReplication.WriteConcern]) async throws(NodeError) -> Confirmation {
+        guard let store else { throw NodeError(notReady: readiness) }
         // Peers cannot confirm a stream without numbers.
-        if !concerns.isEmpty, store.committedRowCount == 0 { await driver.skipFirstNumber() }
-        guard let head = await driver.positions.head(covering: store.committedRowCount) else {
-            throw NodeError(StoreError.closed)
+        if !concerns.isEmpty, store.committedRowCount == 0 { await driver?.skipFirstNumber() }
+        let confirmation: Confirmation? = await withCheckedContinuation { continuation in
+            confirmWrites(in: store, concerns) { continuation.resume(returning: $0) }
         }
-        token.add(.init(stream: store.stream, head: head), at: driver.now)
-        return concerns.isEmpty ? nil : await driver.wait(.replicas(concerns, upTo: head))
+        guard let confirmation else { throw NodeError(StoreError.closed) }
+        return confirmation
+    }
+
+    /// The same after a commit with rows, for any thread.
+    func confirmWrites(in store: Store, _ concerns: [ACSReplication.WriteConcern], reply: @escaping CommitWaits.Reply) {
+        if let driver { return driver.commitWaits.add(rowCount: store.committedRowCount, concerns, reply: reply) }
+        let isMet: Bool = concerns.allSatisfy { $0.isMet(by: 1, of: store.holdupsAlone.count + 1) }
+        reply(
+            standsAlone ? Confirmation(head: 1, end: concerns.isEmpty ? nil : Wait.End(isMet ? .met : .timedOut)) : nil)
     }
 }
 

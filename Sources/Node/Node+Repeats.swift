@@ -3,7 +3,7 @@ internal import ACSStore
 
 /// Writes that change nothing, such as a repeated create or delete. See DESIGN.md, "Repeated writes".
 extension Node {
-    /// Sends the rows of these keys again, so that `finishWrite` covers them, whoever has written them.
+    /// Sends the rows of these keys again, so that `confirmWrites` covers them, whoever has written them.
     package func cover(_ keys: [RowKey]) async {
         guard !keys.isEmpty, let store, let driver else { return }
         do { try await store.resend(keys) } catch { await driver.skipNumber() }

@@ -11,6 +11,15 @@ internal import Logging
 
 /// `Sync-Token` and write concern, around the operations on todos and records. See docs/consistency.md.
 final class Consistency: Sendable {
+    /// The writes of one request.
+    struct Transaction {
+        let writes: [RecordWrite]
+        var mode: RecordWrite.Mode = .atomic
+        /// Those of a request without `w`.
+        let concerns: [WriteConcern]
+        let answer: ([RecordOutcome]) throws -> Response
+    }
+
     private let parts: NodeParts
     private let logger: Logger
     /// Set when there is no reason to warn of a balancer, or no longer.
@@ -22,41 +31,67 @@ final class Consistency: Sendable {
     }
 
     /// The endpoint with tokens. `concerns`: those of a write without `w`.
-    func around(_ endpoint: Endpoint, concerns: @escaping @Sendable (Arguments) -> [WriteConcern] = { _ in [] })
-        -> Endpoint
-    {
+    func around(_ endpoint: Endpoint, concerns: [WriteConcern] = []) -> Endpoint {
         let isWrite = endpoint.operation.method != .get
         return endpoint.wrapped(as: endpoint.operation.withTokens) { [self] arguments, run in
-            if !isBalancerKnown.isSet { lookForBalancer(arguments.headers) }
-            var token = try await parts.node.awaited(arguments.text(Operation.Parameter.syncToken.name) ?? "")
+            let token: SyncToken =
+                if let text = tokenText(in: arguments) { try await parts.node.awaited(text) } else { SyncToken() }
             guard isWrite else { return try await run(arguments) }
-            let asked = arguments.text(Operation.Parameter.writeConcern.name).flatMap(WriteConcern.init)
-            var response: Response
-            do { response = try await run(arguments) } catch {
-                guard var problem = error as? Problem ?? Problem(failure: error), problem.tellsOfStoredState else {
-                    throw error
-                }
-                _ = try await finish(&token, asked.map { [$0] } ?? concerns(arguments), &problem.headers)
-                throw problem
-            }
-            if try await finish(&token, asked.map { [$0] } ?? concerns(arguments), &response.headers) {
-                return response
-            }
-            if response.status == .noContent { response.headers[.contentLength] = "0" }
-            response.status = .accepted
-            return response
+            let answer: Result<Response, any Error>
+            do { answer = .success(try await run(arguments)) } catch { answer = .failure(error) }
+            return try await confirm(answer, token, arguments.concerns ?? concerns)
         }
     }
 
-    /// Waits for the concerns, and adds the headers. Returns whether the concerns are met.
-    private func finish(_ token: inout SyncToken, _ concerns: [WriteConcern], _ headers: inout HTTPFields) async throws
-        -> Bool
+    /// An endpoint that writes records. Its concerns travel with the writes, so its task suspends once.
+    func endpoint(_ operation: Operation, isBrief: Bool, plan: @escaping @Sendable (Arguments) throws -> Transaction)
+        -> Endpoint
     {
-        let end: Wait.End? = try await parts.node.finishWrite(&token, concerns)
-        headers.append(HTTPField(name: .syncToken, value: try parts.node.text(of: token)))
-        guard let end else { return true }
-        headers.append(HTTPField(name: .syncReplicas, value: String(end.replicaCount)))
-        return end.cause == .met
+        Endpoint(operation.withTokens, isBrief: isBrief) { [self, node = parts.node] arguments in
+            let token: SyncToken =
+                if let text = tokenText(in: arguments) { try await node.awaited(text) } else { SyncToken() }
+            let work: Transaction = try plan(arguments)
+            let concerns: [WriteConcern] = arguments.concerns ?? work.concerns
+            let user: Int? = arguments.caller.subject == nil ? nil : ListCaller(arguments).id
+            let (outcomes, confirmation) = try await node.write(work.writes, work.mode, confirming: concerns, for: user)
+            if let confirmation { return try confirmed(work.answer(outcomes), token, confirmation) }
+            await node.cover(work.writes, outcomes)
+            return try await confirm(Result { try work.answer(outcomes) }, token, concerns)
+        }
+    }
+
+    private func tokenText(in arguments: Arguments) -> String? {
+        if !isBalancerKnown.isSet { lookForBalancer(arguments.headers) }
+        return arguments.text(Operation.Parameter.syncToken.name)
+    }
+
+    /// Waits for the concerns, also after a failure that tells of the stored state.
+    private func confirm(_ answer: Result<Response, any Error>, _ token: SyncToken, _ concerns: [WriteConcern])
+        async throws -> Response
+    {
+        switch answer {
+        case .success(let response): return try confirmed(response, token, await parts.node.confirmWrites(concerns))
+        case .failure(let error):
+            guard var problem = error as? Problem ?? Problem(failure: error), problem.tellsOfStoredState else {
+                throw error
+            }
+            try add(token, await parts.node.confirmWrites(concerns), to: &problem.headers)
+            throw problem
+        }
+    }
+
+    private func confirmed(_ response: consuming Response, _ token: SyncToken, _ write: Confirmation) throws -> Response
+    {
+        try add(token, write, to: &response.headers)
+        guard let end = write.end, end.cause != .met else { return response }
+        if response.status == .noContent { response.headers[.contentLength] = "0" }
+        response.status = .accepted
+        return response
+    }
+
+    private func add(_ token: SyncToken, _ write: Confirmation, to headers: inout HTTPFields) throws {
+        headers.append(HTTPField(name: .syncToken, value: try parts.node.text(of: token, with: write)))
+        if let end = write.end { headers.append(HTTPField(name: .syncReplicas, value: String(end.replicaCount))) }
     }
 
     private func lookForBalancer(_ headers: HTTPFields) {
@@ -66,6 +101,12 @@ final class Consistency: Sendable {
         logger.warning(
             "A request has come through a proxy: if that leads to several nodes, set node.http.balanced: true, since the id of a todo names another todo on each node"
         )
+    }
+}
+
+extension Arguments {
+    fileprivate var concerns: [WriteConcern]? {
+        text(Operation.Parameter.writeConcern.name).flatMap(WriteConcern.init).map { [$0] }
     }
 }
 

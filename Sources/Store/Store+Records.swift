@@ -71,13 +71,27 @@ extension Store {
     }
 
     /// Carries out the writes in order, in one transaction. Throws `recordsNotAdmitted`: see `StoreConfiguration.commonVersion`.
-    /// Throws `overloaded` if `ListCaller.current` has too many writes waiting.
     package func write(_ writes: [RecordWrite], mode: RecordWrite.Mode = .atomic) async throws(StoreError)
         -> [RecordOutcome]
     {
-        let caller: Int? = ListCaller.current?.id
-        if let caller, !writeShares.begin(writes.count, of: caller) { throw .overloaded }
-        defer { if let caller { writeShares.end(writes.count, of: caller) } }
-        return try await write(.records(writes, mode: mode))
+        try await write(.records(writes, mode: mode))
+    }
+
+    /// The same without a task. `reply` runs once, mostly on the writer's thread, and must return at once. It gets
+    /// `overloaded` if `user` has too many writes waiting.
+    package func submit(
+        _ writes: [RecordWrite], mode: RecordWrite.Mode, for user: Int?,
+        reply: @escaping @Sendable (Result<[RecordOutcome], StoreError>) -> Void
+    ) {
+        if let user, !writeShares.begin(writes.count, of: user) { return reply(.failure(.overloaded)) }
+        let request: WriteRequest<[RecordOutcome]> = .records(writes, mode: mode)
+        let first: FirstAnswer<[RecordOutcome]> = .init { [writeShares, count = writes.count] in
+            if let user { writeShares.end(count, of: user) }
+            reply($0)
+        }
+        writer.queue.submit(
+            LocalWrite(
+                bytes: request.bytes, arrival: wallClock().milliseconds, needsRoom: request.needsRoom,
+                reply: first.take, request.body))
     }
 }

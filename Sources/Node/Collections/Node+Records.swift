@@ -74,30 +74,41 @@ extension Node {
 
     /// Carries out the writes in one transaction. Returns when they are on this node's disk.
     package func write(_ writes: [RecordWrite], _ mode: RecordWrite.Mode) async throws(NodeError) -> [RecordOutcome] {
-        guard !writes.isEmpty else { return [] }
+        try await write(writes, mode, confirming: nil).outcomes
+    }
+
+    /// The same, and if each write has changed its record, this also waits for the replicas of the concerns. The task
+    /// suspends only once for both. Without a confirmation, call `cover` and `confirmWrites`.
+    ///
+    /// - Parameter user: the `ListCaller.id` of one who has only a share of the writer's queue.
+    package func write(
+        _ writes: [RecordWrite], _ mode: RecordWrite.Mode, confirming concerns: [ACSReplication.WriteConcern]?,
+        for user: Int? = nil
+    ) async throws(NodeError) -> (outcomes: [RecordOutcome], confirmation: Confirmation?) {
+        guard !writes.isEmpty else { return ([], nil) }
         let store: Store = try servingStore
-        let names: [String] = await replicasAfterJoins(before: writes.wireVersion)
-        guard names.isEmpty else {
-            let need: String =
-                writes.wireVersion == ReplicationMessage.recordsVersion
-                ? "records need every replica" : "$add and $remove need release 0.4.0 on every replica"
-            throw NodeError(
-                .unavailable, "\(need); upgrade, start or evict \(names.prefix(10).joined(separator: ", "))")
-        }
-        do {
-            let outcomes: [RecordOutcome] = try await store.write(writes, mode: mode)
-            noteCrowding(in: outcomes)
-            return outcomes
-        } catch {
-            guard case .tooLarge(_, let limit) = error else { throw NodeError(error) }
-            guard limit == FieldValue.maxBytes else {
-                let size: Int = RecordWrite.maxTouchedBytes >> 20
-                throw NodeError(.tooLarge, "the records of the batch have over \(size) MiB; send fewer at once")
+        if store.recordVersion < ReplicationMessage.livesVersion { try await checkReplicas(speak: writes.wireVersion) }
+        let (result, confirmation): (Result<[RecordOutcome], StoreError>, Confirmation?) = await withUnsafeContinuation
+        { task in
+            store.submit(writes, mode: mode, for: user) { [self] result in
+                guard let concerns, mode != .dryRun, case .success(let outcomes) = result,
+                    outcomes.allSatisfy({ $0.isChange })
+                else { return task.resume(returning: (result, nil)) }
+                confirmWrites(in: store, concerns) { task.resume(returning: (result, $0)) }
             }
-            throw NodeError(faults: [
-                RequestFault(message: "expected at most \(limit) bytes in a patched value", location: "body")
-            ])
         }
+        let outcomes: [RecordOutcome] = try result.mapError { NodeError(ofWrite: $0) }.get()
+        noteCrowding(in: outcomes)
+        return (outcomes, confirmation)
+    }
+
+    private func checkReplicas(speak version: UInt8) async throws(NodeError) {
+        let names: [String] = await replicasAfterJoins(before: version)
+        guard !names.isEmpty else { return }
+        let need: String =
+            version == ReplicationMessage.recordsVersion
+            ? "records need every replica" : "$add and $remove need release 0.4.0 on every replica"
+        throw NodeError(.unavailable, "\(need); upgrade, start or evict \(names.prefix(10).joined(separator: ", "))")
     }
 
     /// Carries out any number of writes to one collection, each by itself. Throws at the first that a record rejects.
@@ -114,7 +125,23 @@ extension Node {
     }
 }
 
+extension RecordOutcome {
+    fileprivate var isChange: Bool { if case .unchanged = self { false } else { !isFailure } }
+}
+
 extension NodeError {
+    fileprivate init(ofWrite error: StoreError) {
+        switch error {
+        case .tooLarge(_, FieldValue.maxBytes):
+            let message: String = "expected at most \(FieldValue.maxBytes) bytes in a patched value"
+            self.init(faults: [RequestFault(message: message, location: "body")])
+        case .tooLarge:
+            let size: Int = RecordWrite.maxTouchedBytes >> 20
+            self.init(.tooLarge, "the records of the batch have over \(size) MiB; send fewer at once")
+        default: self.init(error)
+        }
+    }
+
     fileprivate init(_ error: StoreError, of query: RecordQuery) {
         // SQLITE_ERROR and SQLITE_TOOBIG: a sum beyond 64 bits, or a function of a view that cannot take a value.
         if query.isComputed, case .failed(_, let code, let reason) = error, [1, 18].contains(code) {

@@ -48,12 +48,13 @@ package actor NodeDriver {
     private var rollouts: BatchQueue<Result<KeyRollout, KeyRollout.Refusal>>?
     private var links: [ExchangeID: ExchangeLink] = [:]
     /// The requests that wait, by the ids of their waits; `nil` after the end of `run`.
-    private var waiters: [UInt64: CheckedContinuation<Wait.End, Never>]? = [:]
+    private var waiters: [UInt64: (Wait.End) -> Void]? = [:]
     private var waitCount: UInt64 = 0
     private var hasSkippedNumber: Bool = false
     /// As of the last input.
     private var damageCount: Int = 0
     nonisolated let positions: Positions = Positions()
+    nonisolated let commitWaits: CommitWaits = .init()
     private var acceptedCount: UInt64 = 0
     /// The deadline until which the timer sleeps.
     private var armedDeadline = EngineInstant.zero
@@ -83,16 +84,17 @@ package actor NodeDriver {
                 group.addTask { await self.acceptExchanges(on: channel) }
             }
             group.addTask { await self.announceCommits() }
+            group.addTask { await self.confirmLateWrites() }
             group.addTask { await self.reportEvents() }
             group.addTask { await self.keepTime() }
             group.addTask { await self.keepMembers() }
             group.addTask { await self.runJobs() }
             group.addTask { await self.sweep() }
         }
-        positions.end()
+        commitWaits.end()
         for ends in retirements { ends.finish() }
         rollouts?.finish()
-        for waiter in (waiters.take() ?? [:]).values { waiter.resume(returning: Wait.End(.timedOut)) }
+        for waiter in (waiters.take() ?? [:]).values { waiter(Wait.End(.timedOut)) }
     }
 
     /// The time of the engines.
@@ -100,19 +102,21 @@ package actor NodeDriver {
 
     /// The core ends each wait within seconds.
     func wait(_ wait: Wait) async -> Wait.End {
-        guard waiters != nil else { return Wait.End(.timedOut) }
+        await withCheckedContinuation { continuation in begin(wait) { continuation.resume(returning: $0) } }
+    }
+
+    private func begin(_ wait: Wait, then reply: @escaping (Wait.End) -> Void) {
+        guard waiters != nil else { return reply(Wait.End(.timedOut)) }
         waitCount += 1
-        return await withCheckedContinuation { [id = waitCount] continuation in
-            waiters?[id] = continuation
-            _ = take(.wait(wait, id: id))
-        }
+        waiters?[waitCount] = reply
+        _ = take(.wait(wait, id: waitCount))
     }
 
     /// Gives a number of the stream to no message. A peer holds it only after a comparison, so with all that is stored here.
     func skipNumber() {
         hasSkippedNumber = true
         _ = take(.commitsDropped)
-        positions.noteNumbered(rowCount: 0, head: Self.ownHead(of: &core))
+        confirmWrites()
     }
 
     /// The same once in a start, since the confirmations of all later writes wait for that comparison.
@@ -219,7 +223,24 @@ package actor NodeDriver {
             if dropped > droppedCount { await feed(.commitsDropped) }
             await feed(.committed(rows))
             (takenCount, droppedCount) = (takenCount + rows.count, dropped)
-            positions.noteNumbered(rowCount: takenCount + droppedCount, head: Self.ownHead(of: &core))
+            confirmWrites(numberedRowCount: takenCount + droppedCount)
+        }
+    }
+
+    private func confirmLateWrites() async {
+        while await commitWaits.lateGroups.next() != nil { confirmWrites() }
+    }
+
+    /// Answers the writes whose rows have their numbers, or begins their waits for replicas.
+    private func confirmWrites(numberedRowCount: Int = 0) {
+        let head: UInt64 = Self.ownHead(of: &core)
+        for group in commitWaits.takeNumbered(rowCount: numberedRowCount, head: head) {
+            func answer(_ end: Wait.End?) { for reply in group.replies { reply(Confirmation(head: head, end: end)) } }
+            if group.concerns.isEmpty {
+                answer(nil)
+            } else {
+                begin(.replicas(group.concerns, upTo: head), then: answer)
+            }
         }
     }
 
@@ -291,7 +312,7 @@ package actor NodeDriver {
             case .collect(let request): jobs.append([.collect(request)])
             case .saveMembers(let members): saves.append([members])
             case .eviction(let answer): eviction = answer
-            case .waitEnded(let id, let end): waiters?.removeValue(forKey: id)?.resume(returning: end)
+            case .waitEnded(let id, let end): waiters?.removeValue(forKey: id)?(end)
             case .sweep(let time): sweeps.append([time])
             case .endBulkLoad: jobs.append([.endBulkLoad])
             case .openAPI: gate.set(Self.closure(of: &core, at: moment))

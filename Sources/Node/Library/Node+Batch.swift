@@ -86,7 +86,8 @@ extension Node {
         async throws(NodeError) -> [RecordOutcome]
     {
         let writes: [RecordWrite] = planned.map(\.write)
-        let outcomes: [RecordOutcome] = try await write(writes, .atomic)
+        let (outcomes, confirmation): ([RecordOutcome], Confirmation?) = try await write(
+            writes, .atomic, confirming: concerns.isEmpty ? nil : concerns)
         if outcomes.last?.isFailure == true, let error = planned[outcomes.count - 1].broken?.error {
             throw isBatch ? error.inBatch(at: outcomes.count - 1) : error
         }
@@ -96,11 +97,10 @@ extension Node {
         }
         if isRetried, outcomes.last == .refused { throw .otherVersion }
         await cover(writes, outcomes)
-        var end: Wait.End = Wait.End(.met)
-        if !concerns.isEmpty {
-            var token: SyncToken = SyncToken()
+        var end: Wait.End = confirmation?.end ?? Wait.End(.met)
+        if !concerns.isEmpty, confirmation == nil {
             // The write is done also if the node stops meanwhile.
-            end = (try? await finishWrite(&token, concerns)) ?? Wait.End(.timedOut)
+            end = (try? await confirmWrites(concerns))?.end ?? Wait.End(.timedOut)
         }
         for (index, outcome) in outcomes.enumerated() {
             let failure: NodeError? =

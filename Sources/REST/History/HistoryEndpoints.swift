@@ -32,7 +32,7 @@ struct HistoryEndpoints: Sendable {
                 let concerns: [WriteConcern] = resource.declaration.writeConcern.map { [$0] } ?? []
                 return [
                     consistency.around(Endpoint(operations.list) { try await versions(resource, $0) }),
-                    consistency.around(Endpoint(operations.undo) { try await undo(resource, $0) }) { _ in concerns },
+                    consistency.around(Endpoint(operations.undo) { try await undo(resource, $0) }, concerns: concerns),
                 ]
             }
     }

@@ -31,10 +31,6 @@ struct RecordEndpoints: Sendable {
 
     func all(_ consistency: Consistency, _ imports: ImportEndpoints) -> [Endpoint] {
         let byName = Dictionary(uniqueKeysWithValues: (resources + views).map { ($0.declaration.name, $0) })
-        let hasConcerns = resources.contains { $0.declaration.writeConcern != nil }
-        let batch: @Sendable (Arguments) -> RecordBatch = {
-            RecordBatch($0.body, byName, basePath: basePath, caller: $0.caller)
-        }
         let reads: RecordReads = .init(node: node, lists: lists, resources: byName)
         var batchOperation: Operation = .batch.open(to: anyone(Rights.Verb.writes))
         for problem in resources.flatMap(\.refusals)
@@ -44,9 +40,7 @@ struct RecordEndpoints: Sendable {
         let common = [
             consistency.around(
                 Endpoint(.listCollections.open(to: anyone([.read]))) { try await listCollections($0) }),
-            consistency.around(
-                Endpoint(batchOperation) { try await write(batch($0), $0) },
-                concerns: { hasConcerns ? batch($0).concerns : [] }),
+            consistency.endpoint(batchOperation, isBrief: false) { try batch(of: byName, $0) },
             imports.ofRecords(byName.filter { $0.value.declaration.layout.view == nil }),
         ]
         let ofViews: [Endpoint] = views.flatMap { view in
@@ -60,17 +54,17 @@ struct RecordEndpoints: Sendable {
             + resources.flatMap { resource in
                 let operations = resource.operations
                 let concerns = resource.declaration.writeConcern.map { [$0] } ?? []
-                let endpoints =
-                    [
-                        Endpoint(resource.listOperation, isBrief: true) { try await reads.list(resource, $0) },
-                        Endpoint(operations.get, isBrief: true) { try await reads.get(resource, $0) },
-                    ]
+                return [
+                    consistency.around(
+                        Endpoint(resource.listOperation, isBrief: true) { try await reads.list(resource, $0) }),
+                    consistency.around(Endpoint(operations.get, isBrief: true) { try await reads.get(resource, $0) }),
+                ]
                     + operations.writes.map { operation in
-                        Endpoint(operation, isBrief: true) { [method = operation.method] in
-                            try await write(method, resource, $0)
+                        consistency.endpoint(operation, isBrief: true) {
+                            [action = RecordWrite.Action(operation.method)] in
+                            try write(action, resource, concerns, $0)
                         }
                     }
-                return endpoints.map { consistency.around($0) { _ in concerns } }
             }
     }
 
@@ -113,40 +107,40 @@ struct RecordEndpoints: Sendable {
         }
     }
 
-    private func write(_ method: HTTPRequest.Method, _ resource: RecordResource, _ arguments: Arguments) async throws
-        -> Response
+    private func write(
+        _ action: RecordWrite.Action, _ resource: RecordResource, _ concerns: [WriteConcern], _ arguments: Arguments
+    ) throws
+        -> Consistency.Transaction
     {
         let request: RecordResource.Request = .init(
-            action: RecordWrite.Action(method, creates: arguments.boolean("create") == true), id: arguments.text("id"),
+            action: action == .patch && arguments.boolean("create") == true ? .upsert : action,
+            id: arguments.text("id"),
             body: arguments.body, faults: arguments.bodyFaults, conditions: try Preconditions(arguments),
             ttl: arguments.text(TimeToLive.parameter.name))
         let plan: RecordResource.Plan = try resource.plan(
             request, for: arguments.caller, Rights(arguments.caller, resource.declaration))
         try resource.admit(plan, arguments, on: node)
-        guard let outcome = try await commit([plan.write], .atomic, arguments).first else { throw Problem.unexpected }
-        let answer = try resource.answer(to: outcome, of: plan)
-        guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }
-        return answer.row.map { response(answer.status, $0, resource) } ?? Response(status: answer.status)
+        return Consistency.Transaction(writes: [plan.write], concerns: concerns) { outcomes in
+            guard let outcome = outcomes.first else { throw Problem.unexpected }
+            let answer: RecordResource.Answer = try resource.answer(to: outcome, of: plan)
+            guard !answer.isHidden else { return .json(answer.status, resource.body(of: answer)) }
+            return answer.row.map { Self.response(answer.status, $0, resource) } ?? Response(status: answer.status)
+        }
     }
 
-    private func write(_ batch: RecordBatch, _ arguments: Arguments) async throws -> Response {
+    private func batch(of all: [String: RecordResource], _ arguments: Arguments) throws -> Consistency.Transaction {
+        let batch: RecordBatch = .init(arguments.body, all, basePath: basePath, caller: arguments.caller)
         try batch.admit(arguments, on: node)
-        return .json(
-            .ok, try batch.answer(to: await commit(batch.writes, batch.problem == nil ? .atomic : .dryRun, arguments)))
+        return Consistency.Transaction(
+            writes: batch.writes, mode: batch.problem == nil ? .atomic : .dryRun, concerns: batch.concerns
+        ) {
+            .json(.ok, try batch.answer(to: $0))
+        }
     }
 
-    private func commit(_ writes: [RecordWrite], _ mode: RecordWrite.Mode, _ arguments: Arguments) async throws
-        -> [RecordOutcome]
+    private static func response(_ status: HTTPResponse.Status, _ row: EncodedRow, _ resource: RecordResource)
+        -> Response
     {
-        let outcomes: [RecordOutcome] =
-            arguments.caller.subject == nil
-            ? try await node.write(writes, mode)
-            : try await ListCaller(arguments).run { try await node.write(writes, mode) }
-        await node.cover(writes, outcomes)
-        return outcomes
-    }
-
-    private func response(_ status: HTTPResponse.Status, _ row: EncodedRow, _ resource: RecordResource) -> Response {
         var headers = HTTPFields.json(resource.tag(of: row))
         if status == .created { headers[.location] = resource.location(of: row.key) }
         return .json(status, resource.text(row), headers)

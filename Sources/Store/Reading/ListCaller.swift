@@ -1,4 +1,4 @@
-/// The client for which a task reads lists, or writes records.
+/// The client for which a task reads lists.
 package struct ListCaller: Sendable {
     /// `nil`: the node or the embedding program reads for itself.
     @TaskLocal package static var current: ListCaller?
