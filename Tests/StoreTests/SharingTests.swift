@@ -32,7 +32,12 @@ struct SharingTests {
         let shop = try Shop()
         let store = shop.store
         func write(as id: Int) async -> StoreError? {
-            await failure { try await ListCaller(id: id).run { _ = try await store.write([product(.put, "a")]) } }
+            await withCheckedContinuation { task in
+                store.submit([product(.put, "a")], mode: .atomic, for: id) { result in
+                    if case .failure(let error) = result { return task.resume(returning: error) }
+                    task.resume(returning: nil)
+                }
+            }
         }
         #expect(store.writeShares.begin(WriteShares.maxWriteCount, of: 1))
         #expect(await write(as: 1) == .overloaded)
