@@ -29,7 +29,10 @@ public final class BatchQueue<Element: Sendable>: @unchecked Sendable {
     @usableFromInline var bytes = 0
     @usableFromInline var dropped = 0
     @usableFromInline var isFinished = false
-    @usableFromInline var waiter: CheckedContinuation<Void, Never>?
+    /// Whether a burst has enlarged the storage of `elements`. Only a small storage is kept for the next batch.
+    @usableFromInline var hasGrown: Bool = false
+    /// Resumed exactly once, since only `takeWaiter` hands it out.
+    @usableFromInline var waiter: UnsafeContinuation<Void, Never>?
 
     /// `size` gives the bytes of an element, for `maxBytes`. An element larger than `maxBytes` is dropped at once.
     @inlinable public init(maxBytes: Int = .max, maxCount: Int, size: @escaping @Sendable (Element) -> Int = { _ in 1 })
@@ -62,6 +65,7 @@ public final class BatchQueue<Element: Sendable>: @unchecked Sendable {
             }
             elements.append(element)
             bytes += elementBytes
+            if elements.count > 64 { hasGrown = true }
             while bytes > maxBytes || elements.count > maxCount { lost.append(takeOldest()) }
         }
         dropped += lost.count
@@ -121,7 +125,15 @@ public final class BatchQueue<Element: Sendable>: @unchecked Sendable {
             defer { lock.release() }
             return isFinished ? .finished : .empty
         }
+        if elements.count <= limit, !hasGrown {
+            let all: [Element] = Array(elements)
+            elements.removeAll(keepingCapacity: true)
+            bytes = 0
+            lock.release()
+            return .batch(all)
+        }
         if elements.count <= limit {
+            hasGrown = false
             var all = Deque<Element>()
             swap(&all, &elements)
             bytes = 0
@@ -137,7 +149,7 @@ public final class BatchQueue<Element: Sendable>: @unchecked Sendable {
 
     @inlinable func wait() async {
         await withTaskCancellationHandler {
-            await withCheckedContinuation { continuation in
+            await withUnsafeContinuation { continuation in
                 lock.take()
                 let isNeeded = elements.isEmpty && !isFinished && !Task.isCancelled
                 if isNeeded {
@@ -156,7 +168,7 @@ public final class BatchQueue<Element: Sendable>: @unchecked Sendable {
     }
 
     /// Called with the lock held.
-    @inlinable func takeWaiter() -> CheckedContinuation<Void, Never>? {
+    @inlinable func takeWaiter() -> UnsafeContinuation<Void, Never>? {
         defer { waiter = nil }
         return waiter
     }

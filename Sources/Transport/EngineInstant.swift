@@ -33,6 +33,12 @@ public struct EngineInstant: Hashable, Comparable, Sendable, CustomStringConvert
         return .zero - .nanoseconds(Int64(clamping: earlier.nanoseconds - later.nanoseconds))
     }
 
+    /// The earlier of two deadlines; `nil` if there is neither.
+    package static func earlier(_ first: EngineInstant?, _ second: EngineInstant?) -> EngineInstant? {
+        guard let one = first, let other = second else { return first ?? second }
+        return min(one, other)
+    }
+
     /// Whole milliseconds since the start.
     public var wholeMilliseconds: Int64 { Int64(nanoseconds / 1_000_000) }
 
@@ -43,6 +49,8 @@ public struct EngineInstant: Hashable, Comparable, Sendable, CustomStringConvert
 extension Duration {
     /// This duration in nanoseconds, clamped to the range of `Int64` (292 years).
     public var wholeNanoseconds: Int64 {
+        // Up to nine seconds need no division of 128 bits.
+        if let short = Int64(exactly: self.attoseconds) { return short / 1_000_000_000 }
         let (seconds, attoseconds) = components
         let (whole, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
         if overflow { return seconds < 0 ? .min : .max }

@@ -39,6 +39,7 @@ package struct SipHash: Hashable, Sendable {
             v3 = key1 ^ 0x7465_6462_7974_6573
         }
 
+        @inline(__always)
         mutating func absorb(_ word: UInt64) {
             v3 ^= word
             round()

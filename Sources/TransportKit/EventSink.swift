@@ -75,13 +75,13 @@ public final class EventSink: @unchecked Sendable {
     /// Reports the counted drops if they are due; with `isLast` at once.
     public func report(isLast: Bool = false) {
         let events: [TransportEvent] = lock.withLock {
-            let now = ContinuousClock.now
             if drops.isEmpty { return [] }
+            let now = ContinuousClock.now
             if !isLast, let last = lastDropReport, now - last < Self.dropInterval { return [] }
             lastDropReport = now
             defer { drops = [:] }
             return DropCause.allCases.compactMap { cause in drops[cause].map { .dropped(cause, count: $0) } }
         }
-        queue.append(events)
+        if !events.isEmpty { queue.append(events) }
     }
 }

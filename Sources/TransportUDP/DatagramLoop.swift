@@ -95,13 +95,12 @@ final class DatagramLoop {
     /// The time until the next deadline. Negative when there is none, so that an idle node does not wake up.
     private func timeoutNanoseconds(stopBy: EngineInstant?) -> Int64 {
         let hasUnsent = firstUnsent < unsentEnd
-        var deadlines = [stopBy, hasUnsent ? retryAt : nil]
-        if !isBlocked && retryAt == nil { deadlines.append(hasUnsent ? .zero : gossip.nextDeadline) }
-        var timeout: Int64 = -1
-        let now = now
-        if let earliest = deadlines.compactMap({ $0 }).min() {
-            timeout = max(0, (earliest - now).wholeNanoseconds)
+        var earliest: EngineInstant? = EngineInstant.earlier(stopBy, hasUnsent ? retryAt : nil)
+        if !isBlocked && retryAt == nil {
+            earliest = EngineInstant.earlier(earliest, hasUnsent ? EngineInstant.zero : gossip.nextDeadline)
         }
+        var timeout: Int64 = -1
+        if let earliest { timeout = max(0, (earliest - now).wholeNanoseconds) }
         if let due = inlets.events.reportDue {
             let wait = max(0, (due - .now).wholeNanoseconds)
             timeout = timeout < 0 ? wait : min(timeout, wait)

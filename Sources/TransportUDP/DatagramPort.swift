@@ -134,8 +134,9 @@ final class DatagramPort: @unchecked Sendable {
     func takeOrders() -> Orders {
         // This comes before the queues are read, so that messages added later wake the thread again.
         wakeup.take()
-        var commands: [Command] = []
-        for queue in outbox.all { commands += queue.takeNow() }
+        let membership: [Command] = outbox.membership.takeNow()
+        let replication: [Command] = outbox.replication.takeNow()
+        let commands: [Command] = membership.isEmpty ? replication : membership + replication
         return lock.withLock {
             defer { (peers, keyring) = (nil, nil) }
             return Orders(commands: commands, peers: peers, keyring: keyring, isStopping: isStopping)

@@ -9,24 +9,26 @@ extension Gossip {
         news.enter(now)
         if let round = nextRound, round <= now { runRound(at: now) }
         var packets: [Packet] = []
+        if hasWaiting { packets.reserveCapacity(min(limit, ready.count + active.count)) }
         while packets.count < limit, let packet = ready.popFirst() { packets.append(packet) }
         var heldBack: [PeerAddress] = []
         while packets.count < limit, let address = active.popFirst() {
-            guard let due = destinations[address]?.nextDue else { continue }
-            if isPaced(due, at: now) {
+            guard let index = destinations.index(forKey: address) else { continue }
+            if isPaced(destinations.values[index].nextDue, at: now) {
                 heldBack.append(address)
                 continue
             }
-            // The destination is removed while it changes: changed inside the dictionary, its queues would be copied
+            // The destination is taken out while it changes: changed inside the dictionary, its queues would be copied
             // for each packet.
-            guard var destination = destinations.removeValue(forKey: address) else { continue }
+            var destination: Destination = Destination()
+            swap(&destination, &destinations.values[index])
             if let content = pack(for: &destination, at: now) {
                 destination.nextDue = max(destination.nextDue, now) + configuration.packetInterval
                 packets.append(Packet(destination: address, content: content))
             }
             destination.isActive = !destination.isIdle
             if destination.isActive { active.append(address) }
-            destinations[address] = destination
+            destinations.values[index] = destination
         }
         for address in heldBack { active.append(address) }
         heldBackUntil = !heldBack.isEmpty && active.count == heldBack.count ? now + configuration.pacingPause : nil

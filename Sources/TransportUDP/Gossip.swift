@@ -30,6 +30,13 @@ package struct Gossip: Sendable {
 
         func hasWaiting(_ channel: Channel) -> Bool { !waiting[channel].isEmpty }
         var isIdle: Bool { waiting.membership.isEmpty && waiting.replication.isEmpty }
+
+        /// Adds a waiting part. Returns whether this has made the destination active.
+        mutating func add(_ number: Int, on channel: Channel) -> Bool {
+            waiting[channel].append(number)
+            defer { isActive = true }
+            return !isActive
+        }
     }
 
     /// The most remembered addresses that are not peers. Messages to further ones are dropped.
@@ -95,9 +102,10 @@ package struct Gossip: Sendable {
     package var hasWaiting: Bool { !active.isEmpty || !ready.isEmpty }
 
     /// The earliest time at which `nextPackets` returns packets; `nil` when nothing waits.
+    @inline(__always)  // A call would copy the whole value out of its owner.
     package var nextDeadline: EngineInstant? {
         if !ready.isEmpty || (!active.isEmpty && heldBackUntil == nil) { return .zero }
-        return [nextRound, heldBackUntil].compactMap { $0 }.min()
+        return EngineInstant.earlier(nextRound, heldBackUntil)
     }
 
     /// Counts a part that was put into a packet. On `replication` the type byte in front does not belong to the
@@ -108,7 +116,8 @@ package struct Gossip: Sendable {
 
     /// The number of messages dropped since the last call, by cause.
     package mutating func takeDrops() -> [DropCause: Int] {
-        let total = waitingParts.all.reduce(0) { $0 + $1.droppedCount } + queues.all.reduce(0) { $0 + $1.droppedCount }
+        var total: Int = waitingParts.membership.droppedCount + waitingParts.replication.droppedCount
+        total += queues.membership.droppedCount + queues.replication.droppedCount
         if total > countedDrops { drops[.sendQueueFull, default: 0] += total - countedDrops }
         countedDrops = total
         defer { drops = [:] }
@@ -158,7 +167,7 @@ extension Gossip {
             return
         }
         // A flood from many addresses must not fill the memory with answers.
-        guard destinations[peer] != nil || strangerCount < Self.maxStrangers else {
+        guard strangerCount < Self.maxStrangers || destinations[peer] != nil else {
             drops[.sendQueueFull, default: 0] += 1
             return
         }
@@ -259,9 +268,7 @@ extension Gossip {
         let number = waitingParts[channel].add(
             part, key: key, readers: targets.count, isRepeated: isRepeated)
         for address in targets {
-            destinations[address, default: Destination()].waiting[channel].append(number)
-            if destinations[address]?.isActive == false {
-                destinations[address]?.isActive = true
+            if destinations[address, default: Destination()].add(number, on: channel) {
                 active.append(address)
                 heldBackUntil = nil
             }

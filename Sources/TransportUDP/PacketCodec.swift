@@ -86,8 +86,10 @@ package enum PacketCodec {
     package static func encode(_ parts: [[UInt8]]) -> [UInt8] {
         if parts.count == 1 { return parts[0] }
         precondition(parts.count <= maxParts, "\(parts.count) parts in one packet")
-        var packet: [UInt8] = [compoundType, UInt8(parts.count)]
-        packet.reserveCapacity(maxPacketBytes)
+        var packet: [UInt8] = []
+        packet.reserveCapacity(parts.reduce(compoundHeaderBytes) { $0 + lengthBytes + $1.count })
+        packet.append(compoundType)
+        packet.append(UInt8(parts.count))
         for part in parts { packet.append(bigEndian: UInt16(part.count)) }
         for part in parts { packet += part }
         return packet

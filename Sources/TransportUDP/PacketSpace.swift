@@ -5,7 +5,10 @@ struct PacketSpace {
     /// The size of the parts and their lengths in a compound, including its header.
     private var used = PacketCodec.compoundHeaderBytes
 
-    init(capacity: Int) { self.capacity = capacity }
+    init(capacity: Int) {
+        self.capacity = capacity
+        parts.reserveCapacity(8)
+    }
 
     var partCount: Int { parts.count }
 

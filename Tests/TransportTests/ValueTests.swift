@@ -99,6 +99,10 @@ struct EngineInstantTests {
     @Test("Durations in nanoseconds stop at the limits of `Int64`")
     func nanoseconds() {
         #expect(Duration.milliseconds(-1).wholeNanoseconds == -1_000_000)
+        #expect(Duration(attoseconds: -1_999_999_999).wholeNanoseconds == -1)
+        for count: Int64 in [9_223_372_036, 9_223_372_037, -9_223_372_036, -9_223_372_037] {
+            #expect(Duration.nanoseconds(count).wholeNanoseconds == count)
+        }
         #expect(Duration.seconds(Int64.max).wholeNanoseconds == .max)
         #expect(Duration.seconds(Int64.min).wholeNanoseconds == .min)
         #expect(Duration.milliseconds(2_500).inSeconds == 2.5)

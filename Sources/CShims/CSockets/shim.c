@@ -92,13 +92,14 @@ int cs_receive(int descriptor, cs_datagram *datagrams, unsigned count, uint32_t 
     struct iovec vectors[CS_BATCH];
     struct sockaddr_storage addresses[CS_BATCH];
     if (count > CS_BATCH) count = CS_BATCH;
-    memset(headers, 0, count * sizeof headers[0]);
     for (unsigned index = 0; index < count; index++) {
         vectors[index] = (struct iovec){.iov_base = datagrams[index].data, .iov_len = capacity};
-        headers[index].msg_hdr.msg_iov = &vectors[index];
-        headers[index].msg_hdr.msg_iovlen = 1;
-        headers[index].msg_hdr.msg_name = &addresses[index];
-        headers[index].msg_hdr.msg_namelen = sizeof addresses[index];
+        headers[index].msg_hdr = (struct msghdr){
+            .msg_name = &addresses[index],
+            .msg_namelen = sizeof addresses[index],
+            .msg_iov = &vectors[index],
+            .msg_iovlen = 1,
+        };
     }
     int received = recvmmsg(descriptor, headers, count, MSG_DONTWAIT, NULL);
     if (received < 0) return -errno;
