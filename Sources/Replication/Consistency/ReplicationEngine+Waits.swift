@@ -25,7 +25,7 @@ extension ReplicationEngine {
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
         var effects = payDebts(holding)
         guard !waits.entries.isEmpty else { return effects }
-        let replicas = otherReplicas.map(\.nodeID)
+        let replicas: [NodeID] = gc.others.ids
         let replicaCount: Int? = knowsCluster ? replicas.count + 1 : nil
         let confirmedHeads: [UInt64] = replicas.map { uses(.confirmations) ? waits.confirmed[$0] ?? 0 : .max }
         var lacking: [StreamID: UInt64] = [:]
@@ -156,7 +156,7 @@ extension ReplicationEngine {
 
     private func storedHead(of origin: NodeID, _ unmerged: [StreamID: UInt64]) -> Head? {
         if let since = waits.passedOverAt, table.state(origin).standing.coveredUntil ?? .zero <= since { return nil }
-        return streams.storedHeads(of: [origin], firstUnmerged: unmerged).first
+        return streams.storedHead(of: origin, firstUnmerged: unmerged)
     }
 
     /// Whether the node is no replica any more. A renamed cluster has new ids, and its roster has forgotten the old ones. But
@@ -173,10 +173,14 @@ extension ReplicationEngine {
 
     private mutating func payDebts(_ holding: Holding) -> [Effect] {
         var effects: [Effect] = []
-        for (node, debt) in waits.debts.sorted(by: { $0.key < $1.key }) {
-            let head = held(debt.wanted.stream, holding)
-            guard head > debt.told, let peer = table[node] else { continue }
-            waits.debts[node] = head < debt.wanted.head ? Waits.Debt(wanted: debt.wanted, told: head) : nil
+        var due: [(peer: ReplicationPeer, debt: Waits.Debt, head: UInt64)] = []
+        for (node, debt) in waits.debts {
+            let head: UInt64 = held(debt.wanted.stream, holding)
+            if head > debt.told, let peer = table[node] { due.append((peer, debt, head)) }
+        }
+        if due.count > 1 { due.sort { $0.peer.nodeID < $1.peer.nodeID } }
+        for (peer, debt, head) in due {
+            waits.debts[peer.nodeID] = head < debt.wanted.head ? Waits.Debt(wanted: debt.wanted, told: head) : nil
             effects.append(tell(peer, [Head(stream: debt.wanted.stream, head: head)]))
         }
         return effects

@@ -21,7 +21,7 @@ struct MergeLedger: Sendable {
             _ changes: ReplicationMessage.Changes, relay: (message: [UInt8], skipping: [PeerAddress])?
         ) {
             let range = rows.count..<(rows.count + changes.rows.count)
-            rows += changes.rows
+            if rows.isEmpty { rows = changes.rows } else { rows += changes.rows }
             messages.append(
                 Message(stream: changes.stream, sequence: changes.sequence, rows: range, relay: relay))
         }
@@ -39,9 +39,13 @@ struct MergeLedger: Sendable {
     /// For each stream, the lowest number that has arrived and is not in the store yet.
     var firstUnmerged: [StreamID: UInt64] {
         var first: [StreamID: UInt64] = [:]
-        for message in messages.values.joined() + batch.messages {
-            first[message.stream] = min(first[message.stream] ?? message.sequence, message.sequence)
+        func note(_ list: [Message]) {
+            for message in list where first[message.stream].map({ message.sequence < $0 }) ?? true {
+                first[message.stream] = message.sequence
+            }
         }
+        for list in messages.values { note(list) }
+        note(batch.messages)
         return first
     }
 

@@ -62,11 +62,16 @@ struct PeerClocks: Sendable {
         wallMilliseconds: Int64, at now: EngineInstant, isHere: (NodeID) -> Bool
     ) -> (hold: ClockHold, state: ClockState) {
         let own = Self.epoch(wallMilliseconds, at: now)
-        let known = clocks.filter { now - $0.value.at < Self.memory }
-        let here = known.filter { isHere($0.key) }.map { $0.value.value }
+        var here: [Int64] = []
+        var away: [Int64] = []
+        here.reserveCapacity(clocks.count + 1)
+        for (node, clock) in clocks where now - clock.at < Self.memory {
+            if isHere(node) { here.append(clock.value) } else { away.append(clock.value) }
+        }
+        if away.isEmpty { return Self.judge(own, here) }
         let verdict = Self.judge(own, here)
-        if verdict.hold.isConfirmed || known.count == here.count { return verdict }
-        let all = Self.judge(own, known.values.map { $0.value })
+        if verdict.hold.isConfirmed { return verdict }
+        let all = Self.judge(own, here + away)
         return all.hold.isConfirmed ? all : verdict
     }
 
@@ -78,9 +83,11 @@ struct PeerClocks: Sendable {
         return Self.judge(Self.epoch(wallMilliseconds, at: now), here).hold.earliest.map { $0 + now.wholeMilliseconds }
     }
 
-    private static func judge(_ own: Int64, _ others: [Int64]) -> (hold: ClockHold, state: ClockState) {
-        guard !others.isEmpty else { return (.none, .alone) }
-        let all = (others + [own]).sorted()
+    private static func judge(_ own: Int64, _ others: consuming [Int64]) -> (hold: ClockHold, state: ClockState) {
+        var all: [Int64] = consume others
+        guard !all.isEmpty else { return (.none, .alone) }
+        all.append(own)
+        all.sort()
         let skew = WallReading.allowedSkewMilliseconds
         let median = all[(all.count - 1) / 2]
         let agreeing = all.count { abs($0 - median) <= skew }

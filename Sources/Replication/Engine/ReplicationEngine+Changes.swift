@@ -31,7 +31,7 @@ extension ReplicationEngine {
                 effects += try receive(arrival, isFresh: areFresh, summary, at: now)
             } catch { effects += note(error, from: arrival.sender) }
         }
-        return effects + mergeBatch()
+        return effects.isEmpty ? mergeBatch() : effects + mergeBatch()
     }
 
     private mutating func receive(

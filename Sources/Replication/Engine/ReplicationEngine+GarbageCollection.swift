@@ -14,6 +14,8 @@ extension ReplicationEngine {
         var admission = Admission()
         var retirement: Retirement?
         var reportedHoldups: Set<NodeID> = []
+        /// See `listReplicas`.
+        var others: (replicas: [Roster.Replica], ids: [NodeID]) = ([], [])
     }
 
     /// Call this before each input. `wallMilliseconds`: the reading of this node's wall clock.
@@ -23,7 +25,11 @@ extension ReplicationEngine {
     ) -> [Effect] {
         (gc.tombstoneCount, gc.wallMilliseconds) = (tombstoneCount, wallMilliseconds)
         gc.rescuedCount = rescuedCount
-        defer { gc.state = state }
+        let hasNewRoster: Bool = state.roster != gc.state.roster
+        defer {
+            gc.state = state
+            if hasNewRoster { listReplicas() }
+        }
         if state.isFull, !gc.state.isFull { return [.emit(.rosterFull)] + noteChange(to: state, at: now) }
         return noteChange(to: state, at: now)
     }
@@ -42,6 +48,7 @@ extension ReplicationEngine {
     /// Sets this node, and the members that may hold data: living ones, failed ones, and those of earlier runs.
     package mutating func setMembers(_ members: [Roster.Replica], local: Roster.Replica) {
         gc.keeper.setMembers(members, local: local)
+        listReplicas()
     }
 
     /// Whether a walk can bring a roster. Version 1 has none.
@@ -88,7 +95,7 @@ extension ReplicationEngine {
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {
         guard gc.tombstoneCount > 0, versions.hasGC, mayLead, !gc.state.isFull,
-            case let replicas = otherReplicas.map(\.nodeID), replicas.allSatisfy(table.has)
+            case let replicas = gc.others.ids, replicas.allSatisfy(table.has)
         else {
             gc.collector.rest(at: now)
             return []
@@ -118,12 +125,17 @@ extension ReplicationEngine {
     }
 
     /// A peer of version 1 counts even if it was evicted. It cannot return to the roster, and takes writes all the same.
-    var otherReplicas: [Roster.Replica] {
+    var otherReplicas: [Roster.Replica] { gc.others.replicas }
+
+    /// Call this when the roster, the members or the peers have changed. Waits read the list after each input.
+    mutating func listReplicas() {
         var roster = gc.keeper.complete(gc.state.roster)
         for member in gc.keeper.members where table[member.nodeID]?.versions.hasGC == false {
             roster.admit(member)
         }
-        return roster.replicas.filter { $0.nodeID != own.id.origin }
+        let local: NodeID = own.id.origin
+        let replicas: [Roster.Replica] = roster.replicas.filter { $0.nodeID != local }
+        gc.others = (replicas, replicas.map(\.nodeID))
     }
 
     /// Reports a replica once, when tombstones wait for it and it has missed three rounds.

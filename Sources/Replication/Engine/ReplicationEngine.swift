@@ -151,6 +151,7 @@ package struct ReplicationEngine: Sendable {
         let uncompared = proof.holds ? [] : peers.filter { !proof.covers(table.state($0.nodeID).standing) }
         let confirming: [ReplicationPeer] = peers.filter { waits.confirmed[$0.nodeID] != nil }
         let change = table.replace(with: newPeers, own: own.id.origin, at: now)
+        listReplicas()
         // Another disk may have that id at the new address, if a database was copied.
         for peer in confirming where table[peer.nodeID]?.address != peer.address { waits.confirmed[peer.nodeID] = nil }
         table.isInRush = isInRush

@@ -118,10 +118,13 @@ struct Streams: Sendable {
     func storedHeads(
         of origins: some Sequence<NodeID>, firstUnmerged: [StreamID: UInt64]
     ) -> [ReplicationMessage.StreamHead] {
-        origins.compactMap { origin in
-            guard let stream = followed[origin] else { return hasAnswer ? answer?[origin] : nil }
-            return storedHead(of: stream, origin, firstUnmerged: firstUnmerged)
-        }
+        origins.compactMap { storedHead(of: $0, firstUnmerged: firstUnmerged) }
+    }
+
+    /// The same for one stream.
+    func storedHead(of origin: NodeID, firstUnmerged: [StreamID: UInt64]) -> ReplicationMessage.StreamHead? {
+        guard let stream = followed[origin] else { return hasAnswer ? answer?[origin] : nil }
+        return storedHead(of: stream, origin, firstUnmerged: firstUnmerged)
     }
 
     private func storedHead(

@@ -125,7 +125,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     package static func changesHeader(
         stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), version: UInt8 = 1
     ) -> [UInt8] {
-        var bytes = [version, Kind.changes.rawValue]
+        var bytes: [UInt8] = beginning(of: .changes, version: version)
         bytes.append(bigEndian: stream.origin.rawValue)
         bytes.append(bigEndian: stream.start)
         bytes.append(bigEndian: sequence)
@@ -154,10 +154,19 @@ package enum ReplicationMessage: Hashable, Sendable {
 
     /// The bytes of a question or an answer.
     package static func encode(_ heads: Heads, as kind: Kind) -> [UInt8] {
-        var bytes = [recordsVersion, kind.rawValue]
+        var bytes: [UInt8] = beginning(of: kind, version: recordsVersion)
         bytes.append(bigEndian: heads.sender.origin.rawValue)
         bytes.append(bigEndian: heads.sender.start)
         for head in heads.heads { head.append(to: &bytes) }
+        return bytes
+    }
+
+    /// The first two bytes of a message, with room for a header or for one head.
+    private static func beginning(of kind: Kind, version: UInt8) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(48)
+        bytes.append(version)
+        bytes.append(kind.rawValue)
         return bytes
     }
 
