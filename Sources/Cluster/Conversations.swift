@@ -37,7 +37,7 @@ struct Conversations<Talk: Sendable>: Sendable {
     var isFull: Bool { entries.count >= Self.limit }
     /// Read after every input. It uses a closure because a key path in a generic type costs more than the rest of an
     /// input.
-    var nextDeadline: EngineInstant? { entries.values.lazy.compactMap { $0.deadline }.min() }
+    var nextDeadline: EngineInstant? { entries.isEmpty ? nil : entries.values.lazy.compactMap { $0.deadline }.min() }
 
     /// Adds an exchange that this node dials. The transport has a deadline of its own for the dial.
     mutating func dial(_ peer: PeerAddress, _ talk: Talk) -> NodeCore.Effect {

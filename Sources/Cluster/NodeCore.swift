@@ -20,6 +20,8 @@ package struct NodeCore: Sendable {
     package private(set) var replication: ReplicationEngine
     /// The key engine, for reading.
     package private(set) var keys: KeyEngine
+    /// Earliest instant at which `.tick` has work.
+    package private(set) var nextDeadline: EngineInstant = .zero
     private var membershipExchanges = MembershipExchanges()
     private var replicationExchanges: ReplicationExchanges
     private var peerChanges = PeerChanges()
@@ -50,6 +52,7 @@ package struct NodeCore: Sendable {
         self.keys = KeyEngine(keys, name: local.name)
         founding = ClusterFounding(name: local.cluster?.name, membership.joining, at: now)
         replicationExchanges = ReplicationExchanges(node: local.nodeID, replication)
+        findDeadline()
     }
 
     // MARK: - State
@@ -112,8 +115,8 @@ package struct NodeCore: Sendable {
             + replicationExchanges.occupancy
     }
 
-    /// Earliest instant at which `.tick` has work.
-    package var nextDeadline: EngineInstant {
+    /// The deadline is stored, because the compiler copies the whole core for a getter.
+    private mutating func findDeadline() {
         var earliest = replication.nextDeadline
         func consider(_ deadline: EngineInstant?) { if let deadline { earliest = min(earliest, deadline) } }
         consider(membership.nextDeadline)
@@ -122,7 +125,7 @@ package struct NodeCore: Sendable {
         consider(keys.nextDeadline)
         consider(peerChanges.deadline)
         consider(saving.deadline)
-        return earliest
+        nextDeadline = earliest
     }
 
     // MARK: - Inputs
@@ -194,6 +197,7 @@ package struct NodeCore: Sendable {
         while let effect = keys.nextEffect(at: moment.time) { carryOut(effect, moment, &out) }
         carryOut(replication.judgeClosure(moment.summary, at: moment.time), moment, &out)
         if replication.hasWaits { carryOut(replication.advanceWaits(at: moment.time), moment, &out) }
+        findDeadline()
         return out
     }
 

@@ -45,7 +45,7 @@ struct StartWatch: Sendable {
     mutating func moved(at now: EngineInstant) { hereSince = now }
 
     /// When the result of one of the functions below may change at the latest.
-    var nextDeadline: EngineInstant? { [deadline, waitsUntil].compactMap { $0 }.min() }
+    var nextDeadline: EngineInstant? { EngineInstant.earlier(deadline, waitsUntil) }
 
     mutating func begin(hasData: Bool, at now: EngineInstant) {
         self.hasData = hasData

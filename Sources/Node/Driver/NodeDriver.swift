@@ -259,7 +259,7 @@ package actor NodeDriver {
 
     private func keepTime() async {
         while !Task.isCancelled {
-            armedDeadline = Self.nextDeadline(of: &core)
+            armedDeadline = core.nextDeadline
             await alarm.wait(until: armedDeadline)
             guard !Task.isCancelled else { return }
             await takeWaiting()
@@ -329,7 +329,7 @@ package actor NodeDriver {
         damageCount = moment.damageCount
         gate.isProved.set(!core.replication.needsProof)
         if movesGate { gate.set(Self.closure(of: &core, at: moment)) }
-        let deadline = Self.nextDeadline(of: &core)
+        let deadline = core.nextDeadline
         // The ack of a probe puts the deadline off. Changes do so too often to set the timer each time.
         let mayBeAck = if case .arrived(_, on: .membership) = input { true } else { false }
         if mayBeAck, let age = Self.ageOfCompleteData(of: &core, at: moment) {
@@ -344,9 +344,6 @@ package actor NodeDriver {
     }
 
     /// Without `inout` the compiler copies the whole core for this question.
-    @inline(never)
-    private static func nextDeadline(of core: inout NodeCore) -> EngineInstant { core.nextDeadline }
-
     @inline(never)
     private static func ownHead(of core: inout NodeCore) -> UInt64 { core.replication.ownHead.head }
 
