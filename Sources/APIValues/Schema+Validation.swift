@@ -50,7 +50,7 @@ extension Schema {
                 continue
             }
             knownCount += 1
-            if isClosed, property.takesNull, value == .null { continue }
+            if isClosed, property.takesNull, case .null = value { continue }
             property.schema.check(value, at: "\(location()).\(property.name)", &faults)
         }
         guard isClosed, knownCount < object.members.count else { return }

@@ -82,7 +82,7 @@ package struct JSONParser {
         position += 1
         skipSpace()
         if take(UInt8(ascii: "}")) { return object }
-        object.members.reserveCapacity(4)
+        object.members.reserveCapacity(depth == 1 ? 8 : 4)
         repeat {
             skipSpace()
             guard current == UInt8(ascii: "\"") else { throw error("expected a member name") }
@@ -129,12 +129,14 @@ package struct JSONParser {
         _ = take(UInt8(ascii: "-"))
         if !take(UInt8(ascii: "0")) { try digits() }
         if take(UInt8(ascii: ".")) { try digits() }
-        if take(UInt8(ascii: "e")) || take(UInt8(ascii: "E")) {
+        let hasExponent: Bool = take(UInt8(ascii: "e")) || take(UInt8(ascii: "E"))
+        if hasExponent {
             if !take(UInt8(ascii: "+")) { _ = take(UInt8(ascii: "-")) }
             try digits()
         }
-        let text = String(decoding: bytes[start..<position], as: UTF8.self)
-        guard Double(text)?.isFinite == true else {
+        let text = String(decoding: bytes.extracting(start..<position), as: UTF8.self)
+        // The largest double has 309 digits.
+        guard !hasExponent && position - start < 309 || Double(text)?.isFinite == true else {
             throw JSONSyntaxError(message: "a number beyond the range of a double", offset: start)
         }
         return text
