@@ -45,6 +45,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private let limits: HTTPLimits
     private let date: HTTPDate
     private let isHTTP2: Bool
+    private let executor: LoopExecutor
     /// `nil` for HTTP/2: `SecureChannel` tells the place of each stream.
     private let place: ConnectionPlace?
     private var context: ChannelHandlerContext?
@@ -63,24 +64,29 @@ final class ConnectionHandler: ChannelDuplexHandler {
     private var hasClientClosed = false
     private var isShuttingDown = false
 
-    init(_ channel: any Channel, limits: HTTPLimits, common: CommonRoom, date: HTTPDate, isHTTP2: Bool) {
+    /// `http1`: the handler before this one; `nil` for HTTP/2.
+    init(_ channel: any Channel, limits: HTTPLimits, common: CommonRoom, date: HTTPDate, http1: HTTP1Rules?) {
+        let isHTTP2: Bool = http1 == nil
+        executor = .of(channel.eventLoop)
         (self.limits, self.date, self.isHTTP2) = (limits, date, isHTTP2)
         let place = (isHTTP2 ? channel.parent : channel).flatMap { common.places.place(of: $0) }
         self.place = isHTTP2 ? nil : place
         held = HeldRequests(
             share: common.requests.share(of: place?.network), maximumBodyBytes: limits.maximumBodyBytes,
             largerLimit: common.largerBodyLimit)
-        output = AnswerOutput(unsent: common.unsent.share(of: place?.network))
+        output = AnswerOutput(unsent: common.unsent.share(of: place?.network), http1: http1)
         watch = ConnectionWatch(limits)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
+        output.http1?.receiver = self
         setTimer(context)
     }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
+        output.http1?.receiver = nil
         watch.stop()
         dropRequests()
         output.userPlace = nil
@@ -100,8 +106,10 @@ final class ConnectionHandler: ChannelDuplexHandler {
     /// Ends the task's wait for a turn, if it waits.
     func dismissTask() { task.take()?.resume(returning: nil) }
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let part = unwrapInboundIn(data)
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) { receive(unwrapInboundIn(data)) }
+
+    func receive(_ part: HTTPRequestPart) {
+        guard let context else { return }
         if case .end = part { reading = nil }
         switch (input, part) {
         case (.open, .head(let head)):
@@ -120,7 +128,10 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     /// A request gets its turn only now, so that a small body is there already.
-    func channelReadComplete(context: ChannelHandlerContext) { goOn(context) }
+    func channelReadComplete(context: ChannelHandlerContext) {
+        // The streams of HTTP/2 share a handler, which is still delivering frames.
+        if isHTTP2 { goOn(context) } else { executor.runTasks { goOn(context) } }
+    }
 
     func read(context: ChannelHandlerContext) {
         if isFull { isReadDue = true } else { context.read() }
@@ -210,7 +221,8 @@ final class ConnectionHandler: ChannelDuplexHandler {
             // HTTP/2 has no header `Connection` (RFC 9113 §8.2.2).
             if isHTTP2 { head?.headerFields[.connection] = nil }
         }
-        output.write(head, body, isEnd: isEnd, to: context) { self.watch.noteMove() }
+        let taken: EventLoopFuture<Void>? = output.write(head, body, isEnd: isEnd, to: context)
+        taken?.assumeIsolated().whenComplete { _ in self.watch.noteMove() }
         guard isEnd else { return context.flush() }
         watch.noteMove(beginsRequest: true)
         var sent: EventLoopPromise<Void>?
@@ -220,7 +232,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
             sent?.futureResult.assumeIsolated().whenComplete { self.linger(context, after: $0) }
         }
         endTurn()
-        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: sent)
+        output.finish(context, sent: sent)
         if self.context != nil { goOn(context) }
     }
 
@@ -296,7 +308,7 @@ final class ConnectionHandler: ChannelDuplexHandler {
     }
 
     private func setTimer(_ context: ChannelHandlerContext) {
-        guard self.context != nil else { return }
+        guard self.context != nil, !watch.isWatching(for: awaited) else { return }
         watch.watch(for: awaited, on: context.eventLoop) { self.check(context) }
     }
 

@@ -28,10 +28,14 @@ struct ConnectionWatch {
 
     func isLate(for awaited: Awaited) -> Bool { deadline(for: awaited) <= .now() }
 
-    /// Makes sure that `check` is called when the client may be stalled or late.
+    /// Whether the timer ends before the client can be stalled or late.
+    func isWatching(for awaited: Awaited) -> Bool {
+        timer != nil && timerDeadline <= min(deadline(for: awaited), lastMoved + limits.stallTimeout)
+    }
+
+    /// Sets the timer, so that `check` is called when the client may be stalled or late.
     mutating func watch(for awaited: Awaited, on loop: any EventLoop, check: @escaping () -> Void) {
         var deadline = deadline(for: awaited)
-        if timer != nil, timerDeadline <= min(deadline, lastMoved + limits.stallTimeout) { return }
         // A stall that has ended no connection is looked at again, since the client may move meanwhile.
         deadline = min(deadline, (isStalled ? .now() : lastMoved) + limits.stallTimeout)
         timer?.cancel()

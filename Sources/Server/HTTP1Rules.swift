@@ -5,8 +5,8 @@ internal import NIOHTTP1
 internal import NIOHTTPTypes
 internal import NIOHTTPTypesHTTP1
 
-/// Adds the rules of HTTP/1 that the libraries leave out. It also converts between the types of HTTP/1 and those
-/// that all versions share.
+/// Adds the rules of HTTP/1 that the libraries leave out. It also converts requests to the types that all versions
+/// share, and answers to bytes. It exchanges both with `ConnectionHandler` by calls, since the pipeline would box each part.
 ///
 /// The connection closes after the answer, and the answer says so, in these cases:
 ///
@@ -26,9 +26,8 @@ internal import NIOHTTPTypesHTTP1
 /// `chunked` (RFC 9112 §3.2, §6.1). With HTTP/1.0 it may name no host.
 final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
-    typealias InboundOut = HTTPRequestPart
-    typealias OutboundIn = HTTPResponsePart
-    typealias OutboundOut = HTTPServerResponsePart
+    typealias OutboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
 
     /// Sent down the pipeline by the responder when it is about to read the body of the request that is answered next.
     struct BodyWanted: Sendable {}
@@ -44,17 +43,25 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     private static let probeDelay: TimeAmount = .milliseconds(100)
+    /// A longer part of a body is not copied into one buffer with its framing. Many clients may share its bytes.
+    private static let maximumCopiedBytes: Int = 2 << 10
+    /// Room for the length of a chunk, its line breaks, and the last chunk.
+    private static let chunkBytes: Int = 32
 
+    /// Takes the requests. It sets this property for as long as it is in the pipeline.
+    var receiver: ConnectionHandler?
     /// The oldest first.
     private var pending = CircularBuffer<Pending>(initialCapacity: 4)
     private var isRefused = false
+    /// Whether the body of the present answer is sent in chunks.
+    private var isChunked: Bool = false
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !isRefused else { return }
         switch unwrapInboundIn(data) {
         case .head(let head): read(head, context)
-        case .body(let buffer): context.fireChannelRead(wrapInboundOut(.body(buffer)))
-        case .end: context.fireChannelRead(wrapInboundOut(.end(nil)))
+        case .body(let buffer): receiver?.receive(.body(buffer))
+        case .end: receiver?.receive(.end(nil))
         }
     }
 
@@ -77,7 +84,7 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
             Pending(
                 isOld: isOld, isHead: isHead, awaitsContinue: !isOld && fields.awaitContinue,
                 mayBeProbed: !isOld && (isHead || head.method == .GET) && Self.isRecordList(request.path ?? "")))
-        context.fireChannelRead(wrapInboundOut(.head(request)))
+        receiver?.receive(.head(request))
     }
 
     /// Whether the target is `/api/NAME`. Simple health probes take the first status line for the answer.
@@ -105,26 +112,45 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
             headerFields: HTTPFields(head.headers, splitCookie: false))
     }
 
-    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        let part: HTTPServerResponsePart
-        switch unwrapOutboundIn(data) {
-        case .head(let response):
-            var head = HTTPResponseHead(response)
-            // Otherwise the encoder would send chunks, which HTTP/1.0 does not know.
-            if pending.first?.isOld == true { head.version = .http1_0 }
-            // The client needs no `100 Continue` once it gets the answer.
-            if !pending.isEmpty {
-                pending[pending.startIndex].awaitsContinue = false
-                pending[pending.startIndex].mayBeProbed = false
+    /// Writes the next parts of the present answer without a flush. A short answer becomes one buffer.
+    func write(
+        _ head: HTTPResponse?, _ body: ByteBuffer?, isEnd: Bool, to context: ChannelHandlerContext,
+        promise: EventLoopPromise<Void>?
+    ) {
+        let length: Int = body?.readableBytes ?? 0
+        let isCopied: Bool = length <= Self.maximumCopiedBytes
+        var bytes: ByteBuffer = buffer(beginningWith: head, spareBytes: (isCopied ? length : 0) + Self.chunkBytes)
+        if let body, length > 0 {
+            if isChunked { bytes.writeString(String(length, radix: 16) + "\r\n") }
+            if isCopied {
+                bytes.writeImmutableBuffer(body)
+            } else {
+                if bytes.readableBytes > 0 { context.write(wrapOutboundOut(bytes), promise: nil) }
+                // The last write carries the promise.
+                if isChunked { context.write(wrapOutboundOut(body), promise: nil) }
+                bytes = isChunked ? ByteBuffer() : body
             }
-            part = .head(head)
-        case .body(let buffer): part = .body(.byteBuffer(buffer))
-        case .end:
-            // The encoder would write the last chunk of a body, which an answer to `HEAD` must not have (RFC 9112 §6.3).
-            // An empty part writes nothing, and its promise succeeds in its turn.
-            part = pending.popFirst()?.isHead == true ? .body(.byteBuffer(ByteBuffer())) : .end(nil)
+            if isChunked { bytes.writeStaticString("\r\n") }
         }
-        context.write(wrapOutboundOut(part), promise: promise)
+        if isEnd {
+            // An answer to `HEAD` must not have a last chunk (RFC 9112 §6.3).
+            let isHead: Bool = pending.popFirst()?.isHead == true
+            if isChunked, !isHead { bytes.writeStaticString("0\r\n\r\n") }
+        }
+        if bytes.readableBytes > 0 || promise != nil { context.write(wrapOutboundOut(bytes), promise: promise) }
+    }
+
+    private func buffer(beginningWith head: HTTPResponse?, spareBytes: Int) -> ByteBuffer {
+        guard let head else { return ByteBufferAllocator().buffer(capacity: spareBytes) }
+        // The client needs no `100 Continue` once it gets the answer.
+        if !pending.isEmpty {
+            pending[pending.startIndex].awaitsContinue = false
+            pending[pending.startIndex].mayBeProbed = false
+        }
+        let encoded: (bytes: ByteBuffer, isChunked: Bool) = HTTP1Encoder.encode(
+            head, isOld: pending.first?.isOld == true, spareBytes: spareBytes)
+        isChunked = encoded.isChunked
+        return encoded.bytes
     }
 
     func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
@@ -146,8 +172,7 @@ final class HTTP1Rules: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     private func sendContinue(_ context: ChannelHandlerContext) {
-        context.writeAndFlush(
-            wrapOutboundOut(.head(HTTPResponseHead(version: .http1_1, status: .continue))), promise: nil)
+        context.writeAndFlush(wrapOutboundOut(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n")), promise: nil)
     }
 }
 

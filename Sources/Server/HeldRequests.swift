@@ -13,7 +13,7 @@ struct HeldRequests {
     /// A request whose turn has come.
     struct Turn: Sendable {
         let head: HTTPRequest
-        let body: RequestBody
+        let body: Responder.Body
     }
 
     /// One request. It is a class, so that a look into the queue does not copy it.
@@ -87,11 +87,11 @@ struct HeldRequests {
     /// The oldest request, for its answer. Call this once for each request.
     func beginTurn() -> Turn? {
         guard let request = requests.first else { return nil }
-        if case .success = request.end { return Turn(head: request.head, body: RequestBody(buffer: request.body)) }
+        if case .success = request.end { return Turn(head: request.head, body: .whole(request.body)) }
         let (body, reader) = AsyncThrowingStream.makeStream(of: ByteBuffer.self)
         request.reader = reader
         request.handOver()
-        return Turn(head: request.head, body: RequestBody(asyncSequence: body))
+        return Turn(head: request.head, body: .arriving(RequestBody(asyncSequence: body)))
     }
 
     /// Removes the oldest request, which has its answer.

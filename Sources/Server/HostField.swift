@@ -5,7 +5,12 @@ enum HostField {
     /// Whether `value` has only valid characters in valid places. Does not check that the text in brackets is an
     /// address.
     static func isSound(_ value: String) -> Bool {
-        var rest = value.utf8[...]
+        var value: String = value
+        return value.withUTF8 { isSound(bytes: $0) }
+    }
+
+    private static func isSound(bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+        var rest: Slice<UnsafeBufferPointer<UInt8>> = bytes[...]
         if rest.first == UInt8(ascii: "[") {
             guard let end = rest.firstIndex(of: UInt8(ascii: "]")) else { return false }
             let address = rest[..<end].dropFirst()
@@ -23,7 +28,7 @@ enum HostField {
     }
 
     /// Whether `bytes` are a `reg-name` of RFC 3986.
-    private static func isName(_ bytes: Substring.UTF8View) -> Bool {
+    private static func isName(_ bytes: Slice<UnsafeBufferPointer<UInt8>>) -> Bool {
         var escapeDigits = 0
         for byte in bytes {
             if escapeDigits > 0 {

@@ -26,12 +26,10 @@ struct PlainChannel: ServerChildChannel {
             decoder.maxHeaderFieldCount = limits.maximumHeaderCount
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandler(InputValve())
-            // `ConnectionHandler` orders requests and answers errors. The type of a field lets no invalid one exist.
-            try pipeline.configureHTTPServerPipeline(
-                withPipeliningAssistance: false, withErrorHandling: false, withOutboundHeaderValidation: false,
-                withEncoderConfiguration: .init(), withDecoderLimitConfiguration: decoder)
-            try pipeline.addHandler(HTTP1Rules())
-            return try ServedConnection(channel, limits: limits, common: common, date: date, isHTTP2: false)
+            try pipeline.addHandler(ByteToMessageHandler(HTTPRequestDecoder(limitConfiguration: decoder)))
+            let rules: HTTP1Rules = HTTP1Rules()
+            try pipeline.addHandler(rules)
+            return try ServedConnection(channel, limits: limits, common: common, date: date, http1: rules)
         }
     }
 
@@ -50,12 +48,15 @@ struct PlainChannel: ServerChildChannel {
             },
             askForBody: { if !isHTTP2 { channel.triggerUserOutboundEvent(HTTP1Rules.BodyWanted(), promise: nil) } },
             cut: { channel.close(promise: nil) })
-        await connection.serve { request, body in
+        let presence: ClientPresence = ClientPresence(placed)
+        await connection.serve { turn in
+            let request: HTTPRequest = turn.head
             // The decoder of HTTP/1 refuses long headers itself. The decoder of HTTP/2 checks only the sum of all fields,
             // and its limit is 16 KiB until the client has confirmed the server's settings.
             var refusal: Problem? = isHTTP2 && !limits.allow(request.headerFields) ? .headersTooLarge : nil
-            if request.method != .get, request.method != .head, await placed.isAbandoned { refusal = .abandoned }
-            var response = try await responder.value.respond(to: request, body: body, from: client, refusal: refusal)
+            if request.method != .get, request.method != .head, await presence.isAbandoned() { refusal = .abandoned }
+            var response = try await responder.value.respond(
+                to: request, body: turn.body, from: client, refusal: refusal)
             response.headers.append(date.now)
             // `HTTP1Rules` has put this field into each request after which the connection ends.
             if request.headerFields.value(of: .connection) == "close" { response.headers[.connection] = "close" }

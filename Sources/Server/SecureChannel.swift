@@ -127,7 +127,7 @@ struct SecureChannel: ServerChildChannel {
             let pipeline = channel.pipeline.syncOperations
             try pipeline.addHandler(StreamGuard())
             try pipeline.addHandler(HTTP2FramePayloadToHTTPServerCodec())
-            return try ServedConnection(channel, limits: limits, common: common, date: plain.date, isHTTP2: true)
+            return try ServedConnection(channel, limits: limits, common: common, date: plain.date, http1: nil)
         }
     }
 

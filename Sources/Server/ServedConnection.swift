@@ -7,24 +7,26 @@ internal import NIOCore
 /// A connection of HTTP/1, or a stream of HTTP/2, as its task sees it: requests come one at a time, and each gets an
 /// answer.
 final class ServedConnection: ServerChildChannelValue {
-    typealias Respond = @Sendable (HTTPRequest, RequestBody) async throws -> Response
+    typealias Respond = @Sendable (HeldRequests.Turn) async throws -> Response
 
     let channel: any Channel
     let isHTTP2: Bool
+    private let executor: LoopExecutor
     private let handler: NIOLoopBound<ConnectionHandler>
 
-    /// Adds the last handler to the pipeline. Call this on the channel's event loop.
-    init(_ channel: any Channel, limits: HTTPLimits, common: CommonRoom, date: HTTPDate, isHTTP2: Bool) throws {
-        let handler = ConnectionHandler(channel, limits: limits, common: common, date: date, isHTTP2: isHTTP2)
+    /// Adds the last handler to the pipeline. Call this on the channel's event loop. `http1` is `nil` for HTTP/2.
+    init(_ channel: any Channel, limits: HTTPLimits, common: CommonRoom, date: HTTPDate, http1: HTTP1Rules?) throws {
+        let handler = ConnectionHandler(channel, limits: limits, common: common, date: date, http1: http1)
         try channel.pipeline.syncOperations.addHandler(handler)
-        (self.channel, self.isHTTP2) = (channel, isHTTP2)
+        (self.channel, self.isHTTP2) = (channel, http1 == nil)
+        executor = .of(channel.eventLoop)
         self.handler = NIOLoopBound(handler, eventLoop: channel.eventLoop)
     }
 
     /// Answers requests until the connection has ended. A cancellation closes the connection.
     func serve(_ respond: Respond) async {
         await withTaskCancellationHandler {
-            await withTaskExecutorPreference(LoopExecutor(channel.eventLoop)) { await answerAll(respond) }
+            await withTaskExecutorPreference(executor) { await answerAll(respond) }
         } onCancel: {
             // The close may wait for the client to take the last answer.
             onLoop { $0.dismissTask() }
@@ -38,7 +40,7 @@ final class ServedConnection: ServerChildChannelValue {
     @concurrent private func answerAll(_ respond: Respond) async {
         while !Task.isCancelled, let turn = await withUnsafeContinuation({ task in onLoop { $0.waitForTurn(task) } }) {
             do {
-                let response = try await respond(turn.head, turn.body)
+                let response = try await respond(turn)
                 let writer = Writer(connection: self, head: response.head, restBytes: response.body.contentLength)
                 if turn.head.method == .head { writer.end() } else { try await response.body.write(writer) }
             } catch {

@@ -26,7 +26,7 @@ extension HTTPFields {
     package static func json(_ tag: EntityTag) -> HTTPFields {
         var fields = HTTPFields()
         // The server adds further fields.
-        fields.reserveCapacity(8)
+        fields.reserveCapacity(12)
         fields.append(json)
         fields.append(revalidated)
         fields.append(HTTPField(name: .eTag, value: tag.description))

@@ -11,7 +11,7 @@ package struct Arguments: Sendable {
         case text(String)
     }
 
-    /// In the order of the operation's parameters; `nil` for a missing one.
+    /// The parameters that the request has, in the order of the operation's.
     package internal(set) var parameters: [(name: String, value: Value?)] = []
     /// All parameters of the query in their order, decoded. Only with `Operation.QueryRule.free`.
     package internal(set) var query: [(name: String, value: String)] = []

@@ -3,15 +3,29 @@ internal import HTTPTypes
 
 /// Finds the parameters of a request in its path, its query and its headers, and converts each by its schema.
 struct ParameterReader {
-    private let request: HTTPRequest
+    /// A parameter of the query. Its name and its value are still percent-encoded.
+    private struct Item {
+        let name: Substring.UTF8View
+        let value: Substring.UTF8View
+        let decodedName: String?
+    }
+
+    private let headers: HTTPFields
     private var pathSegments: ArraySlice<Substring.UTF8View>
-    /// Names and values, still percent-encoded; `nil` until a parameter of the query is read.
-    private var queryItems: [(name: Substring.UTF8View, value: Substring.UTF8View)]?
+    private var items: [Item] = []
 
     /// - Parameter pathSegments: the path's parameters in order, still percent-encoded.
     init(request: HTTPRequest, pathSegments: [Substring.UTF8View]) {
-        self.request = request
+        headers = request.headerFields
         self.pathSegments = pathSegments[...]
+        var rest: Substring.UTF8View? = request.queryBytes
+        while let cut = rest?.cut(at: "&") {
+            rest = cut.rest
+            guard !cut.first.isEmpty else { continue }
+            let (name, value): (Substring.UTF8View, Substring.UTF8View?) = cut.first.cut(at: "=")
+            if items.isEmpty { items.reserveCapacity(4) }
+            items.append(Item(name: name, value: value ?? Substring().utf8, decodedName: PercentEncoding.decode(name)))
+        }
     }
 
     /// The value of a parameter; `nil` if the parameter is missing or has faults, which are added to `faults`. The
@@ -20,50 +34,46 @@ struct ParameterReader {
         switch parameter.place {
         case .path: return pathSegments.popFirst().flatMap { decode($0, parameter, &faults) }
         case .query:
-            let values = queryValues(parameter.name)
-            guard let value = values.first else { return nil }
-            guard values.count == 1 else {
-                faults.add("expected once", at: parameter.location, nil)
-                return nil
+            var found: Int?
+            for index in items.indices where items[index].decodedName?.isSame(as: parameter.name) == true {
+                guard found == nil else {
+                    faults.add("expected once", at: parameter.location, nil)
+                    return nil
+                }
+                found = index
             }
-            return decode(value, parameter, &faults)
+            guard let found else { return nil }
+            return decode(items[found].value, parameter, &faults)
         case .header:
-            guard let field = parameter.field, let text = request.headerFields.value(of: field) else { return nil }
+            guard let field = parameter.field, let text = headers.value(of: field) else { return nil }
             return parameter.schema.read(text, at: parameter.location, &faults)
         }
     }
 
     /// All parameters of the query, decoded as a form is. Adds a fault for each that the operation cannot take.
     func formItems(for operation: Operation, _ faults: inout RequestFaults) -> [(name: String, value: String)] {
-        Self.items(request.queryBytes).compactMap { item in
-            let texts = [item.name, item.value].compactMap {
-                PercentEncoding.decode(
-                    String(decoding: $0.map { $0 == UInt8(ascii: "+") ? 0x20 : $0 }, as: UTF8.self)[...].utf8)
-            }
+        items.compactMap { item in
             var location: String { "query.\(String(Substring(item.name)).prefix(100))" }
-            guard texts.count == 2 else {
+            guard let name = PercentEncoding.decodeForm(item.name), let value = PercentEncoding.decodeForm(item.value)
+            else {
                 faults.add("invalid percent-encoding", at: location, nil)
                 return nil
             }
-            if operation.queryRule == .free { return (texts[0], texts[1]) }
-            if !operation.parameters.contains(where: { $0.place == .query && $0.name == texts[0] }) {
-                let advice = operation.unsupportedParameters.first { $0.names.contains(texts[0]) }?.advice
+            if operation.queryRule == .free { return (name, value) }
+            if !operation.parameters.contains(where: { $0.place == .query && $0.name == name }) {
+                let advice = operation.unsupportedParameters.first { $0.names.contains(name) }?.advice
                 faults.add(advice.map { "unsupported parameter; \($0)" } ?? "unknown parameter", at: location, nil)
             }
             return nil
         }
     }
 
-    /// Adds a fault for each of these parameters in the query. The caller must have read a parameter of the query.
+    /// Adds a fault for each of these parameters in the query.
     func refuse(_ unsupported: [Operation.UnsupportedParameter], _ faults: inout RequestFaults) {
-        guard let queryItems else { return }
-        for (name, value) in queryItems where !value.isEmpty {
+        for item in items where !item.value.isEmpty {
             for parameter in unsupported {
-                guard
-                    let known = parameter.names.first(where: {
-                        $0.utf8.count == name.count && name.elementsEqual($0.utf8)
-                    }),
-                    !parameter.harmlessValues.contains(where: { value.elementsEqual($0.utf8) })
+                guard let known = parameter.names.first(where: { item.name.isSame(as: $0) }),
+                    !parameter.harmlessValues.contains(where: { item.value.isSame(as: $0) })
                 else { continue }
                 faults.add("unsupported parameter; \(parameter.advice)", at: "query.\(known)", nil)
             }
@@ -78,21 +88,5 @@ struct ParameterReader {
             return nil
         }
         return parameter.schema.read(text, at: parameter.location, &faults)
-    }
-
-    private mutating func queryValues(_ name: String) -> [Substring.UTF8View] {
-        let items = queryItems ?? Self.items(request.queryBytes)
-        queryItems = items
-        return items.filter {
-            $0.name.elementsEqual(name.utf8) || PercentEncoding.decode($0.name)?.isSame(as: name) == true
-        }
-        .map(\.value)
-    }
-
-    private static func items(_ query: Substring.UTF8View) -> [(name: Substring.UTF8View, value: Substring.UTF8View)] {
-        query.split(separator: UInt8(ascii: "&")).map { item in
-            let parts = item.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
-            return (parts[0], parts.count > 1 ? parts[1] : item[item.endIndex...])
-        }
     }
 }

@@ -7,7 +7,8 @@ package enum PercentEncoding {
         func isKept(_ byte: UInt8) -> Bool {
             (byte | 0x20) &- UInt8(ascii: "a") < 26 || byte &- UInt8(ascii: "0") < 10 || kept.utf8.contains(byte)
         }
-        if text.utf8.allSatisfy(isKept) { return text }
+        var text: String = text
+        if text.withUTF8({ $0.allSatisfy(isKept) }) { return text }
         return text.utf8.map { byte in
             isKept(byte)
                 ? String(Unicode.Scalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
@@ -17,15 +18,33 @@ package enum PercentEncoding {
     /// The decoded text. A plus sign stays a plus sign. `nil` if a percent sign has no two hexadecimal digits after it,
     /// or the bytes are not UTF-8.
     package static func decode(_ bytes: Substring.UTF8View) -> String? {
-        guard bytes.contains(UInt8(ascii: "%")) else { return String(Substring(bytes)) }
+        bytes.withBytes { text(of: $0, plus: UInt8(ascii: "+")) }
+    }
+
+    /// The same for a part of a form, where a plus sign stands for a blank.
+    static func decodeForm(_ bytes: Substring.UTF8View) -> String? {
+        bytes.withBytes { text(of: $0, plus: UInt8(ascii: " ")) }
+    }
+
+    /// Whether the bytes are `text`, before or after decoding.
+    static func matches(_ bytes: Substring.UTF8View, _ text: String) -> Bool {
+        bytes.isSame(as: text)
+            || bytes.withBytes { $0.contains(UInt8(ascii: "%")) } && decode(bytes)?.isSame(as: text) == true
+    }
+
+    private static func text(of bytes: UnsafeBufferPointer<UInt8>, plus: UInt8) -> String? {
+        guard bytes.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else {
+            return String(decoding: bytes, as: UTF8.self)
+        }
         var decoded: [UInt8] = []
-        var rest = bytes
-        while let byte = rest.popFirst() {
+        decoded.reserveCapacity(bytes.count)
+        var rest: UnsafeBufferPointer<UInt8>.Iterator = bytes.makeIterator()
+        while let byte = rest.next() {
             if byte == UInt8(ascii: "%") {
-                guard let high = rest.popFirst()?.hexDigit, let low = rest.popFirst()?.hexDigit else { return nil }
+                guard let high = rest.next()?.hexDigit, let low = rest.next()?.hexDigit else { return nil }
                 decoded.append(high << 4 | low)
             } else {
-                decoded.append(byte)
+                decoded.append(byte == UInt8(ascii: "+") ? plus : byte)
             }
         }
         return String(validating: decoded, as: UTF8.self)

@@ -1,15 +1,22 @@
 package import ACSAPIValues
 package import HTTPTypes
 package import Hummingbird
-internal import NIOCore
+package import NIOCore
 
 /// Answers requests: finds the endpoint, checks the request against the description, and runs the endpoint. A class,
 /// since a value would be copied for each request.
 package final class Responder: Sendable {
+    /// The body of a request.
+    package enum Body: Sendable {
+        case whole(ByteBuffer)
+        /// Indirect, because the library's type is large.
+        indirect case arriving(RequestBody)
+    }
+
     /// A request, and the facts that become known while it is answered. For the request's task alone.
     private final class Call {
         let request: HTTPRequest
-        let body: RequestBody
+        let body: Body
         let match: RouteTable.Match
         let client: Client
         let isGuest: Bool
@@ -19,7 +26,7 @@ package final class Responder: Sendable {
         var identity: Result<Identity, Identity.Fault>?
 
         init(
-            _ request: HTTPRequest, _ body: RequestBody, _ match: RouteTable.Match, _ client: Client,
+            _ request: HTTPRequest, _ body: Body, _ match: RouteTable.Match, _ client: Client,
             _ refusal: Problem?
         ) {
             (self.request, self.body, self.match, self.client, self.refusal) = (request, body, match, client, refusal)
@@ -69,7 +76,7 @@ package final class Responder: Sendable {
     /// - Parameter refusal: a problem that the connection has found. It becomes the answer, and the observer learns of
     ///   it as of any answer.
     package func respond(
-        to request: HTTPRequest, body: RequestBody = RequestBody(buffer: ByteBuffer()), from client: Client = Client(),
+        to request: HTTPRequest, body: Body = .whole(ByteBuffer()), from client: Client = Client(),
         refusal: Problem? = nil
     ) async throws -> Response {
         let call = Call(request, body, routes.match(request.method, request.pathBytes), client, refusal)
@@ -79,6 +86,13 @@ package final class Responder: Sendable {
             guard let tracer else { return try await observe(call) }
             return try await tracer.trace(request, route: call.match.route) { try await observe(call) }
         }
+    }
+
+    /// The same for a body in Hummingbird's form.
+    package func respond(to request: HTTPRequest, body: RequestBody, from client: Client = Client()) async throws
+        -> Response
+    {
+        try await respond(to: request, body: Body.arriving(body), from: client)
     }
 
     /// Answers a request, and tells the observer.
@@ -143,7 +157,11 @@ package final class Responder: Sendable {
             }
         }
         var reader = ParameterReader(request: call.request, pathSegments: segments)
-        arguments.parameters = endpoint.operation.parameters.map { ($0.name, reader.read($0, &faults)) }
+        for parameter in endpoint.operation.parameters {
+            guard let value = reader.read(parameter, &faults) else { continue }
+            if arguments.parameters.isEmpty { arguments.parameters.reserveCapacity(4) }
+            arguments.parameters.append((parameter.name, value))
+        }
         if endpoint.operation.queryRule == .ignored {
             reader.refuse(endpoint.operation.unsupportedParameters, &faults)
         } else {
@@ -155,7 +173,14 @@ package final class Responder: Sendable {
             try call.request.checkBodyMayBeJSON(maximumBytes: limit)
             call.isBodyRead = true
             if call.request.headerFields.contains(.expect) { call.client.askForBody() }
-            let body: ByteBuffer = try await collect(call.body, limit: limit)
+            let body: ByteBuffer =
+                switch call.body {
+                case .whole(let bytes): bytes
+                case .arriving(let chunks): try await collect(chunks, limit: limit)
+                }
+            guard body.readableBytes <= limit else { throw Problem.tooLarge(limit: limit) }
+            // A cancellation ends the chunks early, and without an error.
+            try Task.checkCancellation()
             // A client can hold its body back until its token is withdrawn.
             if hasTokens {
                 try checkToken(call)
@@ -243,15 +268,13 @@ package final class Responder: Sendable {
 
     private var hasTokens: Bool { tokens != nil || api.adminTokens != nil || !api.roles.isEmpty || api.identify != nil }
 
-    /// Throws when the body exceeds `limit`, whatever length the client has announced.
+    /// Stops when the body exceeds `limit`, whatever length the client has announced.
     private func collect(_ chunks: RequestBody, limit: Int) async throws -> ByteBuffer {
         var body = ByteBuffer()
         for try await var chunk in chunks {
             if body.readableBytes == 0 { body = chunk } else { body.writeBuffer(&chunk) }
-            guard body.readableBytes <= limit else { throw Problem.tooLarge(limit: limit) }
+            if body.readableBytes > limit { break }
         }
-        // A cancellation ends the chunks early, and without an error.
-        try Task.checkCancellation()
         return body
     }
 }

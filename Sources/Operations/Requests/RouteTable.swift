@@ -52,8 +52,7 @@ package struct RouteTable: Sendable {
             for (segment, part) in zip(segments, parts) {
                 switch segment {
                 case .literal(let text):
-                    guard part.elementsEqual(text.utf8) || PercentEncoding.decode(part)?.isSame(as: text) == true
-                    else { return nil }
+                    guard PercentEncoding.matches(part, text) else { return nil }
                 case .parameter:
                     guard !part.isEmpty else { return nil }
                     parameters.append(part)
@@ -96,9 +95,15 @@ package struct RouteTable: Sendable {
     /// `HEAD` finds the endpoint of `GET`. `path` has no query. It may begin with the base path, since some proxies
     /// keep the base path and others remove it.
     package func match(_ method: HTTPRequest.Method, _ path: Substring.UTF8View) -> Match {
-        var parts = path.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-        guard parts.count > 1, parts.removeFirst().isEmpty else { return .nothing }
-        if !base.isEmpty, parts.count >= base.count, zip(base, parts).allSatisfy({ $1.elementsEqual($0.utf8) }) {
+        guard path.first == UInt8(ascii: "/") else { return .nothing }
+        var parts: [Substring.UTF8View] = []
+        parts.reserveCapacity(4)
+        var rest: Substring.UTF8View? = path.dropFirst()
+        while let cut = rest?.cut(at: "/") {
+            parts.append(cut.first)
+            rest = cut.rest
+        }
+        if !base.isEmpty, parts.count >= base.count, zip(base, parts).allSatisfy({ $1.isSame(as: $0) }) {
             // The base path alone means the root, unless the API has that path itself.
             if parts.count == base.count, case .nothing = match(method, parts) { parts.append(Substring().utf8) }
             let match = match(method, Array(parts[base.count...]))
@@ -110,8 +115,8 @@ package struct RouteTable: Sendable {
     private func match(_ method: HTTPRequest.Method, _ parts: [Substring.UTF8View]) -> Match {
         let wanted = method == .head ? .get : method
         var allowed: String?
-        let second = parts.dropFirst().first.flatMap(PercentEncoding.decode)
-        for route in candidates[second] ?? candidates[nil] ?? [] {
+        let second: String? = parts.count > 1 ? PercentEncoding.decode(parts[1]) : nil
+        for route in candidates[second] ?? candidates[nil] ?? [] where route.segments.count == parts.count {
             guard let parameters = route.parameters(in: parts) else { continue }
             if let endpoint = route.endpoints.first(where: { $0.operation.method == wanted }) {
                 return .endpoint(endpoint, parameters: parameters)
