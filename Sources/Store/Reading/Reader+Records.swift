@@ -31,6 +31,7 @@ extension Reader {
 
     /// Throws `cancelled` when SQLite has worked for longer than `timeLimit`.
     func page(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> RecordQuery.Page {
+        try growCache(for: query)
         let keys = query.sortKeys
         let columns = query.columns + keys.map(\.column).filter { !query.columns.contains($0) }
         func keyValues(in row: borrowing Statement) -> [FieldValue.Content] {
@@ -168,7 +169,7 @@ extension Reader {
     private func prepare(_ sql: SQLText) throws(StoreError) -> PreparedQuery {
         let query: PreparedQuery = try prepared(sql.text)
         lastSQL = sql.text
-        try query.statement.bind(sql.values)
+        for index in sql.values.indices { try query.statement.bind(sql.values[index], at: Int32(index + 1)) }
         return query
     }
 
