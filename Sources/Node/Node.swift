@@ -6,7 +6,6 @@ internal import ACSRuntime
 internal import ACSStore
 package import Logging
 internal import ServiceLifecycle
-internal import Synchronization
 package import Transport
 
 /// One replica of a cluster, with its own SQLite file. It is a `Service`: give it to a `ServiceGroup`, or call
@@ -50,37 +49,40 @@ public final class Node: Sendable {
     private let isOpening = AtomicFlag()
     /// See `StoreConfiguration.commonVersion`.
     private let commonVersion: LockedBox<UInt8> = LockedBox(0)
-    /// Each request of a client reads this several times, so it takes no lock.
-    private let parts = AtomicLazyReference<Parts>()
+    /// Written once, before `hasParts` is set, and read only after that. Each request reads it several times.
+    nonisolated(unsafe) private var publishedParts: Parts?
+    private let hasParts: AtomicFlag = AtomicFlag()
+    /// Whether the settings have no cluster.
+    package let standsAlone: Bool
 
     /// Opens and binds nothing.
     package init(settings: Settings, logger: Logger) {
         (configuration, self.settings, self.logger) = (settings, settings.node, logger)
         declared = LockedBox(Declarations(settings))
         backupSchedule = BackupSchedule(settings)
+        standsAlone = settings.node.cluster == nil
     }
 
-    /// Whether the settings have no cluster.
-    package var standsAlone: Bool { settings.cluster == nil }
+    private var parts: Parts? { hasParts.isSet ? publishedParts : nil }
     /// `nil` until the database is open.
-    var store: Store? { parts.load()?.store }
+    var store: Store? { parts?.store }
     /// `nil` until the database is open, and for a node that stands alone.
-    package var transport: (any Transport)? { parts.load()?.member?.transport }
+    package var transport: (any Transport)? { parts?.member?.transport }
     /// `nil` until the node has begun to look for others.
-    package var driver: NodeDriver? { parts.load()?.member?.driver }
+    package var driver: NodeDriver? { parts?.member?.driver }
     /// The address that this node announces, if no other node reaches it there.
-    package var unreachableAddress: PeerAddress? { parts.load()?.member?.contact.value.unreachableAddress }
+    package var unreachableAddress: PeerAddress? { parts?.member?.contact.value.unreachableAddress }
     /// How far this node is apart from the other replicas.
-    package var isolation: Isolation { get async { await parts.load()?.member?.isolation ?? Isolation() } }
+    package var isolation: Isolation { get async { await parts?.member?.isolation ?? Isolation() } }
     /// The passes of the scrub that have ended.
     package var scrubPassCount: Int { scrubPasses.value }
     /// Whether clients may read and write the store.
-    package var isServing: Bool { parts.load().map { $0.member?.gate.isOpen ?? true } ?? false }
+    package var isServing: Bool { parts.map { $0.member?.gate.isOpen ?? true } ?? false }
 
     /// A caller of `run(with:)` adds `stopping` itself.
     package var readiness: NodeReadiness {
         if life.isStopping { return .stopping }
-        guard let parts = parts.load() else { return isOpening.isSet ? .opening : .starting }
+        guard let parts else { return isOpening.isSet ? .opening : .starting }
         return parts.store.diskFault == .hanging ? .diskHangs : parts.member?.readiness ?? .ready
     }
 
@@ -131,13 +133,13 @@ public final class Node: Sendable {
             let member = MemberService(
                 settings, cluster, transport: transport, keys: keys, store: store, clock: clock, hooks: hooks,
                 logger: logger)
-            _ = parts.storeIfNil(Parts(store, member))
+            publish(Parts(store, member))
             async let _ = awaitFirstRecord(in: store)
             try await member.run()
         } else {
             // Nobody broadcasts these rows, so they would only fill the queue.
             store.committed.finish()
-            _ = parts.storeIfNil(Parts(store, nil))
+            publish(Parts(store, nil))
             logger.log(.info, "Node is ready, standing alone", [.path: store.path, .todoCount: store.todoCount])
             for stall in store.stallsAlone { logger.note(stall) }
             try? await gracefulShutdown()
@@ -152,6 +154,12 @@ public final class Node: Sendable {
                 .error, "The node stops with a fault of its database: writes may be lost here", [.reason: "\(error)"])
         }
         await store?.close()
+    }
+
+    private func publish(_ parts: Parts) {
+        guard !hasParts.isSet else { return }
+        publishedParts = parts
+        hasParts.set()
     }
 
     /// Only the end of its run frees the address of a transport.
@@ -193,8 +201,8 @@ public final class Node: Sendable {
         configuration.expectsCollections = self.configuration.declarationFiles.count > 1
         if !standsAlone {
             configuration.commonVersion = { [commonVersion] in commonVersion.value }
-            configuration.isProved = { [weak self] in self?.parts.load()?.member?.gate.isProved.isSet == true }
-            configuration.caughtUpTo = { [weak self] in self?.parts.load()?.member?.gate.caughtUpTo.value ?? 0 }
+            configuration.isProved = { [weak self] in self?.parts?.member?.gate.isProved.isSet == true }
+            configuration.caughtUpTo = { [weak self] in self?.parts?.member?.gate.caughtUpTo.value ?? 0 }
         }
         configuration.onCommit = hooks.onCommit
         configuration.onChanges = hooks.onChanges

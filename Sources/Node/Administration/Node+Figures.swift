@@ -9,6 +9,11 @@ internal import Transport
 package struct StoreFigures: Sendable {
     fileprivate let store: Store
 
+    /// Each list reads this and `wallMilliseconds`, and a key path is slow.
+    package var nextExpiry: Int64? { store.nextExpiry }
+    /// The time of the store's clock.
+    package var wallMilliseconds: Int64 { store.wallMilliseconds }
+
     /// A property of the store.
     package subscript<Value>(dynamicMember property: KeyPath<Store, Value>) -> Value { store[keyPath: property] }
 }

@@ -3,7 +3,6 @@ package import ACSNodeConfiguration
 package import ACSReplication
 internal import ACSRuntime
 internal import ACSStore
-internal import Foundation
 internal import Transport
 
 /// Judges the writes to one collection by its declaration. The REST API and the library both write through these rules.
@@ -18,8 +17,7 @@ package final class RecordRules: Sendable {
     package static let derivedIDExpectation: String =
         "expected no id, since the node derives it from the key; create the record by POST"
 
-    /// The milliseconds and the counter in the last new id.
-    private static let lastTick: LockedBox<UInt64> = LockedBox(0)
+    private static let ids: LockedBox<RecordIDGenerator> = LockedBox(RecordIDGenerator())
 
     /// The collection.
     package let declaration: CollectionDeclaration
@@ -31,6 +29,10 @@ package final class RecordRules: Sendable {
     package let patch: Schema
     /// See `FieldChanges.sets`.
     let sets: [ArraySlice<UInt8>]
+    /// The counters and sets.
+    private let merging: [FieldDeclaration]
+    /// The names of the fields of the type `json`.
+    private let jsonNames: [String]
     /// The fields that have a default, with its value.
     private let defaults: [(field: FieldDeclaration, value: RecordWrite.Value)]
     /// The required fields that no schema asks for, since a token or the stored record may supply them.
@@ -43,6 +45,8 @@ package final class RecordRules: Sendable {
         self.declaration = declaration
         let fields = declaration.fields
         sets = declaration.layout.sets
+        merging = fields.filter { $0.column.kind != .plain }
+        jsonNames = fields.filter { $0.type == .json && $0.column.kind == .plain }.map(\.name)
         defaults = fields.compactMap { field in
             field.defaultValue.flatMap(field.value).map { (field, (field.column.storedName, $0)) }
         }
@@ -230,15 +234,19 @@ package final class RecordRules: Sendable {
     /// automatic field gets the present time.
     func values(in body: JSONObject, isWhole: Bool, setsTimes: Bool = true) -> [RecordWrite.Value] {
         var (values, place) = ([RecordWrite.Value](), 0)
-        values.reserveCapacity(declaration.fields.count)
-        for field in declaration.fields {
-            if field.isAutomatic, setsTimes {
-                values.append((field.column.storedName, FieldValue(.timestamp(milliseconds: WallClock.milliseconds()))))
+        let fields: [FieldDeclaration] = declaration.fields
+        values.reserveCapacity(fields.count)
+        // A loop over the fields themselves would copy each with all its rules.
+        for index in fields.indices {
+            let column: CollectionLayout.Column = fields[index].column
+            if fields[index].isAutomatic, setsTimes {
+                values.append((column.storedName, FieldValue(.timestamp(milliseconds: WallClock.milliseconds()))))
                 continue
             }
-            let isReset: Bool = isWhole && field.column.kind != .counter
-            let given = body.value(of: field.name, near: &place) ?? (isReset ? field.defaultValue ?? .null : nil)
-            if let value = given.flatMap(field.value) { values.append((field.column.storedName, value)) }
+            let isReset: Bool = isWhole && column.kind != .counter
+            let given =
+                body.value(of: column.name, near: &place) ?? (isReset ? fields[index].defaultValue ?? .null : nil)
+            if let given, let value = column.value(of: given) { values.append((column.storedName, value)) }
         }
         return values
     }
@@ -252,7 +260,7 @@ package final class RecordRules: Sendable {
                 .storedName
         }
         guard body.members.contains(where: \.value.isObject) else { return write }
-        write.changes.operations = declaration.fields.compactMap { field in
+        write.changes.operations = merging.compactMap { field in
             field.operation(in: body[field.name]).map { (field.column.storedName, $0) }
         }
         guard mergesObjects(body) else { return write }
@@ -270,27 +278,20 @@ package final class RecordRules: Sendable {
 
     /// Whether the body of a patch has an object for a field of the type `json`.
     package func mergesObjects(_ body: JSONObject) -> Bool {
-        declaration.fields.contains { $0.type == .json && $0.column.kind == .plain && body[$0.name]?.isObject == true }
+        jsonNames.contains { body[$0]?.isObject == true }
     }
 
     /// Whether the body of a patch adds to a counter that has a minimum or a maximum.
     package func addsWithinBounds(_ body: JSONObject) -> Bool {
-        declaration.fields.contains {
+        merging.contains {
             $0.column.kind == .counter && $0.integerRange != .min ... .max && body[$0.name]?.isObject == true
         }
     }
 
-    /// A UUID of version 7 (RFC 9562): it begins with the time, so new records are neighbours in the file. A counter follows
-    /// the time (§6.2, method 1), so the ids of one process ascend.
+    /// A UUID of version 7. The ids of one process ascend.
     package static func newID() -> String {
-        let now: UInt64 = UInt64(Date().timeIntervalSince1970 * 1_000) << 12
-        let tick: UInt64 = lastTick.update { last in
-            last = max(last + 1, now)
-            return last
-        }
-        let time: UInt64 = (tick >> 12) << 16 | 0x7000 | tick & 0xfff
-        let number = UInt128(time) << 64 | UInt128(UInt64.random(in: 2 << 62..<3 << 62))
-        return withUnsafeBytes(of: number.bigEndian) { UUID(uuid: $0.load(as: uuid_t.self)) }.uuidString.lowercased()
+        let now: Int64 = WallClock.milliseconds()
+        return RecordIDGenerator.text(of: ids.update { $0.next(atMilliseconds: now) })
     }
 }
 

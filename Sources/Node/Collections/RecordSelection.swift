@@ -36,7 +36,7 @@ package struct RecordSelection: Sendable {
     package private(set) var query: RecordQuery
     /// The record that a long cursor names.
     private(set) var cursorRecord: (id: String, hash: String)?
-    let layout: CollectionLayout
+    var layout: CollectionLayout { query.layout }
     private let columns: [Column]
     /// See `confine`.
     private var confinement: [RecordQuery.Condition]?
@@ -44,7 +44,8 @@ package struct RecordSelection: Sendable {
 
     /// All records, by id.
     package init(_ layout: CollectionLayout) {
-        (query, self.layout, columns) = (RecordQuery(layout), layout, layout.columns)
+        query = RecordQuery(layout)
+        columns = query.columns
     }
 
     /// Adds a fault of the parameter `name`.
@@ -88,7 +89,8 @@ package struct RecordSelection: Sendable {
         if tests.count > 1 {
             query.alternatives = tests
         } else {
-            query.conditions.append(tests.first ?? (layout.key, .oneOf([])))
+            let key: Column = layout.key
+            query.conditions.append(tests.first ?? (key, .oneOf([])))
         }
     }
 
@@ -163,7 +165,8 @@ package struct RecordSelection: Sendable {
 
     /// The name before a colon, and any text behind it.
     private static func parts(of text: String) -> [String] {
-        text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        guard text.utf8.contains(UInt8(ascii: ":")) else { return [text] }
+        return text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
     }
 
     /// `name` is `field` or `field:operator`. `texts` has the values as a URL has them: any number for `in` and `eq`, else one.
@@ -268,7 +271,7 @@ package struct RecordSelection: Sendable {
         let place: JSONValue = ["after": after, "skip": .integer(query.offset + page.rowCount)]
         var text: ByteBuffer = ByteBuffer()
         text.writeJSON(place)
-        return Data(text.readableBytesView).base64EncodedString()
+        return text.withUnsafeReadableBytes { $0.base64Text }
     }
 
     /// A cursor for clients. Long values would not fit into a header, so such a cursor has only the record's id and a
@@ -279,7 +282,7 @@ package struct RecordSelection: Sendable {
             text.clear()
             text.writeJSON(["id": id.json, "hash": .string(hash(of: cursor))])
         }
-        return Data(text.readableBytesView).base64EncodedString()
+        return text.withUnsafeReadableBytes { $0.base64Text }
     }
 
     /// Takes the values of a long cursor from the record that `cursorRecord` names; `nil`: there is none.
@@ -294,7 +297,7 @@ package struct RecordSelection: Sendable {
     }
 
     private static func text(of cursor: [FieldValue.Content]) -> ByteBuffer {
-        var text = ByteBuffer()
+        var text: ByteBuffer = ByteBufferAllocator().buffer(capacity: 128)
         text.writeJSON(json(of: cursor))
         return text
     }

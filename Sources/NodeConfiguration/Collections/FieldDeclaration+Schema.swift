@@ -47,10 +47,7 @@ extension FieldDeclaration {
     }
 
     /// What a record keeps of a value; `nil`: the value is not of the field's type.
-    package func value(of json: JSONValue) -> FieldValue? {
-        let value: FieldValue? = type.content(of: json).map(FieldValue.init)
-        return column.kind == .set && json != .null ? value.flatMap { StringSet($0) }?.value : value
-    }
+    package func value(of json: JSONValue) -> FieldValue? { column.value(of: json) }
 
     private func checkSize(_ value: JSONValue) -> String? {
         switch type.content(of: value) {
@@ -69,6 +66,12 @@ extension FieldDeclaration {
 }
 
 extension CollectionLayout.Column {
+    /// See `FieldDeclaration.value(of:)`.
+    package func value(of json: JSONValue) -> FieldValue? {
+        let value: FieldValue? = type.content(of: json).map(FieldValue.init)
+        return kind == .set && json != .null ? value.flatMap { StringSet($0) }?.value : value
+    }
+
     /// What a read can show.
     package var schema: Schema {
         !isTyped ? .any : kind == .plain ? type.schema.orNull : kind == .set ? .array(of: .string()) : type.schema

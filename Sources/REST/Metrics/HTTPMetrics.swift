@@ -4,7 +4,7 @@ internal import ACSRuntime
 /// Counts requests by operation and status. The API's description determines the series, so no client can add one.
 final class HTTPMetrics: Sendable {
     /// The series of one operation.
-    private struct OfOperation: Sendable {
+    private final class OfOperation: Sendable {
         let id: String
         let byStatus: [(status: Int, count: AtomicCount)]
         /// The series of a collection's operation appear at its first use: 200 collections would have 45,000.
@@ -14,8 +14,8 @@ final class HTTPMetrics: Sendable {
 
         init(_ id: String, _ statuses: Set<Int>, isShown: Bool = true) {
             self.id = id
-            self.isShown.set(isShown)
             byStatus = statuses.sorted().map { ($0, AtomicCount()) }
+            self.isShown.set(isShown)
         }
     }
 

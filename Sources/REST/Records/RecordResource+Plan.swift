@@ -22,14 +22,20 @@ extension RecordResource {
         let ttl: String?
     }
 
-    /// A write, and what is needed to explain its failure.
-    struct Plan {
+    /// A write, and what is needed to explain its failure. A class, since it is large and its answer keeps it.
+    final class Plan {
         var write: RecordWrite
         let rights: Rights
-        var broken: BrokenRules?
+        let broken: BrokenRules?
         var verdict: WriteGuard.Verdict?
         /// Whether it counts towards `limits.writes`.
         var isLimited: Bool = false
+
+        init(write: RecordWrite, rights: Rights, broken: BrokenRules? = nil) {
+            self.write = write
+            self.rights = rights
+            self.broken = broken
+        }
     }
 
     func plan(_ request: Request, for caller: Caller, _ rights: Rights) throws(Problem) -> Plan {
@@ -48,7 +54,7 @@ extension RecordResource {
             ? Creation(request.body, id: request.id, by: caller, rights, declaration) : nil
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
         if let creation { judge.withoutRecord = creation.refusal }
-        var plan: Plan = .init(
+        let plan: Plan = .init(
             write: try write(request, creation?.body ?? request.body, despite: broken, keeping: judge.kept),
             rights: rights, broken: broken)
         // A create with a new id repeats none, so its owner can be a written value.
@@ -56,7 +62,7 @@ extension RecordResource {
         plan.verdict = judge.restrict(
             &plan.write, creating: creation?.ownership ?? Ownership(), defaults: isFirst ? [] : creation?.supplied ?? []
         )
-        limit(&plan, verbs: request.action.verbs, owner: rights.membership.subject)
+        limit(plan, verbs: request.action.verbs, owner: rights.membership.subject)
         if plan.isLimited, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {
             throw .longerTimeToLive
         }
@@ -65,7 +71,7 @@ extension RecordResource {
 
     /// Binds the write of an undo by the rights to what it does.
     func plan(undoing past: PastRecord, by write: RecordWrite, _ rights: Rights) -> Plan {
-        var plan: Plan = .init(write: write, rights: rights)
+        let plan: Plan = .init(write: write, rights: rights)
         guard !rights.isUnbound else { return plan }
         let ownership: Ownership = past.then.map(rights.ownership) ?? Ownership()
         let isInTeam: Bool =
@@ -83,7 +89,7 @@ extension RecordResource {
         // A new life that replaces a living record keeps the protected values, which the guard has found equal.
         if past.now != nil { (plan.write.changes, plan.write.defaults) = (write.changes, write.defaults) }
         limit(
-            &plan, verbs: past.then == nil ? [.delete] : renews ? [.create] : [.update],
+            plan, verbs: past.then == nil ? [.delete] : renews ? [.create] : [.update],
             owner: ownership.owner == .null ? nil : ownership.owner)
         return plan
     }
@@ -155,7 +161,7 @@ extension RecordResource {
         return rules.mergesObjects(request.body) ? "merging an object into a field" : nil
     }
 
-    private func limit(_ plan: inout Plan, verbs: [Rights.Verb], owner: FieldValue?) {
+    private func limit(_ plan: Plan, verbs: [Rights.Verb], owner: FieldValue?) {
         guard let limits = declaration.limits else { return }
         if plan.rights.limitedVerbs.contains(.create), let count = limits.recordCount,
             let name = declaration.owner?.storedName, let owner
