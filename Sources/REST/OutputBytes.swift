@@ -7,7 +7,7 @@ internal import NIOCore
 func withEscaped(_ text: String, _ body: (UnsafeBufferPointer<UInt8>) -> Void) {
     var plain = text
     plain.withUTF8 { bytes in
-        guard bytes.needsEscaping else { return body(bytes) }
+        guard !bytes.isPlainASCII, bytes.needsEscaping else { return body(bytes) }
         var quoted = ByteBuffer()
         quoted.writeJSON(text)
         quoted.withUnsafeReadableBytes { quoted in
@@ -18,7 +18,22 @@ func withEscaped(_ text: String, _ body: (UnsafeBufferPointer<UInt8>) -> Void) {
 
 extension UnsafeBufferPointer<UInt8> {
     /// Whether the bytes can stand between quotes without a further check.
-    var isPlainASCII: Bool { reduce(0, |) < 0x80 && !needsEscaping }
+    var isPlainASCII: Bool {
+        let (bytes, ones): (UnsafeRawBufferPointer, UInt64) = (UnsafeRawBufferPointer(self), 0x0101_0101_0101_0101)
+        /// Tests eight bytes at once. A subtraction sets the high bit of an ASCII byte only if it borrows.
+        func isPlain(_ word: UInt64) -> Bool {
+            let control: UInt64 = word &- ones &* 0x20
+            let quote: UInt64 = (word ^ (ones &* 0x22)) &- ones
+            let backslash: UInt64 = (word ^ (ones &* 0x5c)) &- ones
+            return (word | control | quote | backslash) & (ones &* 0x80) == 0
+        }
+        guard count >= 8 else { return isPlain(reduce(ones &* 0x20) { $0 << 8 | UInt64($1) }) }
+        for word in 0..<(count - 1) / 8 where !isPlain(bytes.loadUnaligned(fromByteOffset: word &* 8, as: UInt64.self))
+        {
+            return false
+        }
+        return isPlain(bytes.loadUnaligned(fromByteOffset: count - 8, as: UInt64.self))
+    }
 
     /// JSON demands escapes for quotes, backslashes and control characters, and for nothing else (RFC 8259 §7).
     fileprivate var needsEscaping: Bool {
@@ -38,14 +53,18 @@ struct OutputBytes {
 
     init(_ room: UnsafeMutableRawBufferPointer) { self.room = room }
 
+    var freeCount: Int { room.count &- count }
+
+    @inline(__always)
     mutating func put(_ text: StaticString) {
         put(UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
 
+    @inline(__always)
     mutating func put(_ bytes: UnsafeBufferPointer<UInt8>) {
-        precondition(bytes.count <= room.count - count, "no room for \(bytes.count) bytes")
-        UnsafeMutableRawBufferPointer(rebasing: room[count..<(count + bytes.count)]).copyMemory(
-            from: UnsafeRawBufferPointer(bytes))
+        precondition(bytes.count <= freeCount, "no room for \(bytes.count) bytes")
+        guard let source = bytes.baseAddress, let start = room.baseAddress else { return }
+        (start + count).copyMemory(from: source, byteCount: bytes.count)
         count += bytes.count
     }
 

@@ -51,7 +51,7 @@ struct RecordList: Sendable {
             } else if name.hasSuffix(":in") {
                 let texts = value.utf8.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false)
                 conditions.append((name, texts.map { String(Substring($0)) }))
-            } else if !name.contains(":") || name.hasSuffix(":eq"),
+            } else if !name.utf8.contains(UInt8(ascii: ":")) || name.hasSuffix(":eq"),
                 let same = conditions.firstIndex(where: { $0.name == name })
             {
                 conditions[same].texts.append(value)
@@ -125,9 +125,14 @@ struct RecordList: Sendable {
 
     /// The query of the page that begins at this place, percent-encoded.
     func queryText(behind cursor: String) -> String {
-        let own: [(name: String, value: String)] = [("cursor", cursor)]
-        return (items + own).map { name, value in
-            "\(PercentEncoding.encode(name, keeping: "_:"))=\(PercentEncoding.encode(value, keeping: "-._~,"))"
-        }.joined(separator: "&")
+        var text: String = ""
+        text.reserveCapacity(256)
+        for (name, value) in items {
+            text += PercentEncoding.encode(name, keeping: "_:") + "="
+            text += PercentEncoding.encode(value, keeping: "-._~,") + "&"
+        }
+        text += "cursor="
+        text += PercentEncoding.encode(cursor, keeping: "-._~,")
+        return text
     }
 }

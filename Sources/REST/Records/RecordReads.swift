@@ -33,9 +33,9 @@ struct RecordReads: Sendable {
         }
         query.maxBytes = list.isPaged ? RecordSelection.maximumPageBytes : 256 << 10
         if !list.isPaged, !expansion.targets.isEmpty { query.limit = Expansion.partRowCount }
-        var parts: RecordParts = RecordParts(query)
-        var next: String?
-        let form: RecordForm = RecordForm(query.columns.map(\.name))
+        var parts: RecordParts? = list.isPaged ? nil : RecordParts(query)
+        var onlyPage: RecordQuery.Page?
+        let form: RecordForm = query.columns == resource.columns ? resource.form : RecordForm(query.columns.map(\.name))
         let table: CSVForm? = list.wantsCSV ? CSVForm(query.columns.map { ($0.name, $0.type == .json) }) : nil
         if table != nil {
             headers[.contentType] = "\(RecordList.csvMediaType); charset=utf-8"
@@ -43,16 +43,16 @@ struct RecordReads: Sendable {
         }
         let frame: Lists.Frame = table.map { Lists.Frame(start: $0.header) } ?? .array
         let body: ResponseBody = try await lists.body(for: arguments.client, as: arguments.caller, in: frame) {
-            [list, query] in
-            guard let page = list.isPaged ? try await node.page(query) : try await parts.next(from: node) else {
+            [isPaged = list.isPaged, query] in
+            guard let page = isPaged ? try await node.page(query) : try await parts?.next(from: node) else {
                 throw Problem.unexpected
             }
-            if list.isPaged { next = list.selection.next(after: page) }
+            if isPaged { onlyPage = page }
             let referenced: Expansion.Records = try await expansion.records(from: node) {
                 page.column(query.columns.firstIndex(of: $0) ?? 0)
             }
             let bytes: Int = page.memoryBytes + referenced.bytes
-            return Lists.Part(count: page.rowCount, bytes: bytes, isLast: list.isPaged || parts.isAtEnd) {
+            return Lists.Part(count: page.rowCount, bytes: bytes, isLast: parts?.isAtEnd ?? true) {
                 if let table {
                     table.write(page.row($0).map(\.json), to: &$1)
                 } else {
@@ -61,7 +61,9 @@ struct RecordReads: Sendable {
                 }
             }
         }
-        if let next { headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))") }
+        if let page = onlyPage.take(), let next = list.selection.next(after: page) {
+            headers.setNextPage("\(resource.path)?\(list.queryText(behind: next))")
+        }
         guard body.contentLength == nil else { return Response(status: .ok, headers: headers, body: body) }
         let guarded: ResponseBody = body.guarded { [caller = arguments.caller] in
             sources.allSatisfy { $0.presentRights(of: caller, on: node)?.reads(allOf: $1) == true }

@@ -28,7 +28,7 @@ final class RecordResource: Sendable {
     let path: String
     /// Another declaration shows other lists of the same records.
     let digest: String
-    private let columns: [CollectionLayout.Column]
+    let columns: [CollectionLayout.Column]
     let form: RecordForm
     /// A record in an answer. All operations share it.
     let shown: Schema
@@ -75,7 +75,7 @@ final class RecordResource: Sendable {
     }
 
     /// What `form` takes.
-    func values(of record: UserRecord) -> [FieldValue.Content] { columns.map(record.content) }
+    func values(of record: UserRecord) -> [FieldValue.Content] { columns.map { record.content(of: $0) } }
 
     func body(of answer: Answer) -> ByteBuffer {
         if let row = answer.row, !answer.isHidden { return text(row) }
@@ -86,11 +86,9 @@ final class RecordResource: Sendable {
 
     /// The text of `json`.
     func text(_ row: EncodedRow) -> ByteBuffer {
-        var text = ByteBuffer()
-        guard let record = row.record else { return text }
-        let values = values(of: record)
-        text.reserveCapacity(row.bytes.count + 32 * values.count)
-        form.write(values, to: &text)
+        guard let record = row.record else { return ByteBuffer() }
+        var text: ByteBuffer = ByteBufferAllocator().buffer(capacity: row.bytes.count + 32 * columns.count)
+        form.write(values(of: record), to: &text)
         return text
     }
 

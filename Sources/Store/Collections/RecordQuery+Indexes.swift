@@ -34,10 +34,12 @@ extension RecordQuery {
         guard words.isEmpty, alternatives.isEmpty, keys.allSatisfy({ $0.isDescending == keys[0].isDescending }),
             conditions.allSatisfy({ $0.test.isEquality || $0.column == keys[0].column })
         else { return false }
-        return (layout.allIndexes + [[]]).contains {
-            $0.prefix(equal.count).allSatisfy(equal.contains)
-                && ($0 + [.id]).dropFirst(equal.count).starts(with: keys.map(\.column))
+        func serves(_ index: [Column]) -> Bool {
+            // Each index ends with the id.
+            equal.count + keys.count <= index.count + 1 && index.prefix(equal.count).allSatisfy(equal.contains)
+                && zip(keys, equal.count...).allSatisfy { $0.column == ($1 < index.count ? index[$1] : Column.id) }
         }
+        return layout.allIndexes.contains(where: serves) || serves([])
     }
 
     /// An order in which the best index has the matching records, so that no page has to sort them all. Empty if no index
@@ -87,5 +89,5 @@ extension RecordQuery {
 
 extension [CollectionLayout.Column] {
     /// The first of each.
-    var distinct: Self { indices.filter { !self[..<$0].contains(self[$0]) }.map { self[$0] } }
+    var distinct: Self { count < 2 ? self : indices.filter { !self[..<$0].contains(self[$0]) }.map { self[$0] } }
 }

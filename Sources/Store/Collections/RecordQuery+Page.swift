@@ -3,11 +3,17 @@ package import ACSReplication
 extension RecordQuery {
     /// The rows of a page, and where the next one begins. Its strings share one buffer, since most go straight into JSON.
     package struct Page: Sendable {
-        /// The value of one column in one row.
+        /// The value of one column in one row. It has no references, so copying and freeing cells costs nothing.
         package enum Cell: Sendable {
+            case null
+            case boolean(Bool)
+            case integer(Int64)
+            case number(Double)
             /// A range of `texts`. Another program may have written bytes that are not UTF-8.
             case string(Range<Int>)
-            case other(FieldValue.Content)
+            case json(Range<Int>)
+            /// A text in the standard form of times, which JSON shows as it is. An invalid time counts as a string.
+            case timestamp(Range<Int>)
         }
 
         /// The values of the query's `columns`, row after row.
@@ -25,7 +31,7 @@ extension RecordQuery {
         init(_ query: RecordQuery) {
             types = query.columns.map(\.type)
             cells.reserveCapacity(min(query.limit, 128) * types.count)
-            texts.reserveCapacity(16 * cells.capacity)
+            texts.reserveCapacity(32 * cells.capacity)
         }
 
         /// The values of the query's `columns`, for each record.
@@ -42,40 +48,72 @@ extension RecordQuery {
         }
 
         /// The approximate memory of the page.
-        package var memoryBytes: Int { byteCount + cells.count * MemoryLayout<Cell>.stride }
+        package var memoryBytes: Int { texts.count + cells.count * MemoryLayout<Cell>.stride }
 
         /// The value of one of `cells`.
         package func content(of cell: Cell) -> FieldValue.Content {
             switch cell {
             case .string(let range): .string(String(decoding: texts[range], as: UTF8.self))
-            case .other(let content): content
+            case .json(let range): .json(String(decoding: texts[range], as: UTF8.self))
+            case .timestamp(let range):
+                if let time = texts[range].withUnsafeBufferPointer({ Timestamp.parse($0) }) {
+                    .timestamp(milliseconds: time)
+                } else {
+                    content(of: .string(range))
+                }
+            case .null: .null
+            case .boolean(let value): .boolean(value)
+            case .integer(let value): .integer(value)
+            case .number(let value): .number(value)
             }
         }
 
         /// Adds the row that the statement is on.
         mutating func append(_ row: borrowing Statement) {
-            for (column, type) in zip(Int32(0)..., types) {
-                let start: Int = texts.count
-                if type == .string, row.appendText(column, to: &texts) {
-                    cells.append(.string(start..<texts.count))
-                    byteCount += texts.count - start
-                    continue
+            for column in 0..<types.count {
+                let cell: Cell = read(Int32(column), of: row, as: types[column])
+                switch cell {
+                case .string(let range), .json(let range): byteCount += range.count
+                case .null, .boolean, .integer, .number, .timestamp: byteCount += 8
                 }
-                let value: FieldValue.Content = row.content(column, as: type)
-                switch value {
-                case .string(let text), .json(let text): byteCount += text.utf8.count
-                default: byteCount += 8
-                }
-                cells.append(.other(value))
+                cells.append(cell)
             }
             rowCount += 1
+        }
+
+        @inline(__always)
+        private mutating func read(_ column: Int32, of row: borrowing Statement, as type: FieldType) -> Cell {
+            let start: Int = texts.count
+            if type == .string || type == .timestamp, row.appendText(column, to: &texts) {
+                let range: Range<Int> = start..<texts.count
+                if type == .string { return .string(range) }
+                if texts.withUnsafeBufferPointer({ Timestamp.hasStandardForm(UnsafeBufferPointer(rebasing: $0[range])) }
+                ) {
+                    return .timestamp(range)
+                }
+                texts.removeLast(range.count)
+            }
+            switch row.content(column, as: type) {
+            case .null: return .null
+            case .boolean(let value): return .boolean(value)
+            case .integer(let value): return .integer(value)
+            case .number(let value): return .number(value)
+            case .string(let text): return .string(keep(text))
+            case .json(let text): return .json(keep(text))
+            case .timestamp(let milliseconds): return .timestamp(keep(Timestamp.format(milliseconds)))
+            }
+        }
+
+        private mutating func keep(_ text: String) -> Range<Int> {
+            texts += text.utf8
+            return (texts.count - text.utf8.count)..<texts.count
         }
 
         /// The cells as bytes, for this process alone. Each is a tag, and eight bytes for its number or the length of its
         /// text, which follows.
         var encoded: [UInt8] {
             var bytes: [UInt8] = []
-            bytes.reserveCapacity(1 + 9 * cells.count + byteCount)
+            bytes.reserveCapacity(9 + 9 * cells.count + texts.count)
             func put(_ type: FieldType?, _ number: Int64) {
                 bytes.append(type?.rawValue ?? 0)
                 withUnsafeBytes(of: number) { bytes.append(contentsOf: $0) }
@@ -88,13 +126,12 @@ extension RecordQuery {
             for cell in cells {
                 switch cell {
                 case .string(let range): put(.string, text: texts[range])
-                case .other(.string(let text)): put(.string, text: text.utf8)
-                case .other(.json(let text)): put(.json, text: text.utf8)
-                case .other(.null): put(nil, 0)
-                case .other(.boolean(let value)): put(.boolean, value ? 1 : 0)
-                case .other(.integer(let value)): put(.integer, value)
-                case .other(.number(let value)): put(.number, Int64(bitPattern: value.bitPattern))
-                case .other(.timestamp(let milliseconds)): put(.timestamp, milliseconds)
+                case .json(let range): put(.json, text: texts[range])
+                case .timestamp(let range): put(.timestamp, text: texts[range])
+                case .null: put(nil, 0)
+                case .boolean(let value): put(.boolean, value ? 1 : 0)
+                case .integer(let value): put(.integer, value)
+                case .number(let value): put(.number, Int64(bitPattern: value.bitPattern))
                 }
             }
             return bytes
@@ -116,15 +153,13 @@ extension RecordQuery {
             while place < bytes.count {
                 let (type, number) = take()
                 switch type {
-                case nil: cells.append(.other(.null))
-                case .boolean: cells.append(.other(.boolean(number == 1)))
-                case .integer: cells.append(.other(.integer(number)))
-                case .number: cells.append(.other(.number(Double(bitPattern: UInt64(bitPattern: number)))))
-                case .timestamp: cells.append(.other(.timestamp(milliseconds: number)))
-                case .string, .json:
+                case nil: cells.append(.null)
+                case .boolean: cells.append(.boolean(number == 1))
+                case .integer: cells.append(.integer(number))
+                case .number: cells.append(.number(Double(bitPattern: UInt64(bitPattern: number))))
+                case .string, .json, .timestamp:
                     let range: Range<Int> = place..<place + Int(number)
-                    cells.append(
-                        type == .string ? .string(range) : .other(.json(String(decoding: bytes[range], as: UTF8.self))))
+                    cells.append(type == .string ? .string(range) : type == .json ? .json(range) : .timestamp(range))
                     place = range.upperBound
                 }
             }

@@ -9,8 +9,32 @@ struct SQLText {
 
     /// Empty without `parts`.
     init(_ start: String = "", _ parts: [SQLText], _ separator: String = "", _ end: String = "") {
-        text = parts.isEmpty ? "" : start + parts.map(\.text).joined(separator: separator) + end
-        values = parts.flatMap(\.values)
+        text = parts.isEmpty ? "" : String(start, joining: parts.lazy.map { $0.text }, separator, end)
+        values = parts.reduce(into: []) { all, part in
+            if all.isEmpty { all = part.values } else if !part.values.isEmpty { all += part.values }
+        }
+    }
+}
+
+extension String {
+    /// Allocates once. `joined` and `+` take several times as long, and a statement has dozens of parts.
+    fileprivate init(_ start: String, joining parts: some Collection<String>, _ separator: String, _ end: String = "") {
+        let size: Int = parts.reduce(start.utf8.count + end.utf8.count) { $0 + $1.utf8.count + separator.utf8.count }
+        self.init(unsafeUninitializedCapacity: size) { room in
+            var count: Int = 0
+            func put(_ text: String) {
+                guard !text.isEmpty else { return }
+                var text: String = text
+                count = text.withUTF8 { [count] in room[count...].initialize(fromContentsOf: $0) }
+            }
+            put(start)
+            for (index, part) in parts.enumerated() {
+                if index > 0 { put(separator) }
+                put(part)
+            }
+            put(end)
+            return count
+        }
     }
 }
 
@@ -21,7 +45,7 @@ extension RecordQuery {
     /// megabytes. `CROSS JOIN` keeps the sorted ids in the outer loop.
     func select(_ columns: [Column], in ranges: [[Condition]], limit: Int) -> SQLText {
         let keys: [SortKey] = sortKeys
-        let select: String = "SELECT " + columns.map(term).joined(separator: ", ")
+        let select: String = String("SELECT ", joining: columns.map { term($0) }, ", ")
         let order: [SQLText] = keys.map { SQLText(term($0.column) + ($0.isDescending ? " DESC" : "")) }
         let end: [SQLText] = [
             SQLText(" ORDER BY ", order, ", "),
@@ -78,7 +102,8 @@ extension RecordQuery {
         if layout.view == nil, let unexpired = unexpired(in: layout) { filter.append(unexpired) }
         let source: String = layout.view.map { "(\($0.sql)\n) AS \(layout.quoted)" } ?? layout.quoted
         let parts: [SQLText] = [
-            SQLText("WITH ", layout.tables.compactMap(standIn), ", ", " "), SQLText("\(select) FROM \(source)"),
+            SQLText("WITH ", layout.tables.compactMap(standIn), ", ", " "), SQLText(select), SQLText(" FROM "),
+            SQLText(source),
             SQLText(" WHERE ", filter, " AND "),
             SQLText(" GROUP BY ", groups, ", "),
             SQLText(" HAVING ", totals == nil ? [] : later),
@@ -112,7 +137,9 @@ extension RecordQuery {
         return totals.groups.map { SQLText(sign + $0.sql) }
     }
 
-    private func qualified(_ column: Column) -> String { "\(layout.quoted).\(column.quoted)" }
+    private func qualified(_ column: Column) -> String {
+        String("\"", joining: [layout.tableName, column.name], "\".\"", "\"")
+    }
 
     /// The expression of a column of the result.
     private func term(_ column: Column) -> String {

@@ -59,6 +59,12 @@ package enum Timestamp {
         return text.withUTF8 { parse($0) }
     }
 
+    /// Whether `format` gives exactly this text, provided that `parse` accepts it.
+    static func hasStandardForm(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
+        bytes.count == byteCount && bytes[10] == UInt8(ascii: "T") && bytes[19] == UInt8(ascii: ".")
+            && bytes[23] == UInt8(ascii: "Z")
+    }
+
     static func parse(_ bytes: UnsafeBufferPointer<UInt8>) -> Int64? {
         guard bytes.count >= 19, bytes[4] == UInt8(ascii: "-"), bytes[7] == UInt8(ascii: "-"),
             bytes[10] == UInt8(ascii: "T") || bytes[10] == UInt8(ascii: "t") || bytes[10] == UInt8(ascii: " "),

@@ -1,0 +1,47 @@
+import Foundation
+import Testing
+
+@testable import ACSREST
+@testable import AutoClusterSyncNode
+
+@Suite("The texts of ids, tokens and values")
+struct RecordTextTests {
+    @Test("New ids are UUIDs of version 7 that ascend, also when the clock goes back")
+    func ids() {
+        var generator: RecordIDGenerator = .init()
+        let ids: [String] = (0..<100).map { (step: Int64) in
+            RecordIDGenerator.text(of: generator.next(atMilliseconds: 0x0123_4567_89ab - step))
+        }
+        #expect(ids == ids.sorted())
+        #expect(Set(ids.map { $0.suffix(12) }).count == 100)
+        for id in ids {
+            #expect(UUID(uuidString: id)?.uuidString.lowercased() == id)
+            #expect(id.hasPrefix("01234567-89ab-70"))
+            #expect("89ab".utf8.contains(Array(id.utf8)[19]))
+        }
+    }
+
+    @Test("Base64 is that of Foundation")
+    func base64() {
+        for count in 0...260 {
+            let bytes: [UInt8] = (0..<count).map { UInt8(truncatingIfNeeded: $0 * 37) }
+            let text: String = bytes.withUnsafeBytes { $0.base64Text }
+            #expect(text == Data(bytes).base64EncodedString())
+        }
+    }
+
+    @Test("A byte that is not plain ASCII is found at any place")
+    func plainASCII() {
+        for count in [1, 7, 8, 9, 16, 17] {
+            for place in 0..<count {
+                for byte in UInt8.min...UInt8.max {
+                    var bytes: [UInt8] = Array(repeating: 0x20, count: count)
+                    bytes[place] = byte
+                    let isPlain: Bool = bytes.withUnsafeBufferPointer { $0.isPlainASCII }
+                    let expected: Bool = byte >= 0x20 && byte < 0x80 && byte != 0x22 && byte != 0x5c
+                    #expect(isPlain == expected)
+                }
+            }
+        }
+    }
+}
