@@ -72,6 +72,15 @@ package struct FieldValue: Hashable, Sendable {
         }
     }
 
+    /// Whether `content` is a string or JSON, whose text is then `bytes`.
+    package var isText: Bool {
+        guard type == .string || type == .json else { return false }
+        return bytes.withUnsafeBufferPointer { buffer in
+            do { _ = try UTF8Span(validating: buffer.span) } catch { return false }
+            return true
+        }
+    }
+
     /// What a field that is declared with this type shows: null for a value of another type. An integer and a number
     /// with exactly the same value count as both.
     package func content(as declared: FieldType) -> Content {
@@ -95,7 +104,9 @@ package struct FieldValue: Hashable, Sendable {
 
     private static func shortest(_ value: Int64) -> [UInt8] {
         let bitCount = value == 0 ? 0 : 65 - (value < 0 ? ~value : value).leadingZeroBitCount
-        return withUnsafeBytes(of: value.bigEndian) { Array($0.suffix((bitCount + 7) / 8)) }
+        return withUnsafeBytes(of: value.bigEndian) {
+            Array(UnsafeRawBufferPointer(rebasing: $0.suffix((bitCount + 7) / 8)))
+        }
     }
 }
 

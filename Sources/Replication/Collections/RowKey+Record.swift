@@ -5,33 +5,35 @@ extension RowKey {
     /// Longest id, in Unicode scalars.
     package static let maxIDLength = 200
 
-    private static let slash = UInt8(ascii: "/")
-
     /// The key of a record; `nil`: the name or the id is not valid.
     package init?(collection: String, id: String) {
-        guard Self.isCollectionName(collection.utf8) else { return nil }
         self.init(.record, ByteString(collection + "/" + id))
-        guard isRecordKey else { return nil }
+        // A slash in `collection` would move the rest of it into the id.
+        guard withParts({ $0.count == collection.utf8.count && Self.areValid($0, $1) }) else { return nil }
     }
 
     /// The collection of a record.
-    package var collection: String { part { $0.prefix { $0 != Self.slash } } }
+    package var collection: String { withParts { name, _ in String(decoding: name, as: UTF8.self) } }
 
     /// The id of a record within its collection.
-    package var id: String { part { $0.drop { $0 != Self.slash }.dropFirst() } }
+    package var id: String { withParts { _, id in String(decoding: id, as: UTF8.self) } }
 
-    private func part(_ cut: (UnsafeBufferPointer<UInt8>) -> Slice<UnsafeBufferPointer<UInt8>>) -> String {
+    /// The bytes of `collection` and `id`, valid until `body` returns.
+    @inline(__always)
+    package func withParts<Value>(_ body: (UnsafeBufferPointer<UInt8>, UnsafeBufferPointer<UInt8>) -> Value) -> Value {
         var string: String = text.string
-        return string.withUTF8 { String(decoding: UnsafeBufferPointer(rebasing: cut($0)), as: UTF8.self) }
+        return string.withUTF8 { bytes in
+            let end: Int = bytes.firstIndex(of: UInt8(ascii: "/")) ?? bytes.count
+            return body(.init(rebasing: bytes[..<end]), .init(rebasing: bytes[min(end + 1, bytes.count)...]))
+        }
     }
 
     /// Whether the text is a valid name, a slash and a valid id.
-    package var isRecordKey: Bool {
-        let bytes = text.utf8
-        guard kind == .record, let slash = bytes.firstIndex(of: Self.slash), Self.isCollectionName(bytes[..<slash])
-        else { return false }
-        let scalarCount = bytes[slash...].count { $0 & 0xc0 != 0x80 } - 1
-        return (1...Self.maxIDLength).contains(scalarCount)
+    package var isRecordKey: Bool { kind == .record && withParts(Self.areValid) }
+
+    private static func areValid(_ name: UnsafeBufferPointer<UInt8>, _ id: UnsafeBufferPointer<UInt8>) -> Bool {
+        isCollectionName(name) && !id.isEmpty
+            && (id.count <= maxIDLength || id.count(where: { $0 & 0xc0 != 0x80 }) <= maxIDLength)
     }
 
     /// Whether the bytes match `[a-z][a-z0-9_]*`, within the limit.

@@ -97,7 +97,7 @@ extension UserRecord {
     }
 
     /// Refuses every form that `appendBody` does not write. Names and values are slices of the reader's bytes.
-    init(body reader: inout ByteReader) throws {
+    convenience init(body reader: inout ByteReader) throws {
         let flags = try reader.integer(UInt8.self)
         guard flags < 4, let text = ByteString(utf8: try reader.slice(Int(try reader.integer(UInt16.self)))) else {
             throw RowCodec.Failure.invalid

@@ -11,35 +11,36 @@ extension UserRecord {
         /// True, or null once the element is removed. The suffix is the element. It counts unless the base is later.
         case element = 0x2e
 
-        func name(_ field: ArraySlice<UInt8>, _ suffix: ArraySlice<UInt8> = []) -> ArraySlice<UInt8> {
-            ArraySlice(Array(field) + [rawValue] + suffix)
+        func name(_ field: ArraySlice<UInt8>, _ suffix: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+            var name: [UInt8] = []
+            name.reserveCapacity(field.count + 1 + suffix.count)
+            name += field
+            name.append(rawValue)
+            name += suffix
+            return name[...]
         }
     }
 
     /// A write adds no share or element to a record with this many entries.
     package static let maxWrittenEntryCount: Int = 4_096
 
-    /// The shown entries of one kind.
-    func entries(_ kind: EntryKind, of name: ArraySlice<UInt8>) -> [Field] {
-        entries.isEmpty ? [] : entries.shown(withPrefix: kind.name(name))
-    }
-
     /// What a share adds to the base. Totals wrap around, so only this difference has to fit into 64 bits.
     func contribution(of share: Field, base: Field?) -> Int64 {
+        guard let base, !entries.shown(.offset, of: base.name).isEmpty else { return share.value.count }
         let offset: Field? = entries.shown(EntryKind.offset.name(share.fieldName, share.suffix))
         // An offset has the life of its share, so it never applies to a share that has begun anew.
-        let applies: Bool = offset?.stamp == base?.stamp && offset?.life == share.life
+        let applies: Bool = offset?.stamp == base.stamp && offset?.life == share.life
         return share.value.count &- (applies ? offset?.value.count ?? 0 : 0)
     }
 
     /// The base with its entries. A sum stops at the ends of 64 bits.
     func value(of name: ArraySlice<UInt8>, base: Field?) -> FieldValue {
         let plain: FieldValue = base?.value ?? .null
-        let shares: [Field] = entries(.share, of: name)
+        let shares: ArraySlice<Field> = entries.shown(.share, of: name)
         let change: Int128 = shares.reduce(0) { $0 + Int128(contribution(of: $1, base: base)) }
-        let elements: [Field] = entries(.element, of: name).filter { $0.stamp >= base?.stamp ?? .least }
+        let elements: [Field] = entries.shown(.element, of: name).filter { $0.stamp >= base?.stamp ?? .least }
         // A field that was declared with both types shows the one that was written last.
-        if let last = elements.map(\.stamp).max(), change == 0 || shares.allSatisfy({ $0.stamp < last }) {
+        if let last = elements.lazy.map({ $0.stamp }).max(), change == 0 || shares.allSatisfy({ $0.stamp < last }) {
             var set: StringSet = StringSet(plain) ?? StringSet()
             for element in elements { set[element.suffix] = element.value != .null }
             return set.value

@@ -22,9 +22,9 @@ extension UserRecord {
     /// No declaration can have this name.
     package static let expiryName: ArraySlice<UInt8> = ArraySlice("_expires".utf8)
 
-    /// Milliseconds since 1970; `nil` for a tombstone, and for a record without a time to live.
-    package var expiresAtMilliseconds: Int64? {
-        guard !isDeleted, case .timestamp(let time) = self[Self.expiryName].content(as: .timestamp) else { return nil }
+    /// The time of expiry in these plain registers.
+    static func expiry(in fields: [Field]) -> Int64? {
+        guard case .timestamp(let time)? = fields.shown(expiryName)?.value.content else { return nil }
         return time
     }
 

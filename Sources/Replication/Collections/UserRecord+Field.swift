@@ -36,21 +36,25 @@ extension UserRecord {
         /// A register goes if its life has ended, or if another one of its name is as late in both life and stamp. So a
         /// name has several only after concurrent creates. The first of them has the latest stamp, and is shown. The
         /// others stay, since a delete may yet end the first one's life.
-        static func reduced(_ all: [Self], since: Stamp, maxNameCount: Int) -> [Self] {
-            guard !isReduced(all, since: since, maxNameCount: maxNameCount) else { return all }
-            let isSorted: Bool = all.indices.dropFirst().allSatisfy { !all[$0].precedes(all[$0 - 1]) }
-            var (kept, nameCount): ([Self], Int) = ([], 0)
-            kept.reserveCapacity(all.count)
-            for field in isSorted ? all : all.sorted(by: { $0.precedes($1) }) where field.life >= since {
-                if kept.last?.name.order(to: field.name) != 0 {
-                    nameCount += 1
-                } else {
-                    while let last = kept.last, last.stamp <= field.stamp, last.name.order(to: field.name) == 0 {
-                        kept.removeLast()
-                    }
-                }
-                kept.append(field)
+        static func reduced(_ all: consuming [Self], since: Stamp, maxNameCount: Int) -> [Self] {
+            var kept: [Self] = all
+            guard !isReduced(kept, since: since, maxNameCount: maxNameCount) else { return kept }
+            if kept.indices.dropFirst().contains(where: { kept[$0].precedes(kept[$0 - 1]) }) {
+                kept.sort { $0.precedes($1) }
             }
+            // The registers that stay move to the front, before `end`.
+            var (end, nameCount): (Int, Int) = (0, 0)
+            for index in kept.indices where kept[index].life >= since {
+                var repeatsName: Bool { end > 0 && kept[end - 1].name.order(to: kept[index].name) == 0 }
+                if repeatsName {
+                    while repeatsName, kept[end - 1].stamp <= kept[index].stamp { end -= 1 }
+                } else {
+                    nameCount += 1
+                }
+                kept.swapAt(end, index)
+                end += 1
+            }
+            kept.removeLast(kept.count - end)
             guard nameCount >= maxNameCount else { return kept }
             let least: Self = kept.reversed().shown.sorted { $1.yields(to: $0) }[maxNameCount - 1]
             return kept.filter { !$0.yields(to: least) }
@@ -74,23 +78,35 @@ extension [UserRecord.Field] {
     }
 
     /// The first register of this name.
-    package func shown(_ name: ArraySlice<UInt8>) -> Element? {
-        let index: Int = firstIndex(from: name)
-        return index < count && self[index].name.order(to: name) == 0 ? self[index] : nil
+    package func shown(_ name: ArraySlice<UInt8>) -> Element? { firstIndex(named: name).map { self[$0] } }
+
+    /// The first register of each entry of this kind and field.
+    func shown(_ kind: UserRecord.EntryKind, of field: ArraySlice<UInt8>) -> ArraySlice<Element> {
+        func order(_ name: ArraySlice<UInt8>) -> Int {
+            let order: Int = name.prefix(field.count).order(to: field)
+            guard order == 0 else { return order }
+            return name.count == field.count ? -1 : Int(name[name.startIndex + field.count]) - Int(kind.rawValue)
+        }
+        guard let first = firstIndex(by: order) else { return [] }
+        let end: Int = (first + 1..<count).first { order(self[$0].name) != 0 } ?? count
+        let repeatsName: Bool = (first + 1..<end).contains { self[$0 - 1].name.order(to: self[$0].name) == 0 }
+        return repeatsName ? Array(self[first..<end]).shown[...] : self[first..<end]
     }
 
-    /// The first register of each name that begins so.
-    func shown(withPrefix prefix: ArraySlice<UInt8>) -> [Element] {
-        Array(self[firstIndex(from: prefix)...].prefix { $0.name.starts(with: prefix) }).shown
-    }
+    var latestStamp: Stamp { indices.reduce(.least) { Swift.max($0, self[$1].latestStamp) } }
 
-    /// The registers of both, in order.
+    /// The registers of both, in order. A register that both have comes once.
     func interleaved(with other: Self) -> Self {
         guard !isEmpty, !other.isEmpty else { return isEmpty ? other : self }
         var (all, next): (Self, Int) = ([], 0)
         all.reserveCapacity(count + other.count)
         for their in other {
-            while next < count, self[next].precedes(their) {
+            while next < count {
+                if self[next].stamp == their.stamp, self[next] == their {
+                    next += 1
+                    break
+                }
+                guard self[next].precedes(their) else { break }
                 all.append(self[next])
                 next += 1
             }
@@ -100,13 +116,19 @@ extension [UserRecord.Field] {
         return all
     }
 
-    private func firstIndex(from name: ArraySlice<UInt8>) -> Int {
-        var (low, high): (Int, Int) = (0, count)
+    func firstIndex(named name: ArraySlice<UInt8>) -> Int? { firstIndex(by: { $0.order(to: name) }) }
+
+    /// A binary search for the first name whose `order` is 0.
+    @inline(__always)
+    private func firstIndex(by order: (ArraySlice<UInt8>) -> Int) -> Int? {
+        var (low, high, found): (Int, Int, Int?) = (0, count, nil)
         while low < high {
             let middle: Int = (low + high) / 2
-            if self[middle].name.order(to: name) < 0 { low = middle + 1 } else { high = middle }
+            let order: Int = order(self[middle].name)
+            if order == 0 { found = middle }
+            if order < 0 { low = middle + 1 } else { high = middle }
         }
-        return low
+        return found
     }
 }
 

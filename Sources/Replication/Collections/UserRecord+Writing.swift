@@ -44,7 +44,7 @@ package struct FieldChanges: Sendable {
 extension UserRecord {
     /// A new life with only its defaults. It ends the lives of `old`, and those of collected records. It does not end
     /// that of a concurrent create.
-    package init(
+    package convenience init(
         creating key: RowKey, atMilliseconds: Int64, defaults: [RecordWrite.Value] = [], over old: UserRecord?,
         at stamp: Stamp, _ terms: WriteTerms
     ) {
@@ -92,7 +92,7 @@ extension UserRecord {
                 continue
             }
             plain.append(Field(name: name, value: value, stamp: stamp, life: life))
-            for share in entries(.share, of: name) {
+            for share in entries.shown(.share, of: name) {
                 let offset: ArraySlice<UInt8> = EntryKind.offset.name(name, share.suffix)
                 new.append(Field(name: offset, value: share.value, stamp: stamp, life: share.life))
             }
@@ -109,8 +109,7 @@ extension UserRecord {
             after: self,
             replacing: { plain.compactMap { fields.shown($0.name) } + new.compactMap { entries.shown($0.name) } },
             by: stamp, terms)
-        let result: UserRecord = merged(
-            with: UserRecord(key: key, presence: presence, since: since, fields: plain, entries: new, marks: marks))
+        let result: UserRecord = writing(plain, entries: new, marks: marks)
         try checkRoom(for: new, in: result, isRestoring: changes.isRestoring)
         return result
     }

@@ -2,7 +2,9 @@ internal import Transport
 
 /// A record of a collection, as replicas exchange it. It describes itself, so a node needs no declaration to merge it.
 /// A lattice under `merged(with:)`; see DESIGN.md, "Records".
-package struct UserRecord: Hashable, Sendable {
+///
+/// An immutable class, since a write hands its record on dozens of times.
+package final class UserRecord: Hashable, Sendable {
     /// Twice as many as a declaration may have, so that hidden fields find room.
     package static let maxFieldCount = 256
     /// The names of entries that a merge keeps. Writes stop far earlier: see `maxWrittenEntryCount`.
@@ -22,9 +24,13 @@ package struct UserRecord: Hashable, Sendable {
     package let entries: [Field]
     /// For each node, its latest write to this record that a later write has seen and replaced. Ascending by node.
     package let marks: [Stamp]
+    /// The greatest stamp in the record.
+    package let latestStamp: Stamp
+    /// Milliseconds since 1970; `nil` for a tombstone, and for a record without a time to live.
+    package let expiresAtMilliseconds: Int64?
 
     /// Takes registers and marks in any order, and applies the rules of a merge. `since`: by default that of presence.
-    package init(
+    package convenience init(
         key: RowKey, presence: Register<Presence>, since: Stamp? = nil, fields: [Field] = [], entries: [Field] = [],
         marks: [Stamp] = []
     ) {
@@ -40,6 +46,24 @@ package struct UserRecord: Hashable, Sendable {
     ) {
         (self.key, self.presence, self.since) = (key, presence, since)
         (fields, self.entries, self.marks) = (validFields, entries, marks)
+        latestStamp = max(presence.stamp, max(validFields.latestStamp, entries.latestStamp))
+        expiresAtMilliseconds = presence.value == .deleted ? nil : Self.expiry(in: validFields)
+    }
+
+    /// Compares the contents. Two versions mostly differ in their latest stamps.
+    package static func == (left: UserRecord, right: UserRecord) -> Bool {
+        guard left !== right else { return true }
+        return left.latestStamp == right.latestStamp && left.key == right.key && left.presence == right.presence
+            && left.since == right.since && left.fields == right.fields && left.entries == right.entries
+            && left.marks == right.marks
+    }
+
+    /// See `==`.
+    package func hash(into hasher: inout Hasher) {
+        hasher.combine(key)
+        hasher.combine(presence)
+        hasher.combine(fields)
+        hasher.combine(entries)
     }
 
     /// The latest mark of each node; of too many nodes, the latest marks.
@@ -65,11 +89,6 @@ package struct UserRecord: Hashable, Sendable {
     /// The life that a write to this record belongs to: the latest one.
     package var life: Stamp { entries.reduce(fields.reduce(presence.stamp) { max($0, $1.life) }) { max($0, $1.life) } }
 
-    /// The greatest stamp in the record.
-    package var latestStamp: Stamp {
-        entries.reduce(fields.reduce(presence.stamp) { max($0, $1.latestStamp) }) { max($0, $1.latestStamp) }
-    }
-
     /// The first version of replication that can carry the record.
     package var wireVersion: UInt8 {
         since == presence.stamp && entries.isEmpty && marks.isEmpty && fields.allSatisfy { $0.life == $0.stamp }
@@ -86,7 +105,7 @@ package struct UserRecord: Hashable, Sendable {
         key.isRecordKey && latestStamp.time.milliseconds <= Stamp.maxMilliseconds
             && createdAtMilliseconds.map(Row.createdRange.contains) != false
             && fields.allSatisfy {
-                (RowKey.isFieldName($0.name) || $0.name == Self.expiryName)
+                ($0.name.withUnsafeBufferPointer { RowKey.isFieldName($0) } || $0.name == Self.expiryName)
                     && $0.value.bytes.count <= FieldValue.maxBytes
             }
             && entries.allSatisfy(\.isValidEntry)
@@ -94,8 +113,8 @@ package struct UserRecord: Hashable, Sendable {
 
     /// The value of a field, with its entries; null if the record lacks it.
     package subscript(name: ArraySlice<UInt8>) -> FieldValue {
-        let base: Field? = fields.shown(name)
-        return entries.isEmpty ? base?.value ?? .null : value(of: name, base: base)
+        guard entries.isEmpty else { return value(of: name, base: fields.shown(name)) }
+        return fields.firstIndex(named: name).map { fields[$0].value } ?? .null
     }
 
     /// The values that are not null, by name.
@@ -108,26 +127,32 @@ package struct UserRecord: Hashable, Sendable {
     }
 
     /// Whether no read tells the two versions apart.
-    package func showsSame(as other: Self) -> Bool {
+    package func showsSame(as other: UserRecord) -> Bool {
         presence.value == other.presence.value && values.elementsEqual(other.values, by: ==)
     }
 
     /// The least upper bound of both records, which must have the same key.
-    package func merged(with other: Self) -> Self {
+    package func merged(with other: UserRecord) -> UserRecord {
         precondition(key == other.key, "merging records of two keys")
-        return Self(
+        return UserRecord(
             key: key, presence: presence.merged(with: other.presence), since: max(since, other.since),
             fields: fields.interleaved(with: other.fields), entries: entries.interleaved(with: other.entries),
             marks: marks == other.marks ? marks : marks + other.marks)
     }
 
     /// This record with some registers written. All others stay, known or not.
-    package func writing(_ written: [Field], entries new: [Field] = []) -> Self {
-        merged(with: Self(key: key, presence: presence, since: since, fields: written, entries: new))
+    package func writing(_ written: consuming [Field], entries new: [Field] = [], marks added: [Stamp] = [])
+        -> UserRecord
+    {
+        UserRecord(
+            key: key, presence: presence, since: since,
+            fields: fields.interleaved(with: Field.reduced(written, since: since, maxNameCount: Self.maxFieldCount)),
+            entries: entries.interleaved(with: Field.reduced(new, since: since, maxNameCount: Self.maxEntryCount)),
+            marks: added.isEmpty ? marks : marks + Self.reduced(added))
     }
 
     /// The record with other stamps. `move` must keep the order of times. No register's life ends by that.
-    package func restamped(_ move: (Stamp) -> Stamp) -> Self {
+    package func restamped(_ move: (Stamp) -> Stamp) -> UserRecord {
         let stamp: Stamp = move(presence.stamp)
         let start: Stamp = min(move(since), stamp)
         func moved(_ field: Field) -> Field {
@@ -136,8 +161,15 @@ package struct UserRecord: Hashable, Sendable {
                 name: field.name, value: field.value, stamp: field.stamp == field.life ? life : move(field.stamp),
                 life: life)
         }
-        return Self(
+        return UserRecord(
             key: key, presence: Register(presence.value, stamp), since: start, fields: fields.map(moved),
             entries: entries.map(moved), marks: marks.map(move))
+    }
+}
+
+extension UserRecord: CustomStringConvertible {
+    /// All registers, for the reports of tests and simulations.
+    package var description: String {
+        "UserRecord(key: \(key), presence: \(presence), since: \(since), fields: \(fields), entries: \(entries), marks: \(marks))"
     }
 }

@@ -3,16 +3,16 @@ internal import Transport
 /// A row with its one encoding (see `RowCodec`). These bytes travel, are hashed for the tree, and are relayed. Encoding
 /// is the expensive part, so the bytes are kept with the row.
 package struct EncodedRow: Hashable, Sendable {
-    /// A decoded row of either kind.
+    /// A decoded row of either kind. Each is one reference, so a row is cheap to copy.
     package enum Body: Hashable, Sendable {
-        case todo(Row)
+        indirect case todo(Row)
         case record(UserRecord)
     }
 
     private enum Content: Sendable {
         case decoded(Body)
         /// See `packed`.
-        case packed(RowKey)
+        indirect case packed(RowKey)
     }
 
     /// A row that travels is little larger than this. See `parts`.
