@@ -2,6 +2,29 @@ package import ACSReplication
 internal import ACSRuntime
 
 extension Store {
+    /// What the engines know of the store.
+    package struct ReplicaState: Sendable {
+        /// See `Store.summary`.
+        package let summary: TreeSummary
+        /// See `Store.cluster`.
+        package let cluster: ClusterIdentity
+        /// See `Store.gc`.
+        package let gc: GCState
+        /// See `Store.gc`.
+        package let tombstoneCount: Int
+        /// See `Store.rescuedCount`.
+        package let rescuedCount: Int
+        /// See `Store.damageCount`.
+        package let damageCount: Int
+        /// See `Store.recordVersion`.
+        package let recordVersion: UInt8
+        /// See `Store.nextExpiry`.
+        package let nextExpiry: Int64?
+    }
+
+    /// Read from memory in one step. An older root with a newer `damageCount` would pass for the repair of the damage.
+    package var replicaState: ReplicaState { rows.shared.replicaState }
+
     /// Writes more than 2,000 rows or 4 MiB in several transactions, so that other writes need not wait for all of
     /// them. If it fails, some of these may be committed. Merging the rows again is harmless.
     /// `isBulk`: see `WalkQuestion.bulkLoad`.

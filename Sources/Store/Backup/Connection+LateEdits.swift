@@ -18,7 +18,7 @@ extension Connection {
             do throws(StoreError) { record = try records.record(key: edit.key)?.encoded.record } catch .rowChanged {
                 return true
             }
-            try tables.tables[edit.key.collection]?.show(record, id: edit.key.id)
+            try tables.tables[edit.key.collection]?.show(record, key: edit.key)
             return true
         }
         while try tables.takeEdits(revert) {}

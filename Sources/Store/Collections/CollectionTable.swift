@@ -17,10 +17,11 @@ final class CollectionTable {
 
     let layout: CollectionLayout
     var statistics: TableStatistics = .init()
-    private let putMany: MultiRowStatement
+    private let insertMany: MultiRowStatement
     private let delete: Statement
-    /// These two grow with the columns, and so are prepared at their first use.
-    private var put: PreparedQuery?
+    /// These three grow with the columns, and so are prepared at their first use.
+    private var insert: PreparedQuery?
+    private var replace: PreparedQuery?
     private var madeReader: TableReader?
     private let columns: [CollectionLayout.Column]
     /// The places of the columns that some index has, without the id.
@@ -33,12 +34,13 @@ final class CollectionTable {
         columns = layout.columns
         let keys: Set<CollectionLayout.Column> = Set(layout.allIndexes.joined())
         indexed = columns.enumerated().dropFirst().filter { keys.contains($1) }.map { $0.offset }
-        putMany = MultiRowStatement(columnCount: layout.columns.count) { Self.replace(in: layout, $0) }
+        insertMany = MultiRowStatement(columnCount: layout.columns.count) { Self.insert(or: "IGNORE", in: layout, $0) }
         delete = try Statement("DELETE FROM \(layout.quoted) WHERE id = ?1", on: connection)
     }
 
-    private static func replace(in layout: CollectionLayout, _ values: String) -> String {
-        "REPLACE INTO \(layout.quoted) (\(layout.columns.map(\.quoted).joined(separator: ", "))) \(values)"
+    /// `REPLACE` copies each page that it changes to a statement journal, so a new row tries `IGNORE` first.
+    private static func insert(or resolution: String, in layout: CollectionLayout, _ values: String) -> String {
+        "INSERT OR \(resolution) INTO \(layout.quoted) (\(layout.columns.map(\.quoted).joined(separator: ", "))) \(values)"
     }
 
     func reader() throws(StoreError) -> TableReader {
@@ -48,12 +50,9 @@ final class CollectionTable {
         return reader
     }
 
-    private func preparedPut() throws(StoreError) -> PreparedQuery {
-        if let put { return put }
-        let parameters: String = layout.columns.map { _ in "?" }.joined(separator: ", ")
-        let new: PreparedQuery = try PreparedQuery(Self.replace(in: layout, "VALUES (\(parameters))"), beside: delete)
-        put = new
-        return new
+    private func preparedInsert(or resolution: String) throws(StoreError) -> PreparedQuery {
+        let parameters: String = columns.map { _ in "?" }.joined(separator: ", ")
+        return try PreparedQuery(Self.insert(or: resolution, in: layout, "VALUES (\(parameters))"), beside: delete)
     }
 
     /// SQLite rewrites each index that has an assigned column, so the columns in `kept` are only compared. The statement
@@ -72,38 +71,49 @@ final class CollectionTable {
         return updates[kept]
     }
 
-    /// Writes the row without the indexes whose columns are the same in both records. Returns whether it has.
-    private func update(from old: UserRecord, to new: UserRecord, id: String) throws(StoreError) -> Bool {
-        let kept: [Int] = indexed.filter { old.content(of: columns[$0]) == new.content(of: columns[$0]) }
-        guard let update = try preparedUpdate(keeping: kept) else { return false }
-        try bind(new, id: id, to: update.statement, at: 1)
-        return try update.statement.updatedCount() == 1
+    /// Returns whether there is a statement, and it has written the row.
+    @discardableResult
+    private func write(_ record: UserRecord, with query: PreparedQuery?) throws(StoreError) -> Bool {
+        guard let query else { return false }
+        try bind(record, to: query.statement, at: 1)
+        return try query.statement.updatedCount() == 1
     }
 
-    /// Makes the row with this id show the record. `nil` and a tombstone remove it. `old`: what the row probably shows.
-    func show(_ record: UserRecord?, after old: UserRecord? = nil, id: String) throws(StoreError) {
+    private func replaceRow(with record: UserRecord) throws(StoreError) {
+        if replace == nil { replace = try preparedInsert(or: "REPLACE") }
+        try write(record, with: replace)
+    }
+
+    /// Makes the row with this key show the record. `nil` and a tombstone remove it. `old`: what the row probably shows.
+    func show(_ record: UserRecord?, after old: UserRecord? = nil, key: RowKey) throws(StoreError) {
         statistics.changeCount += 1
-        guard let record, !record.isDeleted else { return _ = try delete.run(id) }
-        if let old, !old.isDeleted, try update(from: old, to: record, id: id) { return }
-        let put: PreparedQuery = try preparedPut()
-        try bind(record, id: id, to: put.statement, at: 1)
-        try put.statement.run()
+        guard let record, !record.isDeleted else { return _ = try delete.run(key.id) }
+        if let old, !old.isDeleted {
+            let kept: [Int] = indexed.filter { old.content(of: columns[$0]) == record.content(of: columns[$0]) }
+            if try write(record, with: preparedUpdate(keeping: kept)) { return }
+        } else {
+            if insert == nil { insert = try preparedInsert(or: "IGNORE") }
+            if try write(record, with: insert) { return }
+        }
+        try replaceRow(with: record)
     }
 
-    /// Makes the table show these living records.
+    /// Makes the table show these living records, which it probably lacks.
     func show(_ records: ArraySlice<UserRecord>, _ connection: borrowing Connection) throws(StoreError) {
         statistics.changeCount += records.count
-        try putMany.run(records.indices, on: connection) { (index, put, first) throws(StoreError) in
-            try bind(records[index], id: records[index].key.id, to: put, at: first)
+        let before: Int32 = connection.changeCount
+        try insertMany.run(records.indices, on: connection) { (index, insert, first) throws(StoreError) in
+            try bind(records[index], to: insert, at: first)
         }
+        guard Int(connection.changeCount &- before) != records.count else { return }
+        for record in records { try replaceRow(with: record) }
     }
 
-    private func bind(_ record: UserRecord, id: String, to put: borrowing Statement, at first: Int32) throws(StoreError)
-    {
-        try put.bind(id, at: first)
+    private func bind(_ record: UserRecord, to put: borrowing Statement, at first: Int32) throws(StoreError) {
+        try put.bind(ColumnValue.id(record.key), at: first)
         try put.bind(record.createdAtMilliseconds.map(Timestamp.format), at: first + 1)
-        for (field, index) in zip(layout.fields, (first + 2)...) {
-            try put.bind(record.content(of: field), at: index)
+        for place in layout.fields.indices {
+            try put.bind(ColumnValue(layout.fields[place], of: record), at: first + 2 + Int32(place))
         }
     }
 
@@ -118,7 +128,7 @@ final class CollectionTable {
     /// The number of the record's values that the table hides, since they have another type than their column.
     func mistypedCount(in record: UserRecord?) -> Int {
         guard let record, !record.isDeleted else { return 0 }
-        return layout.fields.count { $0.hides(record[$0.storedName]) }
+        return layout.fields.indices.count { layout.fields[$0].hides(record[layout.fields[$0].storedName]) }
     }
 
     /// Reads records of about `maxBytes` from the key `start` on, and adds the wanted ones. Damaged ones are left out; their
@@ -140,7 +150,7 @@ final class CollectionTable {
             filled.mistypedCount += mistypedCount(in: record)
             bytes += row.bytes.count + 256
             guard isWanted(record) else { continue }
-            try show(record, id: record.key.id)
+            try show(record, key: record.key)
             filled.rowCount += 1
         }
         return filled

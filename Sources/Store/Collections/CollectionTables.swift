@@ -124,7 +124,7 @@ final class CollectionTables {
             if (new?.isDeleted ?? true) != (old?.isDeleted ?? true) { haveFiguresChanged = true }
             return
         }
-        try table.show(new, after: old, id: key.id)
+        try table.show(new, after: old, key: key)
         try countMistyped(table.mistypedCount(in: new) - table.mistypedCount(in: old), in: table)
     }
 
@@ -132,8 +132,7 @@ final class CollectionTables {
     func show(new records: [UserRecord], _ connection: borrowing Connection) throws(StoreError) {
         var rest: ArraySlice<UserRecord> = records[...]
         while let name = rest.first?.key.collection {
-            let prefix: String = name + "/"
-            let part: ArraySlice<UserRecord> = rest.prefix { $0.key.text.utf8.starts(with: prefix.utf8) }
+            let part: ArraySlice<UserRecord> = rest.prefix { $0.key.collection == name }
             rest.removeFirst(part.count)
             if builds.present[name] != nil {
                 for record in part { try builds.present[name]?.show(record, after: nil, key: record.key) }
@@ -190,6 +189,7 @@ final class CollectionTables {
 
     /// Analyses the tables that have changed much. Returns whether that has changed the version of the schema.
     func gatherStatistics(_ connection: borrowing Connection) throws(StoreError) -> Bool {
+        guard tables.values.contains(where: { $0.statistics.isDue }) else { return false }
         var hasChanged: Bool = false
         for table in tables.values.filter(\.statistics.isDue).sorted(by: { $0.layout.name < $1.layout.name }) {
             if try table.statistics.gather(for: table.layout, connection) { hasChanged = true }

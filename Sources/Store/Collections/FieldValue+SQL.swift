@@ -29,6 +29,30 @@ extension FieldValue.Content: SQLValue {
     }
 }
 
+/// What a column shows of a living record, as in `UserRecord.content(of:)`. A text is bound without a `String`.
+enum ColumnValue: SQLValue {
+    case id(RowKey)
+    case text(ArraySlice<UInt8>)
+    case other(FieldValue.Content)
+
+    init(_ field: borrowing CollectionLayout.Column, of record: UserRecord) {
+        let value: FieldValue = record[field.storedName]
+        if field.kind == .plain, value.type == field.type, value.isText {
+            self = .text(value.bytes)
+        } else {
+            self = .other(field.content(of: value))
+        }
+    }
+
+    func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
+        switch self {
+        case .id(let key): key.withParts { _, id in id.bindText(to: statement, at: index) }
+        case .text(let bytes): bytes.withUnsafeBufferPointer { $0.bindText(to: statement, at: index) }
+        case .other(let content): content.bind(to: statement, at: index)
+        }
+    }
+}
+
 extension Statement {
     /// The value in a column of this type. One that does not fit the type keeps its own.
     borrowing func content(_ column: Int32, as declared: FieldType) -> FieldValue.Content {

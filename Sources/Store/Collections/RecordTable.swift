@@ -14,11 +14,15 @@ final class RecordTable: RowStorage {
     /// The statements of one space.
     private final class Space {
         let byKey: RowScanner
+        /// Tried before `put`, which copies each page that it changes to a statement journal.
+        let insert: Statement
         let put: Statement
         let delete: Statement
 
         init(_ space: RowSpace, on connection: borrowing Connection) throws(StoreError) {
             byKey = try RowScanner(space, .key, on: connection)
+            insert = try Statement(
+                "INSERT OR IGNORE INTO \(space.rawValue) VALUES (?1, ?2, ?3, ?4, ?5)", on: connection)
             put = try Statement("REPLACE INTO \(space.rawValue) VALUES (?1, ?2, ?3, ?4, ?5)", on: connection)
             delete = try Statement("DELETE FROM \(space.rawValue) WHERE id = ?1", on: connection)
         }
@@ -94,12 +98,16 @@ final class RecordTable: RowStorage {
             return RowReference(space, id)
         }
         let table = header.isDeleted ? deleted : living
-        try table.put.bind(id, at: 1)
-        try table.put.bind(header.key.text.string, at: 2)
-        try bindEncoding(of: row, to: table.put)
         let time = Int64(bitPattern: header.presenceStamp.time.rawValue)
-        try table.put.bind(header.isDeleted ? time : row.record?.expiresAtMilliseconds, at: 5)
-        return RowReference(space, try table.put.insertedID())
+        func write(with statement: borrowing Statement) throws(StoreError) -> Bool {
+            try statement.bind(id, at: 1)
+            try statement.bind(header.key.text.string, at: 2)
+            try bindEncoding(of: row, to: statement)
+            try statement.bind(header.isDeleted ? time : row.record?.expiresAtMilliseconds, at: 5)
+            return try statement.updatedCount() == 1
+        }
+        if try !write(with: table.insert) { _ = try write(with: table.put) }
+        return RowReference(space, table.put.lastInsertedID)
     }
 
     func insert(_ rows: ArraySlice<EncodedRow>, _ connection: borrowing Connection) throws(StoreError) -> Int64 {
@@ -314,9 +322,9 @@ extension Statement {
 
     /// For the columns id, extern_id, bytes, checksum; `nil`: the row is not as this program wrote it.
     borrowing func verifiedRecord(in space: RowSpace) -> EncodedRow? {
-        guard let row = decodedRecord(2), RowChecksum.of(row) == integer(3), row.record?.isDeleted == space.isDeleted,
-            withRawBytes(1, { $0.elementsEqual(row.key.text.utf8) })
+        guard let row = decodedRecord(2), RowChecksum.of(row) == integer(3), row.record?.isDeleted == space.isDeleted
         else { return nil }
-        return row
+        var text: String = row.key.text.string
+        return text.withUTF8 { key in withRawBytes(1) { $0.elementsEqual(key) } } ? row : nil
     }
 }

@@ -34,7 +34,7 @@ struct TableBuild {
     /// Follows a change of a record that the fill has passed.
     mutating func show(_ new: UserRecord?, after old: UserRecord?, key: RowKey) throws(StoreError) {
         guard place.map({ key.text.utf8.lexicographicallyPrecedes($0.utf8) }) ?? true else { return }
-        try table.show(new.map(needs) == true ? new : nil, after: old, id: key.id)
+        try table.show(new.map(needs) == true ? new : nil, after: old, key: key)
         mistypedCount += table.mistypedCount(in: new) - table.mistypedCount(in: old)
     }
 

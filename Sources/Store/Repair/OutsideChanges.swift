@@ -50,6 +50,7 @@ package struct OutsideChanges: Hashable, Sendable {
         left.recoveredFiles += right.recoveredFiles
         left.alteredTables += right.alteredTables
         left.invalidIDs += right.invalidIDs
+        guard !left.dropped.isEmpty || !right.dropped.isEmpty else { return }
         left.dropped = (left.dropped + right.dropped).suffix(max(maxDroppedCount, right.dropped.count))
     }
 }

@@ -27,12 +27,17 @@ extension String: SQLValue {
     /// Binds the bytes as they are, with their length. NUL characters stay, and nothing is normalised.
     func bind(to statement: OpaquePointer, at index: Int32) -> Int32 {
         var value = self
-        return value.withUTF8 { bytes in
-            bytes.withMemoryRebound(to: CChar.self) { bytes in
-                // An empty buffer may have no address. SQLite would take that for NULL.
-                bytes.baseAddress.map { acs_bind_text(statement, index, $0, Int32(bytes.count)) }
-                    ?? acs_bind_text(statement, index, "", 0)
-            }
+        return value.withUTF8 { $0.bindText(to: statement, at: index) }
+    }
+}
+
+extension UnsafeBufferPointer<UInt8> {
+    /// The bytes must be UTF-8.
+    func bindText(to statement: OpaquePointer, at index: Int32) -> Int32 {
+        withMemoryRebound(to: CChar.self) { bytes in
+            // An empty buffer may have no address. SQLite would take that for NULL.
+            bytes.baseAddress.map { acs_bind_text(statement, index, $0, Int32(bytes.count)) }
+                ?? acs_bind_text(statement, index, "", 0)
         }
     }
 }

@@ -71,10 +71,13 @@ struct Statement: ~Copyable {
     /// Runs an INSERT, resets it, and returns the new row's id.
     func insertedID() throws(StoreError) -> Int64 {
         try run()
-        return sqlite3_last_insert_rowid(sqlite3_db_handle(handle))
+        return lastInsertedID
     }
 
-    /// Runs an UPDATE, resets it, and returns the number of rows that it has met.
+    /// The id of the connection's latest new row.
+    var lastInsertedID: Int64 { sqlite3_last_insert_rowid(sqlite3_db_handle(handle)) }
+
+    /// Runs an UPDATE or an INSERT, resets it, and returns the number of rows that it has met.
     func updatedCount() throws(StoreError) -> Int {
         try run()
         return Int(sqlite3_changes(sqlite3_db_handle(handle)))

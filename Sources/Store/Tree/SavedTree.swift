@@ -71,6 +71,8 @@ enum SavedTree {
         var part: [UInt8] = []
         func note(_ entry: TreeIndex.Entry?, isInserted: Bool) {
             guard let entry, entry.reference.id <= Self.lastID(in: entry.reference.space, lastID) else { return }
+            // A change has up to two entries of 25 bytes.
+            if part.isEmpty { part.reserveCapacity(50 * changes.count) }
             part.append(isInserted ? 1 : 0)
             part.append(bigEndian: entry.digest.keyHash)
             part.append(bigEndian: entry.digest.rowHash)

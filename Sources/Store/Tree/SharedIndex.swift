@@ -74,8 +74,18 @@ final class SharedIndex: @unchecked Sendable {
         set { lock.withLock { aside = newValue } }
     }
 
-    var gc: (state: GCState, tombstoneCount: Int) {
-        lock.withLock { (fence.state, index.tree.count - index.todoCount - index.recordCount) }
+    var gc: (state: GCState, tombstoneCount: Int) { lock.withLock { (fence.state, tombstoneCount) } }
+
+    /// Call this under `lock`.
+    private var tombstoneCount: Int { index.tree.count - index.todoCount - index.recordCount }
+
+    var replicaState: Store.ReplicaState {
+        lock.withLock {
+            Store.ReplicaState(
+                summary: index.tree.summary, cluster: ownCluster, gc: fence.state, tombstoneCount: tombstoneCount,
+                rescuedCount: rescued, damageCount: damage.last - damage.first, recordVersion: heldVersion,
+                nextExpiry: earliestExpiry)
+        }
     }
 
     var topSums: TopSums {

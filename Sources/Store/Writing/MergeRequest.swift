@@ -22,7 +22,6 @@ final class MergeRequest {
         self.rows = rows
         self.reply = reply
         bytes = rows.reduce(0) { $0 + $1.bytes.count }
-        outcome.isNews.reserveCapacity(rows.count)
     }
 
     /// Number of rows that are committed.
@@ -73,11 +72,15 @@ final class MergeRequest {
     /// Notes the commit of a part. After the last part it sends the result.
     func answer() {
         if let refusal { return fail(refusal) }
-        outcome.isNews += part.isNews
-        outcome.refused += part.refused
-        outcome.aheadCount += part.aheadCount
-        outcome.passedOverCount += part.passedOverCount
-        outcome.furthestAhead = [outcome.furthestAhead, part.furthestAhead].compactMap { $0 }.max()
+        if doneCount == 0 {
+            outcome = part
+        } else {
+            outcome.isNews += part.isNews
+            outcome.refused += part.refused
+            outcome.aheadCount += part.aheadCount
+            outcome.passedOverCount += part.passedOverCount
+            outcome.furthestAhead = [outcome.furthestAhead, part.furthestAhead].compactMap { $0 }.max()
+        }
         guard doneCount == rows.count else { return }
         isFinished = true
         reply(.success(outcome))

@@ -33,7 +33,7 @@ extension RowWriter {
         let old: UserRecord? = stored?.encoded.record
         guard let new = try record(after: edit, over: old, at: wall).map({ EncodedRow($0) }) else {
             // The row may differ from the record in its form alone.
-            try table.collections.tables[edit.key.collection]?.show(old, after: old, id: edit.key.id)
+            try table.collections.tables[edit.key.collection]?.show(old, after: old, key: edit.key)
             return stored?.encoded.bytes.count ?? 0
         }
         try writeLocal(new, over: stored, broadcasts: broadcasts)

@@ -11,11 +11,16 @@ extension RowWriter: RecordWriter {
         -> [RecordOutcome]
     {
         guard admits(writes.wireVersion) else { throw .recordsNotAdmitted }
-        for write in writes { try takeEdit(of: write.key) }
+        for index in writes.indices { try takeEdit(of: writes[index].key) }
+        guard mode == .separate else {
+            let plan: RecordPlan<StoredRow> = try plan(writes, mode: mode)
+            if let refused = try outcomesOverQuota(writes, plan, connection) { return refused }
+            return try store(plan)
+        }
         var outcomes: [RecordOutcome] = []
         let limit: Int = changes.touchedBytes + RecordWrite.maxTouchedBytes
-        for run in mode == .separate ? MultiRowStatement.runs(of: writes) : [writes[...]] {
-            if mode == .separate, run.allSatisfy(\.alwaysCreates), try table.areNew(run.map(\.key), connection) {
+        for run in MultiRowStatement.runs(of: writes) {
+            if run.allSatisfy(\.alwaysCreates), try table.areNew(run.map(\.key), connection) {
                 let created: [(RecordOutcome, EncodedRow?)] = try run.map { (write) throws(StoreError) in
                     try create(write, over: nil)
                 }
@@ -26,13 +31,17 @@ extension RowWriter: RecordWriter {
             } else {
                 let plan: RecordPlan<StoredRow> = try plan(Array(run), mode: mode)
                 if let refused = try outcomesOverQuota(writes, plan, connection) { return refused }
-                try touch(plan.touchedBytes)
-                for (old, new) in plan.rows { try writeLocal(new, over: old) }
-                outcomes += plan.outcomes
+                outcomes += try store(plan)
             }
             if changes.touchedBytes > limit { break }
         }
         return outcomes
+    }
+
+    private func store(_ plan: RecordPlan<StoredRow>) throws(StoreError) -> [RecordOutcome] {
+        try touch(plan.touchedBytes)
+        for (old, new) in plan.rows { try writeLocal(new, over: old) }
+        return plan.outcomes
     }
 
     private func touch(_ bytes: Int) throws(StoreError) {

@@ -188,6 +188,7 @@ final class WriteQueue: @unchecked Sendable {
         wasChore = !chores.isEmpty && (!wasChore || locals.isEmpty && merges.isEmpty)
         if wasChore { return [.chore(chores.removeFirst())] }
         var work: [Work] = []
+        work.reserveCapacity(min(locals.count + merges.count, maxLocalRequests))
         while work.count < maxLocalRequests, let request = locals.popFirst() {
             bytes -= request.bytes
             work.append(.local(request))

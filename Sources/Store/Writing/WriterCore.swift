@@ -488,7 +488,7 @@ final class WriterCore {
             var reloaded = readsAll ? try readAll() : nil
             if upkeep == .endBulkLoad { try BulkLoad.end(database.connection) }
             if isUnreadable || readsAll || isReconcileDue || hasDueEdits
-                || [.reconcile, .endBulkLoad].contains(upkeep)
+                || upkeep == .reconcile || upkeep == .endBulkLoad
             {
                 do throws(StoreError) {
                     try rows.reconcileCollections(database.connection, isStart: isStarting)
@@ -511,9 +511,11 @@ final class WriterCore {
             }
             // The header names the version of the schema.
             if try finishTables(upkeep), !readsAll { try keeper.renewHeader(cluster, database.connection) }
-            rows.changes.outside.dropped +=
-                foreign.dropped + (try ForeignSchema.restore(foreign.indexes, database.connection))
-            if suspects != nil { try keeper.renewHeader(cluster, database.connection) }
+            rows.changes.outside.dropped += foreign.dropped
+            if suspects != nil {
+                rows.changes.outside.dropped += try ForeignSchema.restore(foreign.indexes, database.connection)
+                try keeper.renewHeader(cluster, database.connection)
+            }
             if news.shared.isBulkLoadOver.isSet { rows.changes.lastBulkKey = nil }
             if let key = rows.changes.lastBulkKey, try BulkLoad.note(key, database.connection) {
                 try keeper.renewHeader(cluster, database.connection)
