@@ -185,13 +185,12 @@ package actor NodeDriver {
     // MARK: - Inputs
 
     private var moment: Moment {
-        // This comes before the root. An older root with a newer count would pass for the repair of the damage.
-        let damageCount = store.damageCount
-        let (gc, tombstoneCount) = store.gc
+        let (time, wall): (EngineInstant, Int64) = (clock.now, WallClock.milliseconds())
+        let state: Store.ReplicaState = store.replicaState
         return Moment(
-            time: clock.now, wallMilliseconds: WallClock.milliseconds(), summary: store.summary, cluster: store.cluster,
-            gc: gc, tombstoneCount: tombstoneCount, rescuedCount: store.rescuedCount,
-            damageCount: damageCount, recordVersion: store.recordVersion, nextExpiry: store.nextExpiry)
+            time: time, wallMilliseconds: wall, summary: state.summary, cluster: state.cluster,
+            gc: state.gc, tombstoneCount: state.tombstoneCount, rescuedCount: state.rescuedCount,
+            damageCount: state.damageCount, recordVersion: state.recordVersion, nextExpiry: state.nextExpiry)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.
