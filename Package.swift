@@ -47,7 +47,7 @@ let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: 
 /// The tests link the modules of the release build, so that they and their dependencies compile once.
 let testable: [SwiftSetting] = [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
 
-/// The checks of exclusive access at run time take a twentieth of a write's instructions. A debug build keeps them.
+/// The checks of exclusive access at run time take a twentieth of a write's instructions. `make quick` keeps them.
 let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
 /// Optimising the tests would take longer than running them. Nothing imports them, so they need no early interface.

@@ -43,8 +43,8 @@ struct MemoryDocumentTests {
             Bound("`StoreConfiguration.maxWaitingBytes`", StoreConfiguration(path: "").maxWaitingBytes),
             Bound("`OpenedStore.maxCommittedBytes`", OpenedStore.maxCommittedBytes),
             Bound(
-                "`OpenedStore.cacheBytes` + `ReaderPool.maxThreadCount` × `Reader.maxCacheBytes`",
-                OpenedStore.cacheBytes + ReaderPool.maxThreadCount * Reader.maxCacheBytes),
+                "`OpenedStore.cacheBytes` + `ReaderPool.maxThreadCount` × `Reader.cacheBytes`",
+                OpenedStore.cacheBytes + ReaderPool.maxThreadCount * Reader.cacheBytes),
             Bound("`MembershipConfiguration.maxMembers` × 4 KiB", MembershipConfiguration().maxMembers * 4 * kibibyte),
             Bound(
                 "`ReplicationConfiguration.maxStreams` × `StreamWindow.maxPending` × 16",

@@ -9,10 +9,16 @@ package enum PercentEncoding {
         }
         var text: String = text
         if text.withUTF8({ $0.allSatisfy(isKept) }) { return text }
-        return text.utf8.map { byte in
-            isKept(byte)
-                ? String(Unicode.Scalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
+        var encoded: [UInt8] = []
+        encoded.reserveCapacity(3 * text.utf8.count)
+        for byte in text.utf8 {
+            if isKept(byte) {
+                encoded.append(byte)
+            } else {
+                encoded += ((byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)).utf8
+            }
+        }
+        return String(decoding: encoded, as: UTF8.self)
     }
 
     /// The decoded text. A plus sign stays a plus sign. `nil` if a percent sign has no two hexadecimal digits after it,

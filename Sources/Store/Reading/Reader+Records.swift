@@ -31,7 +31,6 @@ extension Reader {
 
     /// Throws `cancelled` when SQLite has worked for longer than `timeLimit`.
     func page(_ query: RecordQuery, timeLimit: Duration) throws(StoreError) -> RecordQuery.Page {
-        try growCache(for: query)
         let keys = query.sortKeys
         let columns = query.columns + keys.map(\.column).filter { !query.columns.contains($0) }
         func keyValues(in row: borrowing Statement) -> [FieldValue.Content] {

@@ -9,8 +9,6 @@ internal import Transport
 final class Reader {
     /// SQLite's page cache for this connection.
     static let cacheBytes = 2_000 << 10
-    /// See `growCache`.
-    static let maxCacheBytes: Int = cacheBytes + (14 << 20)
 
     let connection: Connection
     private let todoByID: Statement
@@ -31,7 +29,6 @@ final class Reader {
     var isInterrupted: @Sendable () -> Bool = { false }
     /// A query also ends when it has used up these steps.
     let stepBudget: LockedBox<Int> = LockedBox(.max)
-    private var hasLargeCache: Bool = false
     private let begin: Statement
     private let commit: Statement
 
@@ -95,16 +92,6 @@ final class Reader {
             }
             return todos
         }
-    }
-
-    /// The rows of a page by an index lie all over their table, and each miss of the cache is a system call. Scans gain
-    /// nothing from a large cache and would fill it, so it grows only with the first such page.
-    func growCache(for query: RecordQuery) throws(StoreError) {
-        guard !hasLargeCache, !query.isComputed, !query.conditions.isEmpty || !query.order.isEmpty,
-            !query.layout.allIndexes.isEmpty, query.isInIndexOrder
-        else { return }
-        try connection.execute("PRAGMA cache_size = -\(Self.maxCacheBytes >> 10)")
-        hasLargeCache = true
     }
 
     func knownMembers() throws(StoreError) -> [KnownMember] { try connection.knownMembers() }
