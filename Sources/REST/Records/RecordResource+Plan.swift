@@ -51,7 +51,7 @@ extension RecordResource {
         var judge: WriteGuard = try writeGuard(for: request, caller, rights)
         let creation: Creation? =
             request.action.verbs.contains(.create)
-            ? Creation(request.body, id: request.id, by: caller, rights, declaration) : nil
+            ? Creation(request, by: caller, rights, declaration) : nil
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
         if let creation { judge.withoutRecord = creation.refusal }
         let plan: Plan = .init(
@@ -59,6 +59,10 @@ extension RecordResource {
             rights: rights, broken: broken)
         // A create with a new id repeats none, so its owner can be a written value.
         let isFirst: Bool = request.id == nil && request.body["id"]?.recordID == nil && declaration.key.isEmpty
+        // Any other create may merge into a record that this node lacks.
+        if !isFirst, let creation, shortensLife(request), !rights.delete.contains(creation.ownership) {
+            judge.withoutRecord = judge.withoutRecord ?? .earlierEnd
+        }
         plan.verdict = judge.restrict(
             &plan.write, creating: creation?.ownership ?? Ownership(), defaults: isFirst ? [] : creation?.supplied ?? []
         )
@@ -76,18 +80,26 @@ extension RecordResource {
         let ownership: Ownership = past.then.map(rights.ownership) ?? Ownership()
         let isInTeam: Bool =
             rights.create == .all || declaration.team == nil || rights.membership.teams.contains(ownership.team)
-        let mayCreate: Bool = rights.create.contains(ownership) && isInTeam
+        let mayCreate: Bool =
+            rights.create.contains(ownership) && isInTeam
+            && (rights.create == .all || declaration.owner == nil || ownership.owner == rights.membership.subject
+                || rights.delete.contains(ownership))
         var judge: WriteGuard = .init(
             rights: rights, rules: rules, outOfReach: .forbidden("the caller lacks the right to what this undo does"))
         if !mayCreate || past.then == nil { judge.withoutRecord = judge.outOfReach }
         // A version of an earlier life deletes the record, and creates it again.
         let renews: Bool = past.then != nil && past.then?.createdAtMilliseconds != past.now?.createdAtMilliseconds
         if renews { judge.needs = [(mayCreate ? rights.delete : .nothing, judge.outOfReach)] }
+        judge.beginsLife = renews
+        // An earlier end would be a delete, and a later one would evade the limits.
+        if declaration.layout.hasExpiry, !rights.delete.contains(ownership) || rights.isLimited(in: [.update]) {
+            judge.kept = [CollectionLayout.Column.expiresAt.name]
+        }
         let own: [ArraySlice<UInt8>?] =
             rights.create == .all ? [] : [rights.membership.ownerName, rights.membership.teamName]
         plan.verdict = judge.restrict(&plan.write, creating: ownership, defaults: own.compactMap(\.self))
-        // A new life that replaces a living record keeps the protected values, which the guard has found equal.
-        if past.now != nil { (plan.write.changes, plan.write.defaults) = (write.changes, write.defaults) }
+        // A record that is too full for the undo gets a new life. That keeps the protected values, which are equal.
+        if !renews { (plan.write.changes, plan.write.defaults) = (write.changes, write.defaults) }
         limit(
             plan, verbs: past.then == nil ? [.delete] : renews ? [.create] : [.update],
             owner: ownership.owner == .null ? nil : ownership.owner)
@@ -144,12 +156,14 @@ extension RecordResource {
             guard rights.readsUpdates else { throw refusal }
             judge.needs.append((rights.read, refusal))
         }
-        if action.verbs.contains(.update), let asked = request.ttl.flatMap(TimeToLive.init),
-            asked.length < declaration.timeToLive?.length ?? 0
-        {
+        if action.verbs.contains(.update), shortensLife(request) {
             judge.needs.append((rights.delete, .earlierEnd))
         }
         return judge
+    }
+
+    private func shortensLife(_ request: Request) -> Bool {
+        request.ttl.flatMap(TimeToLive.init)?.length ?? .max < declaration.timeToLive?.length ?? 0
     }
 
     /// The part of a write whose outcome depends on stored values, and so would reveal them.

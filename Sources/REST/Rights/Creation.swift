@@ -18,13 +18,19 @@ struct Creation {
     /// The fields whose values the token decides.
     private(set) var supplied: [ArraySlice<UInt8>] = []
 
-    /// `id`: that in the path; `nil` for a `POST`.
-    init(_ given: JSONObject, id: String?, by caller: Caller, _ rights: Rights, _ declaration: CollectionDeclaration) {
+    init(_ request: RecordResource.Request, by caller: Caller, _ rights: Rights, _ declaration: CollectionDeclaration) {
+        let (given, id): (JSONObject, String?) = (request.body, request.id)
         body = given
         if rights.create == .nothing { refusal = caller.refusal }
         if rights.create.isConfined || rights.update != .all { body.members.removeAll { $0.name == "created_at" } }
-        func isBound(_ column: Rights.Column) -> Bool {
-            rights.create.isConfined || rights.protectedFields.contains { $0.column == column }
+        // A free choice of the owner would evade the quota, and with a key it would merge into another user's record.
+        let hasQuota: Bool = rights.limitedVerbs.contains(.create) && declaration.limits?.recordCount != nil
+        let mayMerge: Bool =
+            !declaration.key.isEmpty && rights.update != .all
+            && !caller.hasRole(in: declaration.access(to: .create), besides: declaration.isRoleOfStrangers)
+        func isBound(_ column: Rights.Column?) -> Bool {
+            rights.create.isConfined || mayMerge || hasQuota && column == declaration.owner
+                || rights.protectedFields.contains { $0.column == column }
         }
         let chosen: String? = id ?? given["id"]?.recordID
         if let column = declaration.team?.column {
@@ -32,8 +38,9 @@ struct Creation {
         }
         if let column = declaration.owner {
             let (named, own): (FieldValue?, FieldValue?) = (value(of: column), rights.membership.subject)
-            // An owner of the caller's choice would evade the quota, or use up that of another user.
-            if isBound(column) || rights.limitedVerbs.contains(.create) && declaration.limits?.recordCount != nil {
+            if request.action == .upsert, given[column.name] == .null {
+                if isBound(column) { refusal = refusal ?? .otherOwner }
+            } else if isBound(column) {
                 if named != nil && named != own { refusal = refusal ?? .otherOwner }
                 if own == nil, rights.create.isConfined { refusal = refusal ?? .noSubject }
                 if let own { supply(own, as: column) }
@@ -42,7 +49,9 @@ struct Creation {
             }
             ownership.owner = value(of: column) ?? .null
         }
-        guard let chosen, refusal == nil, rights.create != .all || rights.update != .all else { return }
+        guard let chosen, refusal == nil,
+            rights.update != .all || isBound(declaration.owner) || isBound(declaration.team?.column)
+        else { return }
         refusal = refusal(of: chosen, isInPath: id != nil, rights, declaration)
     }
 

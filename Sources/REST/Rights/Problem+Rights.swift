@@ -10,7 +10,8 @@ extension Problem {
     static let noSubject: Problem = forbidden("a new record needs an owner, and the access token has no sub")
     static let chosenID: Problem = forbidden("choosing an id needs the right to update; create the record by POST")
     static let longerTimeToLive: Problem = forbidden("ttl can only shorten the time to live of the collection")
-    static let earlierEnd: Problem = forbidden("a shorter ttl for an existing record needs the right to delete it")
+    static let earlierEnd: Problem = forbidden(
+        "a shorter ttl needs the right to delete, unless the node gives the record a new id")
     static let changedRights: Problem = .init(
         status: .serviceUnavailable, detail: "the rights to the collection have changed; repeat the request",
         headers: [.retryAfter: "1"])

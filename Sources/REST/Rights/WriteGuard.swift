@@ -21,6 +21,8 @@ struct WriteGuard: Sendable {
     var body: JSONObject?
     /// The names of further fields that an update leaves as they are.
     var kept: [String] = []
+    /// The write replaces a record that it finds, so its protected fields are judged as those of a new one too.
+    var beginsLife: Bool = false
     /// Further rights that the write needs to an existing record.
     var needs: [(reach: Reach, refusal: Problem)] = []
 
@@ -50,6 +52,7 @@ struct WriteGuard: Sendable {
         write.defaults.removeAll { value in weak.contains { $0.name == value.name } }
         write.defaults += weak.filter { $0.value != .null }
         if write.action.verbs.contains(.create) { withoutRecord = withoutRecord ?? ofNew }
+        if beginsLife, let ofNew { needs.append((.nothing, ofNew)) }
         let judge: WriteGuard = self
         write.condition = { row in
             verdict.value =

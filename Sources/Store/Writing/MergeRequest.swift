@@ -13,7 +13,7 @@ final class MergeRequest {
     private var outcome = MergeOutcome(isNews: [])
     /// The result for the rows that are being written.
     private var part = MergeOutcome(isNews: [])
-    /// Set if that part has left rows out. Its deletes are committed, since they make room.
+    /// Set once a part has left rows out. The deletes of all parts are committed, since they make room.
     private var refusal: StoreError?
     private(set) var isFinished = false
 
@@ -32,8 +32,8 @@ final class MergeRequest {
     func run(_ range: Range<Int>, _ writer: RowWriter, _ connection: borrowing Connection, path: String)
         throws(StoreError)
     {
-        (part, refusal) = (MergeOutcome(isNews: []), nil)
-        let isBulk: Bool = self.isBulk && writer.room?.admitsMerges != false
+        part = MergeOutcome(isNews: [])
+        let isBulk: Bool = self.isBulk && refusal == nil && writer.room?.admitsMerges != false
         part.isNews.reserveCapacity(range.count)
         let (wall, trust) = (writer.wallReading, writer.fence.trust(in: floor))
         if isBulk, let last = range.last { writer.changes.lastBulkKey = rows[last].key }
@@ -57,7 +57,9 @@ final class MergeRequest {
                 part.isNews.append(true)
                 part.noteNews(header.latestStamp, over: stored, at: wall)
             case .known: part.isNews.append(false)
-            case .lacksRoom: refusal = .diskFull(path: path)
+            case .lacksRoom:
+                part.isNews.append(false)
+                refusal = .diskFull(path: path)
             case .refused:
                 part.isNews.append(false)
                 part.refused.append(header)
@@ -71,7 +73,6 @@ final class MergeRequest {
 
     /// Notes the commit of a part. After the last part it sends the result.
     func answer() {
-        if let refusal { return fail(refusal) }
         if doneCount == 0 {
             outcome = part
         } else {
@@ -83,7 +84,7 @@ final class MergeRequest {
         }
         guard doneCount == rows.count else { return }
         isFinished = true
-        reply(.success(outcome))
+        reply(refusal.map(Result.failure) ?? .success(outcome))
     }
 
     func fail(_ error: StoreError) {
