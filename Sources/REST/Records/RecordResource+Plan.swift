@@ -22,14 +22,20 @@ extension RecordResource {
         let ttl: String?
     }
 
-    /// A write, and what is needed to explain its failure.
-    struct Plan {
+    /// A write, and what is needed to explain its failure. A class, since it is large and its answer keeps it.
+    final class Plan {
         var write: RecordWrite
         let rights: Rights
-        var broken: BrokenRules?
+        let broken: BrokenRules?
         var verdict: WriteGuard.Verdict?
         /// Whether it counts towards `limits.writes`.
         var isLimited: Bool = false
+
+        init(write: RecordWrite, rights: Rights, broken: BrokenRules? = nil) {
+            self.write = write
+            self.rights = rights
+            self.broken = broken
+        }
     }
 
     func plan(_ request: Request, for caller: Caller, _ rights: Rights) throws(Problem) -> Plan {
@@ -45,18 +51,22 @@ extension RecordResource {
         var judge: WriteGuard = try writeGuard(for: request, caller, rights)
         let creation: Creation? =
             request.action.verbs.contains(.create)
-            ? Creation(request.body, id: request.id, by: caller, rights, declaration) : nil
+            ? Creation(request, by: caller, rights, declaration) : nil
         if let refusal = creation?.refusal, request.action == .create || rights.update == .nothing { throw refusal }
         if let creation { judge.withoutRecord = creation.refusal }
-        var plan: Plan = .init(
+        let plan: Plan = .init(
             write: try write(request, creation?.body ?? request.body, despite: broken, keeping: judge.kept),
             rights: rights, broken: broken)
         // A create with a new id repeats none, so its owner can be a written value.
         let isFirst: Bool = request.id == nil && request.body["id"]?.recordID == nil && declaration.key.isEmpty
+        // Any other create may merge into a record that this node lacks.
+        if !isFirst, let creation, shortensLife(request), !rights.delete.contains(creation.ownership) {
+            judge.withoutRecord = judge.withoutRecord ?? .earlierEnd
+        }
         plan.verdict = judge.restrict(
             &plan.write, creating: creation?.ownership ?? Ownership(), defaults: isFirst ? [] : creation?.supplied ?? []
         )
-        limit(&plan, verbs: request.action.verbs, owner: rights.membership.subject)
+        limit(plan, verbs: request.action.verbs, owner: rights.membership.subject)
         if plan.isLimited, plan.write.timeToLive?.length ?? 0 > declaration.timeToLive?.length ?? 0 {
             throw .longerTimeToLive
         }
@@ -65,25 +75,33 @@ extension RecordResource {
 
     /// Binds the write of an undo by the rights to what it does.
     func plan(undoing past: PastRecord, by write: RecordWrite, _ rights: Rights) -> Plan {
-        var plan: Plan = .init(write: write, rights: rights)
+        let plan: Plan = .init(write: write, rights: rights)
         guard !rights.isUnbound else { return plan }
         let ownership: Ownership = past.then.map(rights.ownership) ?? Ownership()
         let isInTeam: Bool =
             rights.create == .all || declaration.team == nil || rights.membership.teams.contains(ownership.team)
-        let mayCreate: Bool = rights.create.contains(ownership) && isInTeam
+        let mayCreate: Bool =
+            rights.create.contains(ownership) && isInTeam
+            && (rights.create == .all || declaration.owner == nil || ownership.owner == rights.membership.subject
+                || rights.delete.contains(ownership))
         var judge: WriteGuard = .init(
             rights: rights, rules: rules, outOfReach: .forbidden("the caller lacks the right to what this undo does"))
         if !mayCreate || past.then == nil { judge.withoutRecord = judge.outOfReach }
         // A version of an earlier life deletes the record, and creates it again.
         let renews: Bool = past.then != nil && past.then?.createdAtMilliseconds != past.now?.createdAtMilliseconds
         if renews { judge.needs = [(mayCreate ? rights.delete : .nothing, judge.outOfReach)] }
+        judge.beginsLife = renews
+        // An earlier end would be a delete, and a later one would evade the limits.
+        if declaration.layout.hasExpiry, !rights.delete.contains(ownership) || rights.isLimited(in: [.update]) {
+            judge.kept = [CollectionLayout.Column.expiresAt.name]
+        }
         let own: [ArraySlice<UInt8>?] =
             rights.create == .all ? [] : [rights.membership.ownerName, rights.membership.teamName]
         plan.verdict = judge.restrict(&plan.write, creating: ownership, defaults: own.compactMap(\.self))
-        // A new life that replaces a living record keeps the protected values, which the guard has found equal.
-        if past.now != nil { (plan.write.changes, plan.write.defaults) = (write.changes, write.defaults) }
+        // A record that is too full for the undo gets a new life. That keeps the protected values, which are equal.
+        if !renews { (plan.write.changes, plan.write.defaults) = (write.changes, write.defaults) }
         limit(
-            &plan, verbs: past.then == nil ? [.delete] : renews ? [.create] : [.update],
+            plan, verbs: past.then == nil ? [.delete] : renews ? [.create] : [.update],
             owner: ownership.owner == .null ? nil : ownership.owner)
         return plan
     }
@@ -138,12 +156,14 @@ extension RecordResource {
             guard rights.readsUpdates else { throw refusal }
             judge.needs.append((rights.read, refusal))
         }
-        if action.verbs.contains(.update), let asked = request.ttl.flatMap(TimeToLive.init),
-            asked.length < declaration.timeToLive?.length ?? 0
-        {
+        if action.verbs.contains(.update), shortensLife(request) {
             judge.needs.append((rights.delete, .earlierEnd))
         }
         return judge
+    }
+
+    private func shortensLife(_ request: Request) -> Bool {
+        request.ttl.flatMap(TimeToLive.init)?.length ?? .max < declaration.timeToLive?.length ?? 0
     }
 
     /// The part of a write whose outcome depends on stored values, and so would reveal them.
@@ -155,7 +175,7 @@ extension RecordResource {
         return rules.mergesObjects(request.body) ? "merging an object into a field" : nil
     }
 
-    private func limit(_ plan: inout Plan, verbs: [Rights.Verb], owner: FieldValue?) {
+    private func limit(_ plan: Plan, verbs: [Rights.Verb], owner: FieldValue?) {
         guard let limits = declaration.limits else { return }
         if plan.rights.limitedVerbs.contains(.create), let count = limits.recordCount,
             let name = declaration.owner?.storedName, let owner

@@ -168,7 +168,7 @@ extension Reader {
     private func prepare(_ sql: SQLText) throws(StoreError) -> PreparedQuery {
         let query: PreparedQuery = try prepared(sql.text)
         lastSQL = sql.text
-        try query.statement.bind(sql.values)
+        for index in sql.values.indices { try query.statement.bind(sql.values[index], at: Int32(index + 1)) }
         return query
     }
 
