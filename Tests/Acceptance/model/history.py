@@ -98,7 +98,8 @@ def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
                 return turn.world.excuse(Row.DISMISSED_WRITE, lost)
         if any(found in results(writes) for writes in logs_without_silent_losses(turn.ideal.log(key), to)):
             return turn.world.excuse(Row.SILENT_LOSS)
-        if any(found in results(writes) for writes in logs_without_forgotten_lives(turn.ideal.log(key), to)):
+        logs = logs_without_forgotten_lives(turn.ideal.log(key), to, turn.world.swept)
+        if any(found in results(writes) for writes in logs):
             return turn.world.excuse(Row.FORGOTTEN_DELETE)
         raise
 

@@ -29,12 +29,13 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
             yield list(copies.values())
 
 
-def logs_without_forgotten_lives(log: list[Write], to: str) -> Iterator[list[Write]]:
+def logs_without_forgotten_lives(log: list[Write], to: str, swept: set[Write]) -> Iterator[list[Write]]:
     """The writes up to that time, without a record that a node outside the cluster has created, and deleted later."""
     early = [write for write in log if write.at <= to]
-    for delete in [write for write in log if write.at > to and write.is_outside and write.change.deletes]:
-        for create in [write for write in early if write.creates and write.is_outside and write in delete.seen]:
-            if all(write.is_outside for write in delete.seen if create in write.seen):
+    deleted = [write.seen for write in log if write.at > to and write.is_outside and write.change.deletes]
+    for seen in deleted + [write.seen | {write} for write in log if write in swept]:
+        for create in [write for write in early if write.creates and write.is_outside and write in seen]:
+            if all(write.is_outside for write in seen if create in write.seen):
                 yield [write for write in early if write is not create and create not in write.seen]
 
 

@@ -19,7 +19,7 @@ from . import admin, entries, history, reads, writes  # noqa: F401 (they add the
 from .differences import Row, rows_of_manual
 from .hosts import WORK, Host
 from .pasts import PASTS
-from .steps import STEPS, Refused, Skipped, Turn, Unknown
+from .steps import STEPS, Cue, Refused, Skipped, Turn, Unknown
 from .world import COLLECTIONS, Spent, World
 
 STEPS_IN_A_PHASE = 30
@@ -41,8 +41,8 @@ class Machine(stateful.RuleBasedStateMachine):
         """Raises nothing, since Hypothesis would replay a failure on nodes that have moved on."""
         run = self.run
         try:
-            if not run.has_ended and (host := next(run.hosts, None)):
-                run.take(run.draw(card), host)
+            if not run.has_ended and (cue := next(run.cues, None)):
+                run.take(cue.step or run.draw(card), cue.host)
                 return
         except Exception:
             run.failure = traceback.format_exc(-4)
@@ -57,7 +57,7 @@ class Run:
         self.chance = random.Random(seed)
         self.further = itertools.count()
         self.deck: list[str] = []
-        self.hosts = self.schedule()
+        self.cues = self.schedule()
         self.world: World | None = None
         self.has_ended = False
         self.failure: str | None = None
@@ -69,7 +69,7 @@ class Run:
                 machine = hypothesis.seed(self.chance.getrandbits(64))(lambda: Machine(self))
                 stateful.run_state_machine_as_test(machine, settings=SETTINGS)
         finally:
-            self.hosts.close()
+            self.cues.close()
             print(self.summary())
         if self.failure:
             story = "\n".join(self.world.story)
@@ -96,16 +96,15 @@ class Run:
             self.world.excuse(Row.NO_ANSWER)
             for collection in COLLECTIONS:
                 self.world.compare(host, collection, unknown=tuple(turn.reach))
-            self.hosts.close()
-            self.hosts = self.schedule()
+            self.cues.close()
+            self.cues = self.schedule()
         elif result != "skipped":
             turn.conclude()
 
     def unproved(self) -> list[str]:
         return [name for name in [*STEPS, *PASTS] if not self.results[name, "done"]]
 
-    def schedule(self) -> Iterator[Host]:
-        """The node of each step."""
+    def schedule(self) -> Iterator[Cue]:
         while time.monotonic() < self.deadline or next(self.further) <= FURTHER_CLUSTERS:
             self.world = World(self.transport, self.excused)
             try:
@@ -120,21 +119,21 @@ class Run:
             finally:
                 self.world.close()
 
-    def live_through(self, name: str) -> Iterator[Host]:
+    def live_through(self, name: str) -> Iterator[Cue]:
         host = self.chance.choice(self.world.hosts)
         try:
-            for _ in PASTS[name].take(self.world, host, self.chance):
-                yield from self.phase(host)
+            for cue in PASTS[name].take(self.world, host, self.chance):
+                yield from [cue] if cue else self.phase(host)
         except Skipped:
             self.results[name, "skipped"] += 1
             return
         yield from self.phase(host)
         self.results[name, "done"] += 1
 
-    def phase(self, special: Host) -> Iterator[Host]:
+    def phase(self, special: Host) -> Iterator[Cue]:
         """The node with the special past takes half of the steps."""
         for _ in range(STEPS_IN_A_PHASE):
-            yield self.chance.choice(self.world.running + [special] * special.is_up)
+            yield Cue(self.chance.choice(self.world.running + [special] * special.is_up))
 
     def summary(self) -> str:
         kinds = ["done", "refused", "unknown", "skipped"]

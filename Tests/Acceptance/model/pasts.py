@@ -1,4 +1,7 @@
-"""What happens to a node. Steps run at each `yield`, and all nodes are together again at the end."""
+"""What happens to a node. Steps run at each `yield`, and all nodes are together again at the end.
+
+A `yield` with a cue runs that one step. It supplies what chance brings too rarely for a short run.
+"""
 
 import random
 import time
@@ -13,7 +16,7 @@ from .history import judge_conflicts, require_conflicts
 from .hosts import Host
 from .ideal import Ideal
 from .rights import USERS
-from .steps import Skipped, Step
+from .steps import Cue, Skipped, Step
 from .world import COLLECTIONS, World, patiently
 
 PASTS: dict[str, Step] = {}
@@ -146,7 +149,10 @@ def new(world: World, host: Host, chance: random.Random) -> Iterator[None]:
 
 
 @past("restore")
-def restored(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+def restored(world: World, host: Host, chance: random.Random) -> Iterator[Cue | None]:
+    if not world.outputs["backups"]:
+        yield Cue(host, "backup")
+        yield
     if not world.outputs["backups"]:
         raise Skipped
     backup = chance.choice(world.outputs["backups"])
@@ -160,17 +166,19 @@ def restored(world: World, host: Host, chance: random.Random) -> Iterator[None]:
 
 
 @past("evict", "POST /admin/evict")
-def evicted(world: World, host: Host, chance: random.Random) -> Iterator[None]:
+def evicted(world: World, host: Host, chance: random.Random) -> Iterator[Cue | None]:
     """The cluster gets time to collect its deletes. If it is slower, the node has only less to rescue."""
     cut(world, host)
     operate(world, member := other_than(world, host, chance), "evict", "--force", host.name)
     host.is_outside = True
     world.old_copies = Ideal(world.old_copies, host.ideal)
     yield
+    yield Cue(member, "delete_shared_record")
     end = time.monotonic() + 5
     while member.total("acs_store_tombstones") and time.monotonic() < end:
         time.sleep(0.2)
     rejoin(world, host)
+    yield Cue(host, "decide_on_rescued")
 
 
 @past("leave", "POST /admin/leave", "detach")

@@ -36,6 +36,14 @@ class Step:
     weight: int = 1
 
 
+@dataclasses.dataclass
+class Cue:
+    """The node of the next step, and the step's name unless it is drawn."""
+
+    host: Host
+    step: str | None = None
+
+
 STEPS: dict[str, Step] = {}
 
 

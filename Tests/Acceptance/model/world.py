@@ -20,6 +20,8 @@ from .merging import Outcome, has_old_values, outcomes
 from .rights import ACCESS, USERS, reaches
 
 COLLECTIONS = list(ACCESS)
+# A node deletes an expired record no sooner than this.
+SWEEP_SECONDS = 5
 
 
 class Spent(Exception):
@@ -74,6 +76,8 @@ class World:
         self.old_copies = Ideal()
         # The texts that records have had while each user could read them.
         self.owned: dict[str, set[str]] = collections.defaultdict(set)
+        # The last writes of records that a node may have swept before it joined.
+        self.swept: set[Write] = set()
         # For each author and item.
         self.rating_keys: dict[tuple[str, str], Key] = {}
 
@@ -173,6 +177,9 @@ class World:
                     self.tell(f"    {host.name} has rescued {key}: {line}")
                     self.outputs["rescued"].append(line)
                     self.rescued_until[key] = next(self.numbers)
+            for write in [write for key in KEYS for write in host.ideal.log(key)[-1:] if host.is_outside]:
+                if write.after and not unexpired(write.after, now(-SWEEP_SECONDS)):
+                    self.swept.add(write)
         merged = Ideal(*(host.ideal for host in hosts))
         found = {key: record for name in COLLECTIONS for key, record in shown(hosts[0], name).items()}
         is_spent = False

@@ -10,7 +10,8 @@ from harness.clients import Record, same
 from harness.nodes import PATIENCE_SECONDS, require
 
 from .hosts import TARGETS, Host
-from .ideal import EMPTY, TEXTS, Change, fields, keys_of, now
+from .ideal import EMPTY, TEXTS, Change, Key, fields, keys_of, now
+from .merging import begins
 from .rights import GUARDED, OWNERS, TEAMS, USERS
 from .steps import Refused, Skipped, Turn, step
 from .world import patiently
@@ -158,6 +159,19 @@ def delete(turn: Turn) -> None:
         if turn.ideal.stored[turn.key] and not turn.record:
             turn.wrote(Change(deletes=True))
         raise
+
+
+@step()
+def delete_shared_record(turn: Turn) -> None:
+    """Deletes a record that all nodes have from the same creates. An evicted node has to rescue it."""
+    def is_shared(key: Key) -> bool:
+        ideals = [host.ideal for host in turn.world.hosts]
+        creates = {frozenset(filter(begins, ideal.writes[key])) for ideal in ideals}
+        return len(creates) == 1 and all(ideal.record(key) for ideal in ideals)
+
+    turn.aim_at(is_shared)
+    turn.caller = "office"
+    carry_out(turn, plan_delete(turn))
 
 
 @step(weight=2)
