@@ -20,6 +20,8 @@ final class Consistency: Sendable {
         let answer: ([RecordOutcome]) throws -> Response
     }
 
+    /// Takes its turn after the wait for a token, and before the wait for replicas.
+    let throttle: UserThrottle = .init()
     private let parts: NodeParts
     private let logger: Logger
     /// Set when there is no reason to warn of a balancer, or no longer.
@@ -33,9 +35,15 @@ final class Consistency: Sendable {
     /// The endpoint with tokens. `concerns`: those of a write without `w`.
     func around(_ endpoint: Endpoint, concerns: [WriteConcern] = []) -> Endpoint {
         let isWrite = endpoint.operation.method != .get
+        let isStream: Bool = !endpoint.operation.answer.events.isEmpty
         return endpoint.wrapped(as: endpoint.operation.withTokens) { [self] arguments, run in
             let token: SyncToken =
                 if let text = tokenText(in: arguments) { try await parts.node.awaited(text) } else { SyncToken() }
+            if let user = throttle.user(of: arguments) {
+                if isStream { return try await throttle.stream(for: user, arguments) { try await run(arguments) } }
+                guard isWrite else { return try await throttle.run(for: user, arguments) { try await run(arguments) } }
+                try await throttle.run(for: user, arguments) {}
+            }
             guard isWrite else { return try await run(arguments) }
             let answer: Result<Response, any Error>
             do { answer = .success(try await run(arguments)) } catch { answer = .failure(error) }
@@ -50,6 +58,7 @@ final class Consistency: Sendable {
         Endpoint(operation.withTokens, isBrief: isBrief) { [self, node = parts.node] arguments in
             let token: SyncToken =
                 if let text = tokenText(in: arguments) { try await node.awaited(text) } else { SyncToken() }
+            if let user = throttle.user(of: arguments) { try await throttle.run(for: user, arguments) {} }
             let work: Transaction = try plan(arguments)
             let concerns: [WriteConcern] = arguments.concerns ?? work.concerns
             let user: Int? = arguments.caller.subject == nil ? nil : ListCaller(arguments).id

@@ -64,6 +64,7 @@ package struct NodeAPI: Sendable {
         describe = { [common] in
             var api: API = common
             let declarations: Declarations = node.declarations
+            consistency.throttle.follow(declarations.collections + declarations.views)
             let records: RecordEndpoints = RecordEndpoints(
                 node, resources: feed.follow(declarations.collections, basePath: basePath),
                 views: declarations.views.map { RecordResource($0, basePath: basePath) }, lists: lists,

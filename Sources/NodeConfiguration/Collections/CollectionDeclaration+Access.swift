@@ -37,7 +37,7 @@ extension CollectionDeclaration {
     }
 
     /// The roles in `access`, and in the `write` of fields.
-    var namedRoles: Set<String> {
+    package var namedRoles: Set<String> {
         Set(([readers, writers] + verbWriters.values + fields.compactMap(\.writers)).flatMap(\.roles))
     }
 
