@@ -15,16 +15,20 @@ package struct Schema: Sendable {
         case any
     }
 
-    /// The rules for a string.
-    package struct Text: Sendable {
+    /// The rules for a string. A class, so that the check of a request does not copy them.
+    package final class Text: Sendable {
         /// In Unicode scalars.
-        package var length: ClosedRange<Int>?
+        package let length: ClosedRange<Int>?
         /// For readers of the document. The server does not check it.
-        package var format: String?
+        package let format: String?
         /// The only accepted values; empty: any value.
-        package var values: [String] = []
+        package let values: [String]
         /// `nil`: any text.
-        package var pattern: Pattern?
+        package let pattern: Pattern?
+
+        init(length: ClosedRange<Int>?, format: String?, values: [String], pattern: Pattern?) {
+            (self.length, self.format, self.values, self.pattern) = (length, format, values, pattern)
+        }
     }
 
     /// A regular expression for readers of the document, and a function that checks the same rule.

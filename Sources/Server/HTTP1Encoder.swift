@@ -23,21 +23,21 @@ enum HTTP1Encoder {
         var buffer: ByteBuffer = ByteBufferAllocator().buffer(capacity: size + spareBytes)
         buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: size) { room in
             var text: Text = Text(room: room)
-            text.put(isOld ? "HTTP/1.0 " : "HTTP/1.1 ")
+            text.put(fixed: isOld ? "HTTP/1.0 " : "HTTP/1.1 ")
             text.put(String(given.code))
-            text.put(" ")
+            text.put(fixed: " ")
             text.put(reason)
             for field in head.headerFields where !field.isNamed(.transferEncoding) {
                 if field.isNamed(.contentLength) {
                     isChunked = false
                     guard hasBody else { continue }
                 }
-                text.put("\r\n")
+                text.put(fixed: "\r\n")
                 text.put(field.name.rawName)
-                text.put(": ")
+                text.put(fixed: ": ")
                 text.put(field.value)
             }
-            text.put(isChunked ? "\r\ntransfer-encoding: chunked\r\n\r\n" : "\r\n\r\n")
+            text.put(fixed: isChunked ? "\r\ntransfer-encoding: chunked\r\n\r\n" : "\r\n\r\n")
             return text.count
         }
         return (buffer, isChunked)
@@ -51,11 +51,19 @@ enum HTTP1Encoder {
         @inline(__always)
         mutating func put(_ text: String) {
             var text: String = text
-            text.withUTF8 { bytes in
-                precondition(bytes.count <= room.count - count, "the head exceeds its \(room.count) bytes")
-                UnsafeMutableRawBufferPointer(rebasing: room[count...]).copyMemory(from: UnsafeRawBufferPointer(bytes))
-                count += bytes.count
-            }
+            text.withUTF8 { put($0) }
+        }
+
+        @inline(__always)
+        mutating func put(fixed text: StaticString) {
+            text.withUTF8Buffer { put($0) }
+        }
+
+        @inline(__always)
+        private mutating func put(_ bytes: UnsafeBufferPointer<UInt8>) {
+            precondition(bytes.count <= room.count - count, "the head exceeds its \(room.count) bytes")
+            UnsafeMutableRawBufferPointer(rebasing: room[count...]).copyMemory(from: UnsafeRawBufferPointer(bytes))
+            count += bytes.count
         }
     }
 }

@@ -24,15 +24,12 @@ extension HTTPFields {
     /// whether the answer is current (RFC 9111 §5.2.2.4). Otherwise a cache may guess how long the answer stays current
     /// (§4.2.2).
     package static func json(_ tag: EntityTag) -> HTTPFields {
-        var fields = HTTPFields()
+        var fields: HTTPFields = revalidatedJSON
         // The server adds further fields.
         fields.reserveCapacity(12)
-        fields.append(json)
-        fields.append(revalidated)
         fields.append(HTTPField(name: .eTag, value: tag.description))
         return fields
     }
 
-    private static let json = HTTPField(name: .contentType, value: "application/json")
-    private static let revalidated = HTTPField(name: .cacheControl, value: "no-cache")
+    private static let revalidatedJSON: HTTPFields = [.contentType: "application/json", .cacheControl: "no-cache"]
 }

@@ -29,7 +29,9 @@ package struct Arguments: Sendable {
     var isStillAllowed: @Sendable () -> Bool = { true }
 
     /// `nil` for a missing parameter.
-    package subscript(name: String) -> Value? { parameters.first { $0.name.isSame(as: name) }?.value }
+    package subscript(name: String) -> Value? {
+        parameters.indices.first { parameters[$0].name.isSame(as: name) }.flatMap { parameters[$0].value }
+    }
 
     /// `nil` for a missing parameter, and for one of another type.
     package func text(_ name: String) -> String? {

@@ -26,6 +26,7 @@ package final class Endpoint: Sendable {
         Endpoint(operation, isBrief: isBrief) { [body] in try await wrap($0, body) }
     }
 
+    @inline(__always)
     func run(_ arguments: Arguments) async throws -> Response {
         if isBrief { return try await body(arguments) }
         return try await withTaskExecutorPreference(globalConcurrentExecutor) { try await runOnPool(arguments) }

@@ -244,7 +244,7 @@ package final class Responder: Sendable {
             call.request, isAdmin: call.match.isAdmin, admitsAdmin: call.match.admitsAdmin, tokens: tokens, api: api,
             identity: call.identity)
         // A role is no stranger, and learns that a path does not exist.
-        guard call.match.route != nil || call.caller.roles.isEmpty,
+        guard call.caller.roles.isEmpty || call.match.route != nil,
             let refusal = call.caller.refusal(by: call.match.access ?? Access(followsServer: true))
         else { return }
         if call.caller.fault == .unknown { observer?.tokenRefused(client: call.client.address()) }
