@@ -35,7 +35,12 @@ struct RecordForm: Sendable {
 
     /// Takes a value for each column.
     func write(_ values: [FieldValue.Content], to text: inout ByteBuffer) {
-        for index in values.indices { text.write(values[index], after: bytes[names[index]]) }
+        write(values.indices, to: &text) { values[$0] }
+    }
+
+    /// Asks for the value of each column by its index.
+    func write(_ columns: Range<Int>, to text: inout ByteBuffer, _ value: (Int) -> FieldValue.Content) {
+        for index in columns { text.write(value(index), after: bytes[names[index]]) }
         text.writeStaticString("}")
     }
 

@@ -86,7 +86,10 @@ package final class RecordRules: Sendable {
 
     /// The version for clients, and the text of the record's `ETag`. It differs where other fields are declared: a write
     /// that rests on a read there would clear the fields that its client has not seen.
-    package func version(of row: EncodedRow) -> String { String(row.version ^ shape, radix: 16) }
+    package func version(of row: EncodedRow) -> String { String(versionNumber(of: row), radix: 16) }
+
+    /// The number whose hexadecimal digits are `version(of:)`.
+    package func versionNumber(of row: EncodedRow) -> UInt64 { row.version ^ shape }
 
     /// Throws `notFound` for an id that no record can have.
     package func key(_ id: String) throws(NodeError) -> RowKey {

@@ -15,22 +15,27 @@ package struct EntityTag: Sendable, CustomStringConvertible {
     }
 
     /// The strong tag of a state with this digest: 32 hexadecimal digits.
-    package init(digest: UInt128) {
-        // The standard library takes longer to format a number of 128 bits than the digest takes.
-        description = String(unsafeUninitializedCapacity: 2 + Self.digestDigits) { text in
+    package init(digest: UInt128) { self.init(digest, digitCount: 32) }
+
+    /// The strong tag of a version: hexadecimal digits without leading zeros.
+    package init(version: UInt64) {
+        self.init(UInt128(version), digitCount: max(1, 16 - version.leadingZeroBitCount / 4))
+    }
+
+    /// The standard library takes longer to format a number of 128 bits than a digest takes.
+    private init(_ number: UInt128, digitCount: Int) {
+        description = String(unsafeUninitializedCapacity: 2 + digitCount) { text in
             text[0] = UInt8(ascii: "\"")
-            var rest = digest
-            for index in stride(from: Self.digestDigits, to: 0, by: -1) {
+            var rest: UInt128 = number
+            for index in stride(from: digitCount, to: 0, by: -1) {
                 let digit = UInt8(truncatingIfNeeded: rest) & 15
                 text[index] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
                 rest >>= 4
             }
-            text[1 + Self.digestDigits] = UInt8(ascii: "\"")
-            return 2 + Self.digestDigits
+            text[1 + digitCount] = UInt8(ascii: "\"")
+            return 2 + digitCount
         }
     }
-
-    private static let digestDigits = 32
 
     /// Representations with the same weak tag are equivalent, not necessarily identical (RFC 9110 §8.8.1).
     package var isWeak: Bool { description.utf8.first == UInt8(ascii: "W") }

@@ -141,7 +141,7 @@ struct RecordEndpoints: Sendable {
         -> Response
     {
         var headers = HTTPFields.json(resource.tag(of: row))
-        if status == .created { headers[.location] = resource.location(of: row.key) }
+        if status == .created { headers.append(HTTPField(name: .location, value: resource.location(of: row.key))) }
         return .json(status, resource.text(row), headers)
     }
 }

@@ -26,6 +26,7 @@ final class RecordResource: Sendable {
     let rates: LockedBox<RateLimiter?>
     /// With the base path of a proxy.
     let path: String
+    private let pathBeforeID: String
     /// Another declaration shows other lists of the same records.
     let digest: String
     let columns: [CollectionLayout.Column]
@@ -35,6 +36,7 @@ final class RecordResource: Sendable {
 
     init(_ declaration: CollectionDeclaration, basePath: String) {
         (self.declaration, path) = (declaration, "\(basePath)/api/\(declaration.name)")
+        pathBeforeID = path + "/"
         (columns, digest) = (declaration.layout.columns, [declaration].digest ?? "")
         (form, rules) = (RecordForm(columns.map(\.name)), RecordRules(declaration))
         rates = LockedBox(declaration.limits?.writes.map(RateLimiter.init))
@@ -47,10 +49,10 @@ final class RecordResource: Sendable {
         shown = .object(named: "\(declaration.name).record", declaration.layout.view == nil ? common + fields : fields)
     }
 
-    func location(of key: RowKey) -> String { "\(path)/\(PercentEncoding.encode(key.id, keeping: "-._~"))" }
+    func location(of key: RowKey) -> String { pathBeforeID + PercentEncoding.encode(key.id, keeping: "-._~") }
 
     /// The strong tag of a record. It is the same on every node that has this version, and declares the same fields.
-    func tag(of row: EncodedRow) -> EntityTag { EntityTag(isWeak: false, opaque: rules.version(of: row)) }
+    func tag(of row: EncodedRow) -> EntityTag { EntityTag(version: rules.versionNumber(of: row)) }
 
     func answer(to outcome: RecordOutcome, of plan: Plan) throws(Problem) -> Answer {
         if outcome.isFailure, let error = plan.broken?.error { throw Problem(error) }
@@ -88,7 +90,7 @@ final class RecordResource: Sendable {
     func text(_ row: EncodedRow) -> ByteBuffer {
         guard let record = row.record else { return ByteBuffer() }
         var text: ByteBuffer = ByteBufferAllocator().buffer(capacity: row.bytes.count + 32 * columns.count)
-        form.write(values(of: record), to: &text)
+        form.write(columns.indices, to: &text) { record.content(of: columns[$0]) }
         return text
     }
 
