@@ -117,7 +117,7 @@ package struct NodeCore: Sendable {
 
     /// The deadline is stored, because the compiler copies the whole core for a getter.
     private mutating func findDeadline() {
-        var earliest = replication.nextDeadline
+        var earliest: EngineInstant = ReplicationEngine.nextDeadline(of: &replication)
         func consider(_ deadline: EngineInstant?) { if let deadline { earliest = min(earliest, deadline) } }
         consider(membership.nextDeadline)
         consider(membershipExchanges.nextDeadline)

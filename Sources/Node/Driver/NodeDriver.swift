@@ -209,7 +209,7 @@ package actor NodeDriver {
     private func receiveArrivals(on channel: Channel) async {
         let arrivals = transport.arrivals(on: channel)
         // `feed` returns when the merges of the last batch are over, so the core wants more.
-        while let batch = await arrivals.next(limit: core.wantedArrivals(on: channel)) {
+        while let batch = await arrivals.next(limit: Self.wantedArrivals(of: &core, on: channel)) {
             await feed(.arrived(batch, on: channel))
         }
     }
@@ -345,6 +345,11 @@ package actor NodeDriver {
     /// Without `inout` the compiler copies the whole core for this question.
     @inline(never)
     private static func ownHead(of core: inout NodeCore) -> UInt64 { core.replication.ownHead.head }
+
+    @inline(never)
+    private static func wantedArrivals(of core: inout NodeCore, on channel: Channel) -> Int {
+        core.wantedArrivals(on: channel)
+    }
 
     @inline(never)
     private static func closure(of core: inout NodeCore, at moment: Moment) -> Closure? { core.closure(at: moment) }

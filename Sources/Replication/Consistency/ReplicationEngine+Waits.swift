@@ -23,17 +23,19 @@ extension ReplicationEngine {
     /// Ends the waits that are over, and sends questions and confirmations. Call this after each input.
     package mutating func advanceWaits(at now: EngineInstant) -> [Effect] {
         let holding = Holding(unmerged: merges.firstUnmerged, now: now)
-        var effects = payDebts(holding)
+        var effects: [Effect] = waits.debts.isEmpty ? [] : payDebts(holding)
         guard !waits.entries.isEmpty else { return effects }
         let replicas: [NodeID] = gc.others.ids
         let replicaCount: Int? = knowsCluster ? replicas.count + 1 : nil
-        let confirmedHeads: [UInt64] = replicas.map { uses(.confirmations) ? waits.confirmed[$0] ?? 0 : .max }
+        waits.listConfirmedHeads(of: replicas)
         var lacking: [StreamID: UInt64] = [:]
         var unconfirmed: UInt64 = 0
         var asksForCopies: Bool = false
-        let caughtUp: EngineInstant? =
-            waits.entries.contains { $0.wait == .caughtUp } ? caughtUpUntil(with: replicas, at: now) : nil
-        waits.entries = waits.entries.filter { entry in
+        let isCatchingUp: Bool = waits.entries.contains { $0.wait == .caughtUp }
+        let caughtUp: EngineInstant? = isCatchingUp ? caughtUpUntil(with: replicas, at: now) : nil
+        var keptCount: Int = 0
+        for index in waits.entries.indices {
+            let entry: Waits.Entry = waits.entries[index]
             let isOverdue = now - entry.began >= entry.wait.timeout
             let end: Wait.End?
             switch entry.wait {
@@ -46,7 +48,8 @@ extension ReplicationEngine {
                 }
             case .replicas(let concerns, let head):
                 // The head is 0 if the first request of a start changes nothing.
-                let confirmed = confirmedHeads.count { $0 >= max(head, 1) }
+                let confirmed: Int =
+                    uses(.confirmations) ? waits.confirmedHeads.count { $0 >= max(head, 1) } : replicas.count
                 let count = 1 + (entry.isGivenUp ? 0 : confirmed)
                 let isMet = concerns.allSatisfy { $0.isMet(by: count, of: replicaCount) }
                 end = isMet || isOverdue ? .init(isMet ? .met : .timedOut, replicaCount: count) : nil
@@ -56,9 +59,14 @@ extension ReplicationEngine {
                 let isMet: Bool = caughtUp.map { $0 >= entry.began } ?? false
                 end = isMet || isOverdue ? endOfCatchUp(since: entry.began) : nil
             }
-            if let end { effects.append(.waitEnded(entry.id, end)) }
-            return end == nil
+            if let end {
+                effects.append(.waitEnded(entry.id, end))
+            } else {
+                waits.entries.swapAt(keptCount, index)
+                keptCount += 1
+            }
         }
+        waits.entries.removeLast(waits.entries.count - keptCount)
         let isRepetition: Bool = waits.nextAsk.map { $0 <= now } ?? false
         let isDue: Bool = isRepetition || waits.nextAsk == nil
         if isDue || waits.entries.isEmpty { waits.nextAsk = waits.entries.isEmpty ? nil : now + Waits.askInterval }
@@ -69,7 +77,7 @@ extension ReplicationEngine {
             let late: [NodeID] = replicas.filter { waits.confirmed[$0] ?? 0 < unconfirmed }
             effects += ask(late, for: [Head(stream: own.id, head: waits.askedHead)])
         }
-        effects += catchUp(with: replicas, at: now)
+        if isCatchingUp { effects += catchUp(with: replicas, at: now) }
         guard !lacking.isEmpty, uses(.tokenWalks) else { return effects }
         return effects + seek(lacking, asks: isDue, holding)
     }

@@ -38,7 +38,8 @@ package struct SyncToken: Hashable, Sendable {
         bytes.append(Self.version)
         bytes.append(bigEndian: Self.mark(of: cluster))
         for head in heads { head.append(to: &bytes) }
-        bytes.append(bigEndian: Self.mac(bytes, cluster))
+        let mac: UInt64 = Self.mac(bytes[...], cluster)
+        bytes.append(bigEndian: mac)
         return bytes
     }
 
@@ -60,10 +61,12 @@ package struct SyncToken: Hashable, Sendable {
     private static func mark(of cluster: ClusterIdentity) -> UInt32 { UInt32(truncatingIfNeeded: cluster.id >> 32) }
 
     /// The key is derived, since no client may see a hash by the key of the tree. No row and no key begins with 0xFE.
-    private static func mac(_ bytes: [UInt8], _ cluster: ClusterIdentity) -> UInt64 {
-        let key = SipHash(key0: cluster.key0, key1: cluster.key1).hash([0xFE] as [UInt8])
-        let hash = SipHash(key0: UInt64(truncatingIfNeeded: key), key1: UInt64(key >> 64)).hash(bytes)
-        return UInt64(truncatingIfNeeded: hash)
+    private static func mac(_ bytes: ArraySlice<UInt8>, _ cluster: ClusterIdentity) -> UInt64 {
+        let key: UInt128 = withUnsafeBytes(of: 0xFE as UInt8) {
+            SipHash(key0: cluster.key0, key1: cluster.key1).hash($0)
+        }
+        let hasher: SipHash = SipHash(key0: UInt64(truncatingIfNeeded: key), key1: UInt64(key >> 64))
+        return UInt64(truncatingIfNeeded: bytes.withUnsafeBytes { hasher.hash($0) })
     }
 }
 

@@ -25,6 +25,8 @@ struct Waits: Sendable {
     var entries: [Entry] = []
     /// How far each peer has stored this node's stream.
     var confirmed: [NodeID: UInt64] = [:]
+    /// See `listConfirmedHeads`. It is stored only to reuse its memory.
+    private(set) var confirmedHeads: [UInt64] = []
     /// For each peer, the beginning of the last complete walk that this node has led.
     var walkedAt: [NodeID: EngineInstant] = [:]
     var debts: [NodeID: Debt] = [:]
@@ -34,6 +36,12 @@ struct Waits: Sendable {
     var nextAsk: EngineInstant?
     /// When the store last passed a row over. The streams have counted it, so they prove nothing until a later comparison.
     var passedOverAt: EngineInstant?
+
+    /// Looks the replicas up in `confirmed`, once for all waits.
+    mutating func listConfirmedHeads(of replicas: [NodeID]) {
+        confirmedHeads.removeAll(keepingCapacity: true)
+        for node in replicas { confirmedHeads.append(confirmed[node] ?? 0) }
+    }
 
     mutating func forget(_ node: NodeID) { (confirmed[node], walkedAt[node], debts[node]) = (nil, nil, nil) }
 }

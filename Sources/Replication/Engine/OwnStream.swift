@@ -63,7 +63,7 @@ struct OwnStream: Sendable {
             head += 1
             let version: UInt8 = first.wireVersion
             var message = ReplicationMessage.changesHeader(
-                stream: id, sequence: head, cluster: cluster, version: version)
+                stream: id, sequence: head, cluster: cluster, version: version, rowBytes: first.bytes.count)
             var (count, bytes) = (1, message.count + first.bytes.count)
             for row in rest.dropFirst() {
                 guard bytes + row.bytes.count <= maxMessageBytes, row.wireVersion == version else { break }

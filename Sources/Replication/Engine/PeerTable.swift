@@ -38,17 +38,19 @@ struct PeerTable: Sendable {
     var stateCount: Int { states.count }
     var timerCount: Int { timers.count }
 
-    subscript(node: NodeID) -> ReplicationPeer? {
+    subscript(node: NodeID) -> ReplicationPeer? { index(of: node).map { peers[$0] } }
+
+    private func index(of node: NodeID) -> Int? {
         var low = 0
         var high = peers.count
         while low < high {
             let middle = (low + high) / 2
             if peers[middle].nodeID < node { low = middle + 1 } else { high = middle }
         }
-        return low < peers.count && peers[low].nodeID == node ? peers[low] : nil
+        return low < peers.count && peers[low].nodeID == node ? low : nil
     }
 
-    func has(_ node: NodeID) -> Bool { self[node] != nil }
+    func has(_ node: NodeID) -> Bool { index(of: node) != nil }
 
     /// Sets the present peers. `own`: the id of this node, which no peer may have.
     mutating func replace(

@@ -11,6 +11,7 @@ extension ReplicationEngine {
         return effects + [.emit(.closed(new))]
     }
 
+    @inline(__always)  // A call would copy the whole engine.
     private func currentClosure(_ summary: TreeSummary, at now: EngineInstant) -> Closure? {
         if gc.retirement != nil { return .retiring }
         if copies.isLater(at: now), uses(.copyWatch) { return .copy }

@@ -113,6 +113,7 @@ package struct ReplicationEngine: Sendable {
     }
 
     /// The earliest instant at which `advance(to:)` has work.
+    @inline(__always)  // A call would copy the whole engine.
     package var nextDeadline: EngineInstant {
         var earliest = own.nextHeartbeat
         if let sync = readiness.sync, !isLeaving { earliest = min(earliest, sync.deadline(table, configuration)) }
@@ -122,6 +123,10 @@ package struct ReplicationEngine: Sendable {
         if let wake = walks.wakeTime { earliest = min(earliest, wake) }
         return earliest
     }
+
+    /// `nextDeadline` for the engine's owner. Without `inout` another module copies the whole engine for the getter.
+    @inline(never)
+    package static func nextDeadline(of engine: inout Self) -> EngineInstant { engine.nextDeadline }
 
     /// Does what is due. `now` never decreases between calls.
     package mutating func advance(to now: EngineInstant, summary: TreeSummary) -> [Effect] {

@@ -121,11 +121,12 @@ package enum ReplicationMessage: Hashable, Sendable {
     /// The first version whose records have lives, entries and marks.
     package static let livesVersion: UInt8 = 4
 
-    /// The beginning of a changes message. The encoded rows follow it, and all have this `wireVersion`.
+    /// The beginning of a changes message. The encoded rows follow it, and all have this `wireVersion`. The array
+    /// has room for `rowBytes` of them.
     package static func changesHeader(
-        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), version: UInt8 = 1
+        stream: StreamID, sequence: UInt64, cluster: ClusterMark = ClusterMark(), version: UInt8 = 1, rowBytes: Int = 0
     ) -> [UInt8] {
-        var bytes: [UInt8] = beginning(of: .changes, version: version)
+        var bytes: [UInt8] = beginning(of: .changes, version: version, extraBytes: rowBytes)
         bytes.append(bigEndian: stream.origin.rawValue)
         bytes.append(bigEndian: stream.start)
         bytes.append(bigEndian: sequence)
@@ -162,9 +163,9 @@ package enum ReplicationMessage: Hashable, Sendable {
     }
 
     /// The first two bytes of a message, with room for a header or for one head.
-    private static func beginning(of kind: Kind, version: UInt8) -> [UInt8] {
+    private static func beginning(of kind: Kind, version: UInt8, extraBytes: Int = 0) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(48)
+        bytes.reserveCapacity(48 + extraBytes)
         bytes.append(version)
         bytes.append(kind.rawValue)
         return bytes
