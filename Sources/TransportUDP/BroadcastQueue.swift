@@ -42,6 +42,7 @@ struct BroadcastQueue: Sendable {
 
     var isEmpty: Bool { entries.isEmpty }
     var count: Int { entries.count }
+    var hasTaken: Bool { !taken.isEmpty }
 
     /// Adds a part that was already sent `transmits` times, with `isEverywhere` to every peer. Removes a queued part
     /// with the same key.
@@ -83,9 +84,9 @@ struct BroadcastQueue: Sendable {
     /// Counts one more transmission for each taken part. Queues it again, or removes it if it has reached `limit`.
     mutating func putBack(limit: Int) {
         for number in taken {
-            guard var entry = entries[number] else { continue }
-            entry.transmits += 1
-            entries[number] = entry
+            guard let index = entries.index(forKey: number) else { continue }
+            entries.values[index].transmits += 1
+            let entry: Entry = entries.values[index]
             if entry.transmits >= limit {
                 remove(number)
             } else {

@@ -9,12 +9,13 @@ extension Gossip {
         news.enter(now)
         if let round = nextRound, round <= now { runRound(at: now) }
         var packets: [Packet] = []
-        if hasWaiting { packets.reserveCapacity(min(limit, ready.count + active.count)) }
+        let waitingCount: Int = ready.count + active.count
+        if waitingCount > 0 { packets.reserveCapacity(min(limit, waitingCount)) }
         while packets.count < limit, let packet = ready.popFirst() { packets.append(packet) }
         var heldBack: [PeerAddress] = []
         while packets.count < limit, let address = active.popFirst() {
             guard let index = destinations.index(forKey: address) else { continue }
-            if isPaced(destinations.values[index].nextDue, at: now) {
+            if destinations.values[index].nextDue > now + burstTime {
                 heldBack.append(address)
                 continue
             }
@@ -34,11 +35,6 @@ extension Gossip {
         heldBackUntil = !heldBack.isEmpty && active.count == heldBack.count ? now + configuration.pacingPause : nil
         forgetIdleStrangers(keeping: packets.isEmpty ? 256 : Self.maxStrangers / 2)
         return packets
-    }
-
-    /// A token bucket in one instant (GCRA): a peer may get `burstPackets` before even spacing applies.
-    private func isPaced(_ due: EngineInstant, at now: EngineInstant) -> Bool {
-        due > now + configuration.packetInterval * (configuration.burstPackets - 1)
     }
 
     /// Makes the next packet of the messages that wait for a destination, and fills it up with queued broadcasts. `nil`
@@ -116,7 +112,7 @@ extension Gossip {
     }
 
     private mutating func putBack() {
-        for channel in Channel.allCases {
+        for channel in Channel.allCases where queues[channel].hasTaken {
             queues[channel].putBack(limit: transmitLimit(peerCount: peerCount(on: channel)))
         }
     }

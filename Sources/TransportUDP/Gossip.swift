@@ -21,7 +21,7 @@ package struct Gossip: Sendable {
         /// `nil` for an address that is not a peer: it gets only messages that are sent to it alone.
         var channels: Channels?
         var waiting = PerChannel<Deque<Int>>(repeating: [])
-        /// When the next packet would be due with even spacing; see `isPaced`.
+        /// When the next packet would be due with even spacing; see `burstTime`.
         var nextDue = EngineInstant.zero
         var isActive = false
         /// Whether the last packet had no room for replication although some waited. Replication then goes first in the
@@ -43,6 +43,8 @@ package struct Gossip: Sendable {
     static let maxStrangers = 4_096
 
     let configuration: GossipConfiguration
+    /// A token bucket in one instant (GCRA): a peer may get `burstPackets`, and so be this far ahead of even spacing.
+    let burstTime: Duration
     private var generator: SeededGenerator
     var destinations: [PeerAddress: Destination] = [:]
     /// The peers of each channel, in an order that sampling shuffles.
@@ -65,6 +67,7 @@ package struct Gossip: Sendable {
     /// `configuration` must have no faults.
     package init(configuration: GossipConfiguration = GossipConfiguration(), seed: UInt64) {
         self.configuration = configuration
+        burstTime = configuration.packetInterval * (configuration.burstPackets - 1)
         generator = SeededGenerator(seed: seed)
         news = NewsRate(maxPromptCount: configuration.maxPromptNews, in: configuration.gossipInterval)
         waitingParts = PerChannel { WaitingParts(maxBytes: configuration.maxBytes(for: $0)) }
