@@ -97,8 +97,8 @@ final class RowWriter {
 
     /// The changes since the last call. Call this after each commit.
     func takeChanges() -> Changes {
-        defer { (changes, table.collections.haveFiguresChanged) = (Changes(), false) }
-        return changes
+        table.collections.haveFiguresChanged = false
+        return exchange(&changes, with: Changes())
     }
 
     /// Reserves time for the clock. Returns the bound, which must be stored in the transaction.
