@@ -139,6 +139,26 @@ def test_a_limited_user_can_only_shorten_the_ttl():
         assert ann.expect(201, "PUT /api/notes/ann:b?ttl=unchanged", {}).json["expires_at"]
 
 
+def test_a_user_has_50_streams():
+    with limited(records=10) as (node, ann), contextlib.ExitStack() as ends:
+        def listen(client):
+            connection = ends.enter_context(contextlib.closing(client.begin("GET /events/notes")))
+            answer = ends.enter_context(connection.getresponse())
+            assert answer.status == 200
+            return connection, answer
+
+        for client in [staff(node)] * 51 + [ann] * 49:
+            listen(client)
+        last = listen(ann)
+        for name in ["notes", "free"]:
+            assert user(node, "ann", "with another token").expect(503, f"GET /events/{name}").headers["Retry-After"]
+        listen(user(node, "bob"))
+        ann.get(NOTE)
+        for part in last:
+            part.close()
+        eventually("the closed stream frees its place", lambda: ann.send("GET /events/notes").status == 200)
+
+
 def test_a_reload_changes_the_limits():
     with limited(records=1) as (node, ann):
         ann.expect(403, *CREATE)

@@ -122,6 +122,8 @@ def undo_record(turn: Turn, body: Record, refusals: list[int]) -> Record | None:
     if turn.owner and found != turn.record:
         verb = "delete" if not found else "update" if turn.record else "create"
         is_allowed = reaches(turn.caller, verb, turn.collection, turn.record or found)
+        if verb == "create" and found["author"] != USERS[turn.caller].sub:
+            is_allowed = is_allowed and reaches(turn.caller, "delete", turn.collection, found)
         require(is_allowed, f"{turn.caller} may not {verb} {turn.key}, but an undo did")
         for name in GUARDED if verb == "update" else []:
             same(found[name], turn.record[name], f"{name} of {turn.key} after the undo of {turn.caller}")
