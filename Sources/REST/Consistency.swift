@@ -58,8 +58,10 @@ final class Consistency: Sendable {
         Endpoint(operation.withTokens, isBrief: isBrief) { [self, node = parts.node] arguments in
             let token: SyncToken =
                 if let text = tokenText(in: arguments) { try await node.awaited(text) } else { SyncToken() }
-            if let user = throttle.user(of: arguments) { try await throttle.run(for: user, arguments) {} }
-            let work: Transaction = try plan(arguments)
+            let work: Transaction =
+                if let user = throttle.user(of: arguments) {
+                    try await throttle.run(for: user, arguments) { try plan(arguments) }
+                } else { try plan(arguments) }
             let concerns: [WriteConcern] = arguments.concerns ?? work.concerns
             let user: Int? = arguments.caller.subject == nil ? nil : ListCaller(arguments).id
             let (outcomes, confirmation) = try await node.write(work.writes, work.mode, confirming: concerns, for: user)

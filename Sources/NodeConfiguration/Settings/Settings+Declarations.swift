@@ -24,6 +24,16 @@ extension Settings {
             if each.team != nil, !named.contains(CollectionDeclaration.Team.role) {
                 warn(".team", "shares no record unless access names team, as in {read: [team]}")
             }
+            for verb in CollectionDeclaration.Verb.allCases where http.jwt != nil {
+                let roles: Set<String> = each.access(to: verb).roles
+                guard roles.contains(Access.authenticated), roles.count(where: each.isRoleOfStrangers) > 1 else {
+                    continue
+                }
+                warn(
+                    ".access",
+                    "authenticated lets every user \(verb.rawValue) all records, so owner or team beside it confines nobody"
+                )
+            }
             if isOpen, each.readers.followsServer {
                 warn("", "is open to anybody, also without a JWT; declare its access, or set node.http.token")
             }
@@ -73,7 +83,8 @@ extension Settings {
             let need: String? =
                 isOfJWT ? "node.http.jwt" : role == CollectionDeclaration.Team.role ? "the key team" : nil
             return "expected public or a role of \(SettingsTable.rolesKey), found \(ConfigurationFault.quoted(role))"
-                + (need.map { ", which needs \($0)" } ?? "")
+                + (need.map { ", which needs \($0)" }
+                    ?? (http.jwt == nil ? "" : "; roles in a JWT need node.http.jwt.roles_claim"))
         }
     }
 }

@@ -18,7 +18,7 @@ package struct Operation: Sendable {
         /// Headers that the document mentions.
         package var headers: [Header]
         /// The events of a stream, each with the schema of its data; empty for any other answer.
-        var events: [(name: String, data: Schema)] = []
+        package internal(set) var events: [(name: String, data: Schema)] = []
 
         /// See the properties.
         package init(

@@ -29,7 +29,8 @@ struct Creation {
             !declaration.key.isEmpty && rights.update != .all
             && !caller.hasRole(in: declaration.access(to: .create), besides: declaration.isRoleOfStrangers)
         func isBound(_ column: Rights.Column?) -> Bool {
-            rights.create.isConfined || mayMerge || hasQuota && column == declaration.owner
+            rights.create.isConfined || mayMerge && rights.update.isConfined
+                || (mayMerge || hasQuota) && column == declaration.owner
                 || rights.protectedFields.contains { $0.column == column }
         }
         let chosen: String? = id ?? given["id"]?.recordID
