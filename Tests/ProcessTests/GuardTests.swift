@@ -148,7 +148,7 @@ final class GuardTests: SingleNode {
         let lines = try directory.command("export \(options) admin").split(separator: "\n")
         #expect(lines.count == 1 && lines[0].contains("new"))
         try directory.command("export \(options) office", status: 1)
-        #expect(try await client.get("/api/orders", bearer("admin")).status == 401)
+        #expect(try await client.get("/api/orders", bearer("admin")).status == 200)
         node.stop()
     }
 

@@ -52,7 +52,7 @@ struct TextSurvey {
 
     /// The end of a sentence on a column of times or JSON that has got another type.
     func doubt(as type: FieldType) -> String? {
-        guard type != .timestamp, type != declared else { return nil }
+        guard type != .timestamp, type != .json || declared != .json else { return nil }
         guard let (value, place) = misfit else {
             guard hasClock || isDate else { return nil }
             return "keeps its \(hasClock ? "times" : "dates") as strings. Declare it as timestamp to compare it with "

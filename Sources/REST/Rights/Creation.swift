@@ -29,7 +29,7 @@ struct Creation {
             !declaration.key.isEmpty && rights.update != .all
             && !caller.hasRole(in: declaration.access(to: .create), besides: declaration.isRoleOfStrangers)
         func isBound(_ column: Rights.Column?) -> Bool {
-            rights.create.isConfined || mayMerge && rights.update.isConfined
+            rights.create.isConfined || mayMerge && !declaration.access(to: .create).isPublic
                 || (mayMerge || hasQuota) && column == declaration.owner
                 || rights.protectedFields.contains { $0.column == column }
         }

@@ -3,11 +3,11 @@ struct ShopLists {
     /// The records of each user, and of each household.
     static let pageSize: Int = 100
     static let rights: [(collection: String, keys: String)] = [
-        ("own_items", "owner: user, access: {read: [owner], write: [office]}"),
-        ("team_items", "team: {field: household, claim: teams}, access: {read: [team], write: [office]}"),
+        ("own_items", "owner: user, access: {read: [owner, office], write: [office]}"),
+        ("team_items", "team: {field: household, claim: teams}, access: {read: [team, office], write: [office]}"),
         (
             "mixed_items",
-            "owner: user, team: {field: household, claim: teams}, access: {read: [owner, team], write: [office]}"
+            "owner: user, team: {field: household, claim: teams}, access: {read: [owner, team, office], write: [office]}"
         ),
     ]
 
