@@ -27,15 +27,16 @@ package enum Excuse: String, Sendable, CaseIterable {
         case .lostDisk: ("README.md", "It is lost if that disk fails before the write is replicated.")
         case .damage: ("docs/consistency.md", "A token promises nothing after damage to a disk")
         case .oldFile: ("docs/consistency.md", "or for a node that was put back to an older copy of its own file")
-        case .snapshot: ("docs/repair.md", "deleted todos, which the snapshot has brought back")
-        case .rescued: ("docs/operations.md", "quarantined if the cluster deleted a later todo from the same node")
+        case .snapshot: ("docs/repair.md", "deleted records, which the snapshot has brought back")
+        case .rescued:
+            ("docs/operations.md", "quarantined if the cluster deleted a later record or todo from the same node")
         case .unknownCreate:
             (
                 "docs/operations.md",
-                "even if the cluster has deleted and garbage-collected another todo or record with its id"
+                "even if the cluster has deleted and garbage-collected another record or todo with its id"
             )
         case .wrongClock: ("README.md", "The nodes' clocks should agree within 2 s.")
-        case .evictedRenewal: ("docs/consistency.md", "No sweep waits for an evicted node")
+        case .evictedRenewal: ("docs/consistency.md", "The cluster does not wait for an evicted node")
         case .secondCreate:
             ("docs/collections.md", "the later create stays, and the earlier record is")
         case .oldForm: ("docs/upgrading.md", "Until every replica has the new release, writes keep their old form")
@@ -46,7 +47,7 @@ package enum Excuse: String, Sendable, CaseIterable {
             ("docs/internals/records.md", "can replace a write that it has forgotten without a conflict")
         case .forgottenRenewal: ("docs/internals/records.md", "can make a sweep miss a renewal")
         case .noHistory: ("docs/history.md", "on all nodes, or conflicts can be missed")
-        case .partOfBatch: ("docs/collections.md", "peers can keep a part of a batch whose writer is lost")
+        case .partOfBatch: ("docs/collections.md", "peers can keep a part of a batch if the node that took it is lost")
         }
     }
 }
