@@ -13,8 +13,9 @@ struct UserLoads {
     static let maximumParallelCount: Int = 6
     /// A user gets one part in so many of the time.
     static let shareDivisor: Int = 5
-    /// The size of a bucket, and the longest pause for one request.
-    static let burst: Duration = .seconds(1)
+    /// The size of a bucket. It holds a tenth of a second of work.
+    static let burst: Duration = .milliseconds(500)
+    static let longestPause: Duration = .seconds(1)
     /// What a request costs outside of its endpoint.
     static let leastCost: Duration = .milliseconds(1)
     /// The users without a load are forgotten whenever the table has grown by so many.
@@ -47,7 +48,8 @@ struct UserLoads {
 
     mutating func charge(_ user: String, _ cost: Duration, at now: Duration) {
         guard let fullAt = loads[user]?.fullAt else { return }
-        loads[user]?.fullAt = min(max(fullAt, now) + (Self.leastCost + cost) * Self.shareDivisor, now + Self.burst * 2)
+        loads[user]?.fullAt = min(
+            max(fullAt, now) + (Self.leastCost + cost) * Self.shareDivisor, now + Self.burst + Self.longestPause)
     }
 
     mutating func end(_ user: String) { loads[user]?.requestCount -= 1 }
