@@ -206,7 +206,7 @@ def test_a_word_above_times_or_numbers_gets_advice_for_a_shell(tmp_path: pathlib
     """)
     advice = re.findall(r"use (--null .*)\.$", command(None, "declare", file)[1], re.MULTILINE)
     same([shlex.split(each) for each in advice], [["--null", word]] * 2, "the advice")
-    has(command(None, "declare", file, "--null", word)[0], "seen: timestamp", "n: integer")
+    has(command(None, "declare", file, "--null", word)[0], "seen: timestamp", '"n": integer')
 
 
 def test_json_columns_are_parsed_once(tmp_path: pathlib.Path) -> None:
