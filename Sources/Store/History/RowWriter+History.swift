@@ -23,6 +23,7 @@ extension RowWriter {
         let note: HistoryTables.Note = HistoryTables.Note(
             isOwn: origin == nil && new != nil, caughtUp: caughtUpTo(), tombstone: tombstone,
             isNeeded: after == nil || origin == nodeID)
+        if after == nil { changes.hasDeleteInHistory = true }
         try history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds, note)
     }
 

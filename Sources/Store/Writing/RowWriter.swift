@@ -18,6 +18,8 @@ final class RowWriter {
         var asideTables: [String]?
         /// See `Store.undeclaredCollections`; `nil`: they have not changed.
         var undeclared: [String]?
+        /// Whether a delete has made a history grow. Only then may a nearly full disk cost old versions.
+        var hasDeleteInHistory: Bool = false
         var drops: Drops = Drops()
         /// The last key that a bulk load has brought.
         var lastBulkKey: RowKey?

@@ -506,7 +506,7 @@ final class WriterCore {
             isUnreadable = false
             for piece in work { try piece.run(self) }
             try rows.finishDrops(database.connection)
-            if let bytes = rows.room?.historyBytesToFree, bytes > 0, !work.isEmpty, !rows.changes.tree.isEmpty {
+            if let bytes = rows.room?.historyBytesToFree, bytes > 0, !work.isEmpty, rows.changes.hasDeleteInHistory {
                 try rows.table.records.history.trimOldest(bytes: bytes, database.connection)
             }
             // The header names the version of the schema.
