@@ -81,7 +81,8 @@ struct RecordEndpoints: Sendable {
         counter.isThere = { [client = arguments.client] in
             client.isThere() && ContinuousClock.now < start + Self.countTimes.all
         }
-        var (all, challenge) = ([JSONValue](), String?.none)
+        // As values, the largest declarations would take several times the memory of their text.
+        var (text, challenge): (ByteBuffer, String?) = (ByteBuffer(staticString: "["), nil)
         for declaration in (resources + views).map(\.declaration) {
             if Rights(caller, declaration).read == .nothing {
                 challenge = caller.refusal.headers[.wwwAuthenticate]
@@ -89,9 +90,11 @@ struct RecordEndpoints: Sendable {
             }
             let count: [(String, JSONValue)] =
                 await count(of: declaration, for: caller, as: counter).map { [("count", .integer($0))] } ?? []
-            all.append(.object(JSONObject([("name", .string(declaration.name))] + count + declaration.json)))
+            if text.readableBytes > 1 { text.writeStaticString(",") }
+            text.writeJSON(.object(JSONObject([("name", .string(declaration.name))] + count + declaration.json)))
         }
-        var response = Response.json(.ok, .array(all))
+        text.writeStaticString("]")
+        var response = Response.json(.ok, text)
         // Another token would show more (RFC 9110 §11.6.1).
         response.headers[.wwwAuthenticate] = challenge
         return response
