@@ -14,7 +14,7 @@ DECLARATIONS: Record = {
     "collections": {"staff": {"fields": {"name": "string"}, "history": "1h"}, "notes": {"fields": {"text": "string"}}}
 }
 TYPES: list[str] = ["string", "integer", "number", "boolean", "timestamp", "json", "counter", "set"]
-MAXIMUM_MIB: int = 250
+MAXIMUM_MIB: int = 210
 
 
 def command(node: Node, *arguments: str) -> str:
@@ -70,7 +70,7 @@ def test_a_drop_needs_a_collection_and_the_rights_to_it() -> None:
             Client(node).expect(422, f"POST /admin/collections/{name}/drop", {})
 
 
-def test_the_largest_declarations_take_less_than_250_mib() -> None:
+def test_the_largest_declarations_take_less_than_210_mib() -> None:
     fields: Record = {f"field_{number}": TYPES[number % len(TYPES)] for number in range(128)}
     indexed: list[str] = [name for name, kind in fields.items() if kind not in ("json", "set")][:32]
     declaration: Record = {"fields": fields, "indexes": [[name] for name in indexed]}
@@ -85,8 +85,8 @@ def test_the_largest_declarations_take_less_than_250_mib() -> None:
                 names = [parameter["name"] for parameter in paths["/api/collection_199"]["get"]["parameters"]]
                 require("field_120:contains" in names, "the description lacks a condition")
             assert node.process
-            found = re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())
-            assert found
-            peak: int = int(found[1]) >> 10
+            sizes = dict(re.findall(r"(\w+):\s*(\d+) kB", pathlib.Path(f"/proc/{node.process.pid}/status").read_text()))
+            # The kernel maps more or fewer pages of the executable, as its cache has them.
+            peak: int = (int(sizes["VmHWM"]) - int(sizes["RssFile"])) >> 10
             require(peak < MAXIMUM_MIB, f"the peak after the {start} start is {peak} MiB")
             node.stop()
