@@ -327,6 +327,8 @@ def test_streams_have_only_own_records() -> None:
     with shop(2) as (nodes, login, ann, bob, office):
         await_equal(nodes)
         far = Client(nodes[1], login.token("bob"))
+        # A merge changes the fingerprint before it sends its events. The answer to a later write follows both.
+        far.expect(200, "PATCH /api/notes/bob:a", {"size": 40})
         with Stream(ann, "/events/notes?snapshot=true") as anns, Stream(far, "/events/notes?q=TEA") as bobs:
             bob.expect(200, "PATCH /api/notes/bob:a?w=all", {"text": "coffee"})
             ann.expect(200, "PATCH /api/notes/ann:a?w=all", {"size": 3})
