@@ -6,7 +6,7 @@ internal import ACSRuntime
 /// For one thread at a time: `Store.open` makes it, then the writer thread takes it over.
 final class WriterCore {
     /// What a transaction without requests does.
-    private enum Upkeep: Equatable {
+    enum Upkeep: Equatable {
         case readAll, saveTree, forgetTree, reconcile, endBulkLoad, trimHistory, takeAllEdits
         /// A part of `RowWriter.tableWork`.
         case advanceTables
@@ -14,7 +14,7 @@ final class WriterCore {
         case prepare([CollectionLayout])
     }
 
-    private enum Preparation { case underWay, complete }
+    enum Preparation { case underWay, complete }
 
     /// The rows that each `repair` reads for the audit: about 2 ms.
     private static let auditRowCount = 1_024
@@ -29,17 +29,17 @@ final class WriterCore {
     private var adoption: (cluster: ClusterIdentity, loaded: Loader.Loaded?)?
     private var keeper: TreeKeeper
     private let hasAudit: Bool
-    private let news: CommitNews
+    let news: CommitNews
     private let queue: WriteQueue
     private var recovery: FileRecovery
-    private var damageReadings = DamageReadings()
+    var damageReadings = DamageReadings()
     /// Another program has written, and the rows could not be read since. No request can be carried out.
     private var isUnreadable = false
     /// Whether a collection whose name is taken is an error.
-    private var isStarting = false
-    private var isReconcileDue: Bool = false
+    var isStarting = false
+    var isReconcileDue: Bool = false
     /// That of the tables for the next declarations.
-    private var preparation: Preparation?
+    var preparation: Preparation?
     /// Whether SQLite's temporary data goes to files now.
     private var hasTemporaryFiles = false
     /// What the transaction under way does without, since it has failed before.
@@ -75,78 +75,6 @@ final class WriterCore {
         var loaded = adoption?.loaded
         if !own.isSameCluster(as: other) { loaded = try rows.rehash(for: other, database.connection, path: path) }
         adoption = (other, loaded)
-    }
-
-    /// Makes the tables of the declared collections, and drops those of others. Call this once, before any work.
-    func declareCollections() throws(StoreError) {
-        let hasTables = try database.connection.integer("SELECT 1 FROM acs_tables") == 1
-        guard hasTables || !rows.collections.isEmpty else { return }
-        isStarting = true
-        defer { isStarting = false }
-        do throws(StoreError) { news.publish(try transactionWithTemporaryFiles([], .reconcile)) } catch .corrupt {
-            // A start from the saved tree has not checked the indexes.
-            try readAfterDamage()
-        }
-        database.checkpoint()
-        if rows.hasManyColumns { database.releaseMemory() }
-    }
-
-    /// See `Store.declare`. Runs between transactions.
-    func declare(_ layouts: [CollectionLayout]) throws(StoreError) {
-        try takeOutsideChanges()
-        let old: [CollectionLayout] = rows.collections
-        (rows.collections, isStarting, preparation) = (layouts, true, nil)
-        defer { isStarting = false }
-        do { news.publish(try transactionWithTemporaryFiles([], .reconcile)) } catch {
-            // The next transaction reconciles, since the statements of the histories are those of `layouts`.
-            (rows.collections, isReconcileDue) = (old, true)
-            throw error
-        }
-    }
-
-    /// Does a part of the work that `declare` would do at once. Returns whether more follows. Runs between transactions.
-    func prepareTables(for layouts: [CollectionLayout]) throws(StoreError) -> Bool {
-        if preparation == nil { abandonBuilds() }
-        preparation = .underWay
-        news.publish(try transactionWithRoom([], .prepare(layouts)))
-        return preparation == .underWay
-    }
-
-    /// Undoes `prepareTables`. The next transaction drops the tables.
-    func abandonBuilds() {
-        rows.table.collections.abandonBuilds()
-        (preparation, isReconcileDue) = (nil, true)
-    }
-
-    /// Does a part of `RowWriter.tableWork`. Returns `false` if there is none to do now. Runs between transactions.
-    @discardableResult
-    func advanceTables() throws(StoreError) -> Bool {
-        guard rows.tableWork.editCount > 0 || rows.tableWork.hasBuilds && preparation == nil else { return false }
-        do { news.publish(try transactionWithRoom([], .advanceTables)) } catch {
-            if case .diskFull = error, preparation == nil { abandonBuilds() }
-            throw error
-        }
-        saveTreeIfDue()
-        return true
-    }
-
-    /// Leaves no edit waiting. Runs between transactions.
-    func takeAllEdits() throws(StoreError) {
-        if rows.tableWork.editCount > 0 { news.publish(try transactionWithRoom([], .takeAllEdits)) }
-    }
-
-    /// Builds the indexes that a bulk load has left out, once its end was asked for. Runs between transactions.
-    func endBulkLoadIfDue() throws(StoreError) {
-        guard news.shared.isBulkLoadOver.isSet, news.shared.resumeKey != nil else { return }
-        do throws(StoreError) { news.publish(try transactionWithTemporaryFiles([], .endBulkLoad)) } catch {
-            // The log may have taken the last room on the disk.
-            database.checkpoint()
-            if case .corrupt = error, damageReadings.isDue() { try readAfterDamage() }
-            throw error
-        }
-        // A transaction that has met damage has only repaired that.
-        news.shared.resumeKey = try BulkLoad.lastKey(database.connection)
-        saveTreeIfDue()
     }
 
     /// Works until the queue is closed and empty, then leaves a database without a log.
@@ -324,7 +252,7 @@ final class WriterCore {
 
     private var rowCount: Int { news.shared.read { index, _ in index.tree.count } }
 
-    private func saveTreeIfDue(isLast: Bool = false) {
+    func saveTreeIfDue(isLast: Bool = false) {
         guard isLast || news.shared.resumeKey == nil || news.shared.isBulkLoadOver.isSet else { return }
         if keeper.takeDue(rowCount: rowCount, isLast: isLast) { saveTree() }
     }
@@ -336,7 +264,7 @@ final class WriterCore {
 
     /// On a full disk, the log itself may take the room. So it is moved into the database and
     /// truncated, and the work is tried again.
-    private func transactionWithRoom(_ work: [WriteQueue.Work], _ upkeep: Upkeep? = nil) throws(StoreError)
+    func transactionWithRoom(_ work: [WriteQueue.Work], _ upkeep: Upkeep? = nil) throws(StoreError)
         -> CommitNews.Item
     {
         do throws(StoreError) {
@@ -396,7 +324,7 @@ final class WriterCore {
     }
 
     /// Reading all rows may rebuild an index. SQLite chooses the place of temporary data when a transaction begins.
-    private func transactionWithTemporaryFiles(_ work: [WriteQueue.Work], _ upkeep: Upkeep?) throws(StoreError)
+    func transactionWithTemporaryFiles(_ work: [WriteQueue.Work], _ upkeep: Upkeep?) throws(StoreError)
         -> CommitNews.Item
     {
         database.connection.rollBack()
@@ -438,24 +366,6 @@ final class WriterCore {
         guard let suspects else { return ([], dropped) }
         let suspended = try ForeignSchema.suspend(suspects, database.connection)
         return (suspended.indexes, dropped + suspended.dropped)
-    }
-
-    /// The last work of a transaction on the tables of collections. Returns whether the schema may have changed.
-    private func finishTables(_ upkeep: Upkeep?) throws(StoreError) -> Bool {
-        let tables: CollectionTables = rows.table.collections
-        var hasBuilt: Bool = false
-        if case .prepare(let layouts) = upkeep {
-            hasBuilt = try tables.buildPart(of: layouts.filter { !tables.fits($0) }, database.connection)
-            preparation = hasBuilt ? .underWay : .complete
-        } else if upkeep == .advanceTables, rows.tableWork.editCount > 0 || preparation == nil {
-            hasBuilt = rows.tableWork.editCount == 0
-            try rows.advanceTables(database.connection)
-        }
-        while upkeep == .takeAllEdits, rows.tableWork.editCount > 0 { try rows.advanceTables(database.connection) }
-        try rows.table.records.search.flush()
-        // That transaction comes before the repair of a damaged index.
-        guard upkeep != .forgetTree else { return false }
-        return try tables.gatherStatistics(database.connection) || hasBuilt
     }
 
     private func attempt(_ work: [WriteQueue.Work], _ upkeep: Upkeep?) throws(StoreError) -> CommitNews.Item {
