@@ -58,16 +58,23 @@ final class Consistency: Sendable {
         Endpoint(operation.withTokens, isBrief: isBrief) { [self, node = parts.node] arguments in
             let token: SyncToken =
                 if let text = tokenText(in: arguments) { try await node.awaited(text) } else { SyncToken() }
-            let work: Transaction =
-                if let user = throttle.user(of: arguments) {
-                    try await throttle.run(for: user, arguments) { try plan(arguments) }
-                } else { try plan(arguments) }
-            let concerns: [WriteConcern] = arguments.concerns ?? work.concerns
-            let user: Int? = arguments.caller.subject == nil ? nil : ListCaller(arguments).id
-            let (outcomes, confirmation) = try await node.write(work.writes, work.mode, confirming: concerns, for: user)
-            if let confirmation { return try confirmed(work.answer(outcomes), token, confirmation) }
-            await node.cover(work.writes, outcomes)
-            return try await confirm(Result { try work.answer(outcomes) }, token, concerns)
+            var concerns: [WriteConcern] = arguments.concerns ?? []
+            let answer: Result<Response, any Error>
+            // The writes and their records are freed before a separate wait.
+            do {
+                let work: Transaction =
+                    if let user = throttle.user(of: arguments) {
+                        try await throttle.run(for: user, arguments) { try plan(arguments) }
+                    } else { try plan(arguments) }
+                if concerns.isEmpty { concerns = work.concerns }
+                let user: Int? = arguments.caller.subject == nil ? nil : ListCaller(arguments).id
+                let (outcomes, confirmation) = try await node.write(
+                    work.writes, work.mode, confirming: concerns, for: user)
+                if let confirmation { return try confirmed(work.answer(outcomes), token, confirmation) }
+                await node.cover(work.writes, outcomes)
+                answer = .success(try work.answer(outcomes))
+            } catch { answer = .failure(error) }
+            return try await confirm(answer, token, concerns)
         }
     }
 

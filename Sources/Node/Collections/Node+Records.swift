@@ -5,6 +5,10 @@ package import ACSStore
 
 /// Reads and writes of records. The REST API and the library both use these calls, and no others.
 extension Node {
+    /// A write keeps records of this size while it waits for replicas. No limit of the server counts them, and a short
+    /// request can change records of many megabytes.
+    private static let maxWaitingBytes: Int = 64 << 10
+
     /// SQLite may work this long for one page, or for one count.
     private var queryTimeLimit: Duration { configuration.database.queryTimeout }
     /// The same for sorting a whole list, whose first page has kept that limit.
@@ -77,8 +81,8 @@ extension Node {
         try await write(writes, mode, confirming: nil).outcomes
     }
 
-    /// The same, and if each write has changed its record, this also waits for the replicas of the concerns. The task
-    /// suspends only once for both. Without a confirmation, call `cover` and `confirmWrites`.
+    /// The same. If each write has changed its record, and these are small, this also waits for the replicas of the
+    /// concerns. The task suspends only once for both. Without a confirmation, call `cover` and `confirmWrites`.
     ///
     /// - Parameter user: the `ListCaller.id` of one who has only a share of the writer's queue.
     package func write(
@@ -92,7 +96,8 @@ extension Node {
         { task in
             store.submit(writes, mode: mode, for: user) { [self] result in
                 guard let concerns, mode != .dryRun, case .success(let outcomes) = result,
-                    outcomes.allSatisfy({ $0.isChange })
+                    outcomes.allSatisfy({ $0.isChange }),
+                    outcomes.reduce(0, { $0 + $1.byteCount }) <= Self.maxWaitingBytes
                 else { return task.resume(returning: (result, nil)) }
                 confirmWrites(in: store, concerns) { task.resume(returning: (result, $0)) }
             }
@@ -127,6 +132,13 @@ extension Node {
 
 extension RecordOutcome {
     fileprivate var isChange: Bool { if case .unchanged = self { false } else { !isFailure } }
+
+    fileprivate var byteCount: Int {
+        switch self {
+        case .created(let row), .updated(let row), .unchanged(let row), .exists(let row): row.bytes.count
+        case .deleted, .missing, .refused, .rejected: 0
+        }
+    }
 }
 
 extension NodeError {

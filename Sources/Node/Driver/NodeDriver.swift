@@ -311,7 +311,7 @@ package actor NodeDriver {
             case .collect(let request): jobs.append([.collect(request)])
             case .saveMembers(let members): saves.append([members])
             case .eviction(let answer): eviction = answer
-            case .waitEnded(let id, let end): waiters?.removeValue(forKey: id)?(end)
+            case .waitEnded(let id, let end): if let reply = waiters?.removeValue(forKey: id) { reply(end) }
             case .sweep(let time): sweeps.append([time])
             case .endBulkLoad: jobs.append([.endBulkLoad])
             case .openAPI: gate.set(Self.closure(of: &core, at: moment))
