@@ -190,3 +190,9 @@ def test_the_settings_name_the_paths_that_need_no_token(lone):
     paths = ["/", "/client.js", "/docs", "/openapi.json", "/metrics", "/todos", PRODUCTS]
     paths += [f"/health/{name}" for name in ["live", "ready", "info", "rates"]]
     assert {path for path in paths if lone.request("GET", path)[0] != 401} == set(re.findall(r"/[\w./]*", sentence))
+
+
+def test_a_read_sends_the_token_of_a_write(lone):
+    code = re.sub(r"localhost:\d+", f"{lone.host}:{lone.port}", block("consistency", "Read your writes", "token="))
+    output = run("bash", "-ec", f"export no_proxy='*'\n{code}" + 'test -n "$token"')
+    assert json.loads(output)["name"] == "Mate"

@@ -2,6 +2,7 @@
 
 import base64
 import json
+import sqlite3
 import urllib.parse
 from collections.abc import Iterator
 
@@ -9,7 +10,8 @@ import pytest
 from harness.clients import Client, cluster, same
 
 TIMES = {
-    "latest": "max(at)", "plain": "datetime(at)", "unix": "unixepoch(at)", "julian": "julianday(at)",
+    "latest": "max(at)", "plain": "datetime(at)", "julian": "julianday(at)",
+    "unix": "unixepoch(at)" if sqlite3.sqlite_version_info >= (3, 38) else "CAST(strftime('%s', at) AS INTEGER)",
     "seconds": "strftime('%s', at)", "minutes": "strftime('%Y-%m-%d %H:%M', at)",
     "zoned": "strftime('%Y-%m-%dT%H:%M:%S-12:00', at, '-12 hours')",
 }

@@ -85,11 +85,11 @@ struct ViewQueryTests {
     @Test(
         "an order moves only by a computed column of SQL that asks for the present time",
         arguments: [
-            ("julianday('NOW')", true), ("unixepoch( )", true), ("strftime('%s')", true), ("current_time", true),
+            ("julianday('NOW')", true), ("julianday( )", true), ("strftime('%s')", true), ("current_time", true),
             ("random()", true), ("date(created_at)", false), ("strftime('%s', created_at)", false), ("'now'", false),
-            ("(SELECT 1 WHERE 1 IN (SELECT max(1, date('now'))))", false), ("(SELECT 1 WHERE 1) + unixepoch()", true),
+            ("(SELECT 1 WHERE 1 IN (SELECT max(1, date('now'))))", false), ("(SELECT 1 WHERE 1) + julianday()", true),
             ("(SELECT count(*) FROM products a JOIN products b ON date() GROUP BY a.id HAVING date())", false),
-            ("(SELECT 1 WHERE 0 UNION SELECT unixepoch())", true),
+            ("(SELECT 1 WHERE 0 UNION SELECT julianday())", true),
         ])
     func movingOrders(value: String, moves: Bool) throws {
         let layout = try view("SELECT id, name, \(value) AS v FROM products")
