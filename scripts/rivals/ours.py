@@ -24,6 +24,8 @@ collections:
     fields: {{name: string, category: string, price: integer, note: string}}
     indexes: [[category, price]]
 """
+# The index has every column of a record, so a page does not read the table.
+COVERING_CONFIGURATION: str = CONFIGURATION.replace("[category, price]", "[category, price, name, note, created_at]")
 
 
 class Ours(Cluster):
