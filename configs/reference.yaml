@@ -86,7 +86,8 @@ node:
     # SIGHUP makes the node read the file again.
     tokens_file: null
     # The token for the operations below /admin, such as backups. They accept no other token. Without an admin token
-    # they answer only over loopback. Set one if a proxy runs on the machine of the node.
+    # they answer only over loopback. Set one if a proxy runs on the machine of the node. It also opens every
+    # collection.
     admin_token: null
     # A file like tokens_file, in place of admin_token.
     admin_tokens_file: null

@@ -17,6 +17,7 @@ extension RecordCollection {
     }
 
     /// Creates the record, or replaces all its declared fields. A field that the type lacks gets its default, or `nil`.
+    /// Only a counter keeps its value.
     ///
     /// A value may break a rule of the declaration if the stored record has it already.
     @discardableResult

@@ -65,7 +65,7 @@ extension SettingsTable {
             Setting(
                 "node.http.admin_token", .accessToken, default: "null",
                 "The token for the operations below /admin, such as backups. They accept no other token. Without an admin token they "
-                    + "answer only over loopback. Set one if a proxy runs on the machine of the node."
+                    + "answer only over loopback. Set one if a proxy runs on the machine of the node. It also opens every collection."
             ) { $0.settings.http.adminTokens = .token($1) },
             Setting(
                 "node.http.admin_tokens_file", .secretsPath, default: "null",
