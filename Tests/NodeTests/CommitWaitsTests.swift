@@ -8,7 +8,7 @@ import Transport
 @Suite("Writes that wait for the driver")
 struct CommitWaitsTests {
     private let waits = CommitWaits()
-    private let answers = LockedBox<[Confirmation?]>([])
+    private let answers = LockedBox<[AutoClusterSyncNode.Confirmation?]>([])
 
     private func add(_ rowCount: Int, _ concerns: [ACSReplication.WriteConcern]) {
         waits.add(rowCount: rowCount, concerns) { [answers] answer in answers.update { $0.append(answer) } }
