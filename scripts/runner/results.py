@@ -8,6 +8,8 @@ from .scheduler import Run
 
 # Causes of skips that even root in CI cannot remove.
 EXPECTED_SKIPS: set[str] = {"needs a hard limit of over 70,000 descriptors"}
+# Of each failure's message, in the summary.
+SHOWN_CHARACTERS: int = 1_500
 
 
 class Results:
@@ -41,7 +43,7 @@ class Results:
         for case in cases:
             name = case.get("name")
             if problems := [*case.iter("failure"), *case.iter("error")]:
-                faults.append(f"{name}: {problems[0].get('message', '')[:400]}")
+                faults.append(f"{name}: {problems[0].get('message', '')[:SHOWN_CHARACTERS]}")
             elif (skip := case.find("skipped")) is not None:
                 cause = skip.get("message") or skip.text or "no cause is given"
                 self.skips.append(f"SKIPPED {run.job.name} {name}: {cause}")

@@ -25,6 +25,7 @@ from .world import COLLECTIONS, Spent, World
 STEPS_IN_A_PHASE = 30
 # A run goes on until each step has succeeded, but for no more than so many further clusters.
 FURTHER_CLUSTERS = 12
+LAST_STEPS = 6
 SETTINGS = hypothesis.settings(
     max_examples=20, stateful_step_count=50, deadline=None, database=None, derandomize=False,
     phases=[hypothesis.Phase.generate], suppress_health_check=list(hypothesis.HealthCheck),
@@ -44,8 +45,8 @@ class Machine(stateful.RuleBasedStateMachine):
             if not run.has_ended and (cue := next(run.cues, None)):
                 run.take(cue.step or run.draw(card), cue.host)
                 return
-        except Exception:
-            run.failure = traceback.format_exc(-4)
+        except Exception as error:
+            run.failure = error
         run.has_ended = True
 
 
@@ -60,7 +61,7 @@ class Run:
         self.cues = self.schedule()
         self.world: World | None = None
         self.has_ended = False
-        self.failure: str | None = None
+        self.failure: Exception | None = None
 
     def finish(self) -> None:
         set_hypothesis_home_dir(WORK / "hypothesis")
@@ -72,10 +73,15 @@ class Run:
             self.cues.close()
             print(self.summary())
         if self.failure:
-            story = "\n".join(self.world.story)
-            pytest.fail(f"{story}\n\n{self.failure}\n--seed {self.seed} -k {self.transport}", pytrace=False)
+            pytest.fail(self.report(self.failure), pytrace=False)
         assert not self.unproved(), "these never succeeded"
         assert {row.value for row in self.excused} <= set(rows_of_manual())
+
+    def report(self, error: Exception) -> str:
+        """The cause and the last steps come first, since the summary of a run shows only the start of a failure."""
+        story, trace = self.world.story, "".join(traceback.format_exception(error, limit=-4))
+        head = [f"{type(error).__name__}: {error}", f"--seed {self.seed} -k {self.transport}; the last steps:"]
+        return "\n".join([*head, *story[-LAST_STEPS:], "", "All steps of this cluster:", *story, "", trace])
 
     def draw(self, card: int) -> str:
         """A deck keeps the steps to their weights. With a rule for each, Hypothesis mostly takes the first one."""
