@@ -21,7 +21,7 @@ from .rights import ACCESS, USERS, reaches
 
 COLLECTIONS = list(ACCESS)
 # A node deletes an expired record no sooner than this.
-SWEEP_SECONDS = 5
+SWEEP_SECONDS = 3
 
 
 class Spent(Exception):
