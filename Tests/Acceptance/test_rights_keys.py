@@ -7,7 +7,7 @@ from harness.clients import Client
 from harness.nodes import await_equal, executable, run
 from test_reload import reload
 from test_rights import ADMIN, CARD, CARDS, ID, PAID, batch, locations, serving, staff, user, values
-from test_undo import bring_back, remove_database
+from test_undo import bring_back, remove_database, write_apart
 
 RATINGS = {
     "fields": {"customer": "string", "product": "string", "stars": "integer", "paid": PAID},
@@ -112,3 +112,25 @@ def test_conflicts_stay_with_their_team_also_on_a_new_disk():
                 assert client.get("/api/_conflicts").ids == []
                 client.expect(status, "POST /api/_conflicts/dismiss", {"collection": "cards", "id": ID})
             assert Client(node, ADMIN).get("/api/_conflicts").ids == [ID]
+
+
+def test_only_who_may_write_a_field_dismisses_its_conflicts():
+    dismiss, card = "POST /api/_conflicts/dismiss", {"collection": "cards", "id": ID}
+    with serving({"cards": CARDS}, count=2) as [a, b]:
+        user(a, "ann", "red").expect(201, f"PUT {CARD}", {})
+        staff(a).expect(200, f"PATCH {CARD}", {"paid": True})
+        await_equal([a, b])
+        write_apart([a, b], CARD, [{"title": "first", "paid": None}, {"title": "second", "paid": False}], ADMIN)
+        bring_back([a, b], a, b)
+        ann = user(a, "ann", "red")
+
+        def disputed():
+            return sorted(conflict["field"] for conflict in ann.get("/api/_conflicts").json)
+
+        assert "may not write the field paid" in ann.expect(403, dismiss, card | {"field": "paid"}).text
+        assert disputed() == ["paid", "title"]
+        ann.expect(204, dismiss, card)
+        assert disputed() == ["paid"]
+        staff(a).expect(204, dismiss, card | {"field": "paid"})
+        assert disputed() == []
+        ann.expect(204, dismiss, card | {"field": "paid"})

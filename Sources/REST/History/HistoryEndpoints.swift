@@ -205,11 +205,17 @@ struct HistoryEndpoints: Sendable {
                 _ = try await admit(arguments.caller, to: key, of: resource)
             }
         }
-        try await node.dismissConflicts(of: id, field: arguments.body.string("field"), in: resource.rules) { conflict in
-            rights.hasHistory(of: conflict.ownership)
-                && rights.protectedFields.allSatisfy {
-                    $0.column.storedName != conflict.field || $0.reach.contains(conflict.ownership)
-                }
+        let field: String? = arguments.body.string("field")
+        if let named = rights.protectedFields.first(where: { $0.column.name == field }) {
+            var barred: ConflictPages = .init(of: [resource.declaration], id: id) {
+                rights.hasHistory(of: $0.ownership) && named.bars($0)
+            }
+            guard try await barred.next(upTo: 1, from: node).isEmpty else {
+                throw Problem.protected(field: named.column.name)
+            }
+        }
+        try await node.dismissConflicts(of: id, field: field, in: resource.rules) { conflict in
+            rights.hasHistory(of: conflict.ownership) && !rights.protectedFields.contains { $0.bars(conflict) }
         }
         return Response(status: .noContent)
     }
@@ -253,6 +259,13 @@ extension Rights {
     /// `nil` stands for a delete, which shows nothing.
     fileprivate func hides(_ version: UserRecord?) -> Bool {
         version.map { !hasHistory(of: ownership(of: $0)) } == true
+    }
+}
+
+extension Rights.Field {
+    /// Whether the conflict is one of this field, in a record in which the caller may not change it.
+    fileprivate func bars(_ conflict: Conflict) -> Bool {
+        column.storedName == conflict.field && !reach.contains(conflict.ownership)
     }
 }
 

@@ -102,7 +102,9 @@ extension Operation {
                 .required("collection", .string().example("products")), .required("id", .recordID),
                 .optional("field", .string().example("price").noted("Only the conflicts of this field.")),
             ]),
-        answer: Answer(status: .noContent, note: "No node lists them any more."),
+        answer: Answer(
+            status: .noContent,
+            note: "No node lists them any more, except those of fields that the caller may not write."),
         errors: [.noSuchCollection, .noSuchRecord]
     ).onRecords()
 

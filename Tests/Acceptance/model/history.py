@@ -10,7 +10,7 @@ from .hosts import Host
 from .ideal import KEYS, TEXTS, Change, Key, Write, fields, keys_of, texts, unexpired
 from .losses import logs_without_forgotten_lives, logs_without_silent_losses
 from .merging import outcomes, undone
-from .rights import GUARDED, USERS, reaches
+from .rights import GUARDED, PROTECTED, USERS, reaches
 from .steps import Skipped, Turn, step
 from .world import World, read, shown
 
@@ -229,7 +229,9 @@ def dismiss(turn: Turn) -> None:
     turn.aim(key)
     body = {"collection": turn.collection, "id": turn.id} | ({"field": field} if turn.one_in(2) else {})
     own = {name for name in conflicts_on(turn.host, turn.caller) if name[:2] == (key, body.get("field", name[1]))}
-    turn.send("POST /api/_conflicts/dismiss", body, expect=[204] if own else [204, 404])
-    same({*before} - {*conflicts_on(turn.host)}, own, f"the dismissed conflicts of {key}")
-    turn.ideal.dismissed |= own
+    allowed = {name for name in own if not turn.owner or name[1] != PROTECTED}
+    statuses = [403] if "field" in body and allowed != own else [204] if own else [204, 404]
+    turn.send("POST /api/_conflicts/dismiss", body, expect=statuses)
+    same({*before} - {*conflicts_on(turn.host)}, allowed, f"the dismissed conflicts of {key}")
+    turn.ideal.dismissed |= allowed
     await_equal(turn.world.side(turn.host))

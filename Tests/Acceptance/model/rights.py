@@ -23,8 +23,10 @@ ACCESS = {
     "notes": OF_OWNERS, "sessions": OF_OWNERS,
     "cards": {"read": ["owner", "team", "office"], "write": ["team", "office"], "delete": ["owner", "office"]},
 }
+# The field with a `write` of its own.
+PROTECTED = "paid"
 # No user changes these fields.
-GUARDED = ["author", "board", "paid"]
+GUARDED = ["author", "board", PROTECTED]
 
 
 def reaches(caller: str, verb: str, collection: str, record: Record | None) -> bool:
