@@ -68,9 +68,12 @@ def history_pages(turn: Turn) -> None:
     same([entry["record"] for entry in pages], whole[:4], f"two pages of the history of {turn.key}")
 
 
-def note_undo(turn: Turn, key: Key, record: Record | None) -> None:
+def note_undo(turn: Turn, key: Key, record: Record | None, is_of_user: bool = False) -> None:
+    """A user's undo writes no guarded field. If it creates the record, they are as in any create of a user."""
+    guarded = {name: record[name] for name in GUARDED} if record and is_of_user else {}
+    values = {name: value for name, value in (record or {}).items() if name not in guarded}
     if record or turn.ideal.stored[key]:
-        turn.wrote(Change(record or {}, deletes=not record, by="undo"), key)
+        turn.wrote(Change(values, creator=guarded, deletes=not record, by="undo"), key)
 
 
 def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
@@ -137,7 +140,7 @@ def some_time(turn: Turn) -> str:
 def undo_to(turn: Turn, to: str) -> None:
     found = undo_record(turn, {"to": to}, [410])
     judge_undo(turn, turn.key, to, found)
-    note_undo(turn, turn.key, found)
+    note_undo(turn, turn.key, found, bool(turn.owner))
 
 
 @step("POST /api/{name}/{id}/undo", weight=3)
@@ -163,7 +166,7 @@ def undo_to_version(turn: Turn) -> None:
     must_work = expected and listed.status == 200 and entry["version"] in [one["version"] for one in listed.json]
     found = undo_record(turn, {"version": entry["version"]}, [] if must_work else [410])
     same(found, expected, f"the restored version of {key}")
-    note_undo(turn, key, found)
+    note_undo(turn, key, found, bool(turn.owner))
 
 
 @step("undo", "POST /admin/collections/{collection}/undo", weight=2)

@@ -53,7 +53,7 @@ class Change:
     values: Record = dataclasses.field(default_factory=dict)
     add: int = 0
     elements: dict[str, bool] = dataclasses.field(default_factory=dict)
-    # The owner and the team that a user's new record gets.
+    # The guarded fields of a user's new record. They lose to any written value.
     creator: Record = dataclasses.field(default_factory=dict)
     deletes: bool = False
     # One of api, sql, undo, import, compact and drop.

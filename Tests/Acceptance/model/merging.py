@@ -141,7 +141,9 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
 
 def written(write: Write, chosen: set[Choice]) -> tuple[Record, Record]:
     """The values that a write names, and those that it replaces."""
-    return (write.after, EMPTY) if is_anew(write, chosen) else (write.change.values, write.before or EMPTY)
+    if is_anew(write, chosen):
+        return {name: value for name, value in write.after.items() if name not in write.change.creator}, EMPTY
+    return write.change.values, write.before or EMPTY
 
 
 def candidates(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tuple[Any, set[Excuse]]]:
@@ -151,8 +153,9 @@ def candidates(life: list[Write], name: str, chosen: set[Choice]) -> Iterator[tu
         return
     found: list[Any] = []
     passed: set[Excuse] = set()
+    creators = [old.change.creator for old in reversed(life) if old.creates or is_anew(old, chosen)]
+    creator = next(filter(None, creators), {})
     for write in [*(write for write in reversed(life) if name in written(write, chosen)[0]), None]:
-        creator = next((old.change.creator for old in life if old.creates and old.change.creator), {})
         values, replaced = written(write, chosen) if write else (EMPTY | creator, EMPTY)
         value, excuses = values[name], set()
         if name == "hits":
