@@ -29,6 +29,7 @@ class Outcome:
     # The record, expired or not.
     stored: Record | None
     excuses: set[Excuse]
+    chosen: set[Choice]
 
 
 def outcomes(log: list[Write], rescued_until: int) -> Iterator[Outcome]:
@@ -37,14 +38,18 @@ def outcomes(log: list[Write], rescued_until: int) -> Iterator[Outcome]:
     possible = list(choices(log, rescued_until))
     for count in range(MOST_CHOICES + 1):
         for chosen in itertools.combinations(possible, count):
-            excuses = {(ROWS[what], write) for what, write in chosen}
-            life = last_life(log, set(chosen), excuses)
-            if not life:
-                yield Outcome(None, excuses)
-                continue
-            for found in itertools.product(*(candidates(life, name, set(chosen)) for name in EMPTY)):
-                values, further = zip(*found, strict=True)
-                yield Outcome(dict(zip(EMPTY, values, strict=True)), excuses.union(*further))
+            yield from outcomes_by(set(chosen), log)
+
+
+def outcomes_by(chosen: set[Choice], log: list[Write]) -> Iterator[Outcome]:
+    excuses = {(ROWS[what], write) for what, write in chosen}
+    life = last_life(log, chosen, excuses)
+    if not life:
+        yield Outcome(None, excuses, chosen)
+        return
+    for found in itertools.product(*(candidates(life, name, chosen) for name in EMPTY)):
+        values, further = zip(*found, strict=True)
+        yield Outcome(dict(zip(EMPTY, values, strict=True)), excuses.union(*further), chosen)
 
 
 def since_last_common_delete(log: list[Write]) -> list[Write]:

@@ -16,7 +16,7 @@ from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_whole
 from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, WORK, Host
 from .ideal import KEYS, Change, Ideal, Key, Write, by_key, now, texts, unexpired
-from .merging import Outcome, has_old_values, outcomes
+from .merging import Choice, Outcome, has_old_values, outcomes, outcomes_by, since_last_common_delete
 from .rights import ACCESS, USERS, reaches
 
 COLLECTIONS = list(ACCESS)
@@ -127,11 +127,12 @@ class World:
             if reaches(user, "read", key.split("/")[0], record):
                 self.owned[user] |= texts(record)
 
-    def note_handovers(self, key: Key, log: list[Write], known: frozenset[Write]) -> None:
+    def note_handovers(self, key: Key, log: list[Write], known: frozenset[Write], chosen: set[Choice]) -> None:
         """Missed writes may arrive one by one. So a new owner gets texts that a later one of them replaces."""
         for write in set(log) - known:
-            arrived = known | write.seen | {write}
-            self.note_readers(key, next(outcomes([one for one in log if one in arrived], 0)).stored)
+            arrived = since_last_common_delete([one for one in log if one in known | write.seen | {write}])
+            for choices in [set(), {choice for choice in chosen if choice[1] in arrived}]:
+                self.note_readers(key, next(outcomes_by(choices, arrived)).stored)
 
     def compare(self, host: Host, collection: str, unknown: tuple[Key, ...] = ()) -> None:
         found, expected = shown(host, collection), host.ideal.records(collection)
@@ -186,16 +187,17 @@ class World:
         for key in KEYS:
             if any(host.ideal.writes[key] != merged.writes[key] for host in hosts):
                 try:
-                    merged.stored[key] = self.explain(key, merged.log(key), found.get(key), unexpired).stored
+                    outcome = self.explain(key, merged.log(key), found.get(key), unexpired)
                 except Failure:
                     pairs = [(one.ideal, old.ideal) for one, old in itertools.permutations(hosts, 2) if old.is_outside]
                     if not any(has_old_values(key, found.get(key), *pair) for pair in pairs):
                         raise
                     self.excuse(Row.OLD_VALUES)
-                    merged.stored[key], is_spent = found[key], True
+                    outcome, is_spent = Outcome(found[key], set(), set()), True
+                merged.stored[key] = outcome.stored
                 self.note(key, merged.stored[key])
                 for host in hosts:
-                    self.note_handovers(key, merged.log(key), host.ideal.writes[key])
+                    self.note_handovers(key, merged.log(key), host.ideal.writes[key], outcome.chosen)
         self.excuse_rescued_entries(hosts[0], merged)
         for host in hosts:
             host.ideal, host.is_outside = merged, False
