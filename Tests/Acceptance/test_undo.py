@@ -51,6 +51,13 @@ def write_apart(nodes, path, bodies, token=None):
         node.stop()
 
 
+def let_catch_up(node):
+    """Time is the input: a node knows a few seconds later that it had all writes, and notes that with a change."""
+    for _ in range(8):
+        time.sleep(1)
+        node.ask("PUT", "/api/products/other", {"name": "Other"})
+
+
 def remove_database(node):
     for file in node.database.parent.glob(f"{node.database.name}*"):
         file.unlink()
@@ -308,12 +315,41 @@ def test_a_repeated_create_takes_no_record_back():
 def test_a_node_that_was_caught_up_since_then_undoes_what_it_missed_later():
     with products(2) as [a, b]:
         then = moment()
-        # Time is the input: a node knows a few seconds later that it had all writes, and notes that with a change.
-        for _ in range(8):
-            time.sleep(1)
-            b.ask("PUT", "/api/products/other", {"name": "Other"})
+        let_catch_up(b)
         b.stop()
         for price in [5, 9]:
             a.ask("PATCH", TEA, {"price": price})
         bring_back([a, b], b)
         assert b.ask("POST", f"{TEA}/undo", {"to": then})["price"] == 1
+
+
+def test_a_node_that_was_caught_up_overlooks_no_write_of_an_evicted_one():
+    # The first write of each record comes before the time of the undo.
+    writes = {
+        "anew": [("DELETE", None), ("PUT", {"price": 7})],
+        "gone": [("DELETE", None), ("PUT", {"price": 7}), ("DELETE", None)],
+        "busy": [("PATCH", {"price": price}) for price in [5, 7, 9]],
+    }
+    with products(3) as [a, b, evicted]:
+        for name in writes:
+            a.ask("PUT", f"/api/products/{name}?w=all", {"price": 1})
+        evicted.stop()
+        run(executable(), "evict", evicted.name, "--url", a.url)
+        a.stop()
+        b.stop()
+        evicted.start_ready()
+        for name, [(method, body), *_] in writes.items():
+            evicted.ask(method, f"/api/products/{name}", body)
+        then = moment()
+        for name, [_, *later] in writes.items():
+            for method, body in later:
+                evicted.ask(method, f"/api/products/{name}", body)
+        evicted.stop()
+        bring_back([a, b], a, b)
+        let_catch_up(a)
+        bring_back([a, b, evicted], evicted)
+        answers = {name: Client(a).send(f"POST /api/products/{name}/undo", {"to": then}) for name in writes}
+        assert {name: answer.status for name, answer in answers.items()} == dict.fromkeys(writes, 410)
+        assert all(evicted.name in answer.text for answer in answers.values())
+        anew, gone, busy = (evicted.ask("POST", f"/api/products/{name}/undo", {"to": then}) for name in writes)
+        assert (anew, gone, busy["price"]) == (None, None, 5)

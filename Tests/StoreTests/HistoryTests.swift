@@ -134,6 +134,42 @@ struct StoreHistoryTests {
         #expect(name(record.then) == "old" && record.hiddenWriter == (pause == 1 ? peer.store.nodeID : nil))
     }
 
+    /// Two stores with a record that expires after 10 ms. The first has all writes of its replicas up to `start + 5`.
+    private func caughtUpPair() async throws -> (shop: Shop, peer: Shop) {
+        let layout = try Shop.mergingLayout(history: Self.day)
+        let shop = try Shop(layout, clock: clock) {
+            $0.caughtUpTo = { [clock, start] in min(clock.milliseconds, start + 5) }
+        }
+        let peer = try Shop(layout, clock: clock)
+        var create = product(.put, "tea", ["name": .string("old")])
+        create.timeToLive = .milliseconds(10)
+        _ = try await peer.store.write([create])
+        try await peer.send("tea", to: shop)
+        return (shop, peer)
+    }
+
+    @Test("a node that was caught up doubts an earlier delete that comes with a later create")
+    func lateDelete() async throws {
+        let (shop, peer) = try await caughtUpPair()
+        try await put([nil], in: peer)
+        clock.milliseconds += 20
+        try await put(["new"], in: peer)
+        try await peer.send("tea", to: shop)
+        #expect(try await past(at: start + 5, in: shop).map(\.hiddenWriter) == [peer.store.nodeID])
+    }
+
+    @Test("a sweep is no earlier delete, whichever node creates the record again", arguments: [false, true])
+    func lateSweep(isOwnCreate: Bool) async throws {
+        let (shop, peer) = try await caughtUpPair()
+        clock.milliseconds += 20
+        try await peer.store.sweep(upTo: clock.milliseconds)
+        try #require(try await peer.row("tea").header.isDeleted)
+        try await put(["new"], in: isOwnCreate ? shop : peer)
+        try await peer.send("tea", to: shop)
+        let record = try #require(try await past(at: start + 5, in: shop).first)
+        #expect(record.hiddenWriter == nil && name(record.then) == "old")
+    }
+
     @Test("versions go at their age, and the one that was shown then stays")
     func age() async throws {
         let shop = try shop(HistoryLimits(milliseconds: 1_000))

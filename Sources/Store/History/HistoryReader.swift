@@ -15,10 +15,12 @@ final class HistoryReader {
 
     init(_ collection: String, on reader: Reader, of node: NodeID) throws(StoreError) {
         (self.reader, self.collection, self.node) = (reader, collection, node)
+        let notes: String = HistoryTables.notes(of: collection)
         rows = try Statement(
             """
-            SELECT replaced, checksum, place, at, origin, is_own, tombstone FROM \(HistoryTables.table(of: collection))
-              LEFT JOIN \(HistoryTables.notes(of: collection)) USING (place, at)
+            SELECT replaced, checksum, place, at, origin, is_own, tombstone,
+                (SELECT caught_up FROM \(notes) WHERE place <= change.place ORDER BY place DESC LIMIT 1)
+              FROM \(HistoryTables.table(of: collection)) AS change LEFT JOIN \(notes) USING (place, at)
               WHERE id = ?1 AND place <= ?2 ORDER BY place DESC
             """, on: reader.connection)
     }
@@ -36,7 +38,8 @@ final class HistoryReader {
         while try rows.step() {
             let change: RecordChange = RecordChange(
                 place: rows.integer(2), arrival: rows.integer(3), origin: NodeID(rows.unsigned(4)),
-                isOwn: rows.isNull(5) ? nil : rows.integer(5) != 0, before: try rows.replaced(), after: shown,
+                isOwn: rows.isNull(5) ? nil : rows.integer(5) != 0, caughtUpTo: rows.integer(7),
+                before: try rows.replaced(), after: shown,
                 tombstone: rows.isNull(6) ? nil : rows.decodedRecord(6)?.record)
             later?.earlierTombstone = change.tombstone
             if let later, !take(later) { return later.after }

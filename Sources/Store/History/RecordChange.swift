@@ -11,6 +11,8 @@ struct RecordChange {
     let origin: NodeID
     /// Whether this node has written it; `nil`: the history has no note on that.
     let isOwn: Bool?
+    /// The node had all that its replicas wrote up to this time; 0: that was not known.
+    let caughtUpTo: Int64
     /// The living record before it.
     let before: EncodedRow?
     /// The living record after it.
@@ -64,16 +66,18 @@ struct RecordChange {
         let ended: HybridTime = isCreatedLater && new.marks.contains(where: { $0.time == since }) ? .zero : since
         let news: [Stamp] = seen.unseen(new.stamps).filter { $0.time > ended }
         if isOwn == nil, origin == node, news.allSatisfy({ $0.origin == node }) { return nil }
-        // A node that was no replica then may still bring older writes.
-        if isCaughtUp, !news.contains(where: { $0.isUpTo(time) }) { return nil }
+        let hasMissedDelete: Bool =
+            isCreatedLater && before?.record.map { $0.lastLife(upTo: time).time < since } == true
+        // A presumed end is no write, and a sweep dates its tombstone back.
+        let isDeleteEarly: Bool = hasMissedDelete && !new.isEndPresumed && old?.mayHaveSweep(at: since) == false
+        // Only a node that was no replica still brings older writes, and it may have replaced others before them.
+        if isCaughtUp, !isDeleteEarly, !news.contains(where: { $0.isUpTo(max(time, caughtUpTo)) }) { return nil }
         // A merge with a later create replaces the defaults and equal values of an earlier one, and leaves no mark.
         if isCreatedLater,
             let create = seen.unseen((new.fields + new.entries).map(\.life)).first(where: { $0.isUpTo(time) })
         {
             return create.origin
         }
-        let hasMissedDelete: Bool =
-            isCreatedLater && before?.record.map { $0.lastLife(upTo: time).time < since } == true
         let skipped: Stamp? = seen.unseen(new.marks).first { $0.time > ended && !seen.reaches(beyond: time, $0.origin) }
         return skipped?.origin ?? (new.marks.isEmpty || hasMissedDelete || old == nil && new.isDeleted ? origin : nil)
     }
@@ -105,6 +109,11 @@ extension Stamp {
 extension UserRecord {
     /// Of all writes that have left a trace in the record.
     var stamps: [Stamp] { [presence.stamp] + marks + (fields + entries).flatMap { [$0.stamp, $0.life] } }
+
+    /// Whether the tombstone of a sweep, of this record or of one that it has replaced, can have this time.
+    fileprivate func mayHaveSweep(at time: HybridTime) -> Bool {
+        (stamps + [since]).contains { $0.time.successor == time }
+    }
 
     /// The latest life that had begun by `time`, or else the end of those that the record has replaced.
     fileprivate func lastLife(upTo time: Int64) -> Stamp { lastCreate(upTo: time) ?? since }
