@@ -8,7 +8,7 @@ from harness.nodes import Failure, await_equal, require
 from .differences import Row
 from .hosts import Host
 from .ideal import KEYS, TEXTS, Change, Key, Write, fields, keys_of, texts, unexpired
-from .losses import logs_without_forgotten_lives, logs_without_silent_losses
+from .losses import logs_without_forgotten_lives, logs_without_rescued_writes, logs_without_silent_losses
 from .merging import outcomes, undone
 from .rights import GUARDED, PROTECTED, USERS, reaches
 from .steps import Skipped, Turn, step
@@ -99,11 +99,14 @@ def judge_undo(turn: Turn, key: Key, to: str, found: Record | None) -> None:
             fits = found and all(any(one and one[name] == found[name] for one in allowed) for name in found)
             if fits or found in allowed:
                 return turn.world.excuse(Row.DISMISSED_WRITE, lost)
-        if any(found in results(writes) for writes in logs_without_silent_losses(turn.ideal.log(key), to)):
-            return turn.world.excuse(Row.SILENT_LOSS)
-        logs = logs_without_forgotten_lives(turn.ideal.log(key), to, turn.world.swept)
-        if any(found in results(writes) for writes in logs):
-            return turn.world.excuse(Row.FORGOTTEN_DELETE)
+        whole = turn.ideal.log(key)
+        for row, logs in [
+            (Row.SILENT_LOSS, logs_without_silent_losses(whole, to)),
+            (Row.FORGOTTEN_DELETE, logs_without_forgotten_lives(whole, to)),
+            (Row.RESCUED, logs_without_rescued_writes(whole, to, turn.world.rescued_until[key])),
+        ]:
+            if any(found in results(writes) for writes in logs):
+                return turn.world.excuse(row)
         raise
 
 

@@ -81,6 +81,8 @@ class Write:
     stored: Record | None
     # The node was evicted, or had not joined.
     is_outside: bool
+    # It is the last write of a record that its node may have swept before it joined.
+    may_be_swept: bool = False
 
     @property
     def before(self) -> Record | None:

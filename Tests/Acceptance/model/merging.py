@@ -20,6 +20,7 @@ ROWS = {
     "begins anew": Row.WRITTEN_ANEW, "displaces": Row.RESCUED, "is set aside": Row.RESCUED,
     "ends only what it saw": Row.FORGOTTEN_DELETE, "finds no row": Row.RENEWAL,
     "meets an unexpired create": Row.TWO_CREATES, "misses the expiry": Row.LATE_EXPIRY,
+    "is swept": Row.FORGOTTEN_DELETE,
 }
 MOST_CHOICES = 4
 
@@ -78,6 +79,8 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
             yield "meets an unexpired create", write
         if meets_outsider and write.change.deletes:
             yield "ends only what it saw", write
+        if is_concurrent and write.may_be_swept and all(old.is_outside for old in {write, *write.seen}):
+            yield "is swept", write
         if is_concurrent and write.change.deletes and write.stored and not write.before:
             yield "finds no row", write
 
@@ -112,7 +115,7 @@ def last_life(log: list[Write], chosen: set[Choice], excuses: set[Excuse]) -> li
         is_alone = (has_expired and ("misses the expiry", write) not in chosen) or ("displaces", write) in chosen
         if ("is set aside", write) in chosen:
             life = {old: create for old, create in life.items() if old not in write.seen}
-        elif ("ends only what it saw", write) in chosen:
+        elif {("ends only what it saw", write), ("is swept", write)} & chosen:
             life = {old: create for old, create in life.items() if create not in write.seen}
         elif write.change.deletes:
             if write.stored and ("finds no row", write) not in chosen:

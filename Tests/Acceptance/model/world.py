@@ -76,8 +76,6 @@ class World:
         self.old_copies = Ideal()
         # The texts that records have had while each user could read them.
         self.owned: dict[str, set[str]] = collections.defaultdict(set)
-        # The last writes of records that a node may have swept before it joined.
-        self.swept: set[Write] = set()
         # For each author and item.
         self.rating_keys: dict[tuple[str, str], Key] = {}
 
@@ -180,7 +178,7 @@ class World:
                     self.rescued_until[key] = next(self.numbers)
             for write in [write for key in KEYS for write in host.ideal.log(key)[-1:] if host.is_outside]:
                 if write.after and not unexpired(write.after, now(-SWEEP_SECONDS)):
-                    self.swept.add(write)
+                    write.may_be_swept = True
         merged = Ideal(*(host.ideal for host in hosts))
         found = {key: record for name in COLLECTIONS for key, record in shown(hosts[0], name).items()}
         is_spent = False
