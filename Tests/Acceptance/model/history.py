@@ -192,8 +192,10 @@ def conflicts_on(host: Host, caller: str = "office") -> dict[tuple[str, ...], Re
 def is_of_old_copy(world: World, host: Host, key: Key, at: str) -> bool:
     """Whether a restored or evicted node had the write of that time, and the id was created again after it."""
     log = host.ideal.log(key)
-    lost = next((write for write in reversed(log) if write.at <= at), None)
-    return lost in world.old_copies.writes[key] and any(write.creates and lost in write.seen for write in log)
+    # The writes of one step share their time, and a backup may have only some of them.
+    began = max((write.at for write in log if write.at <= at), default=None)
+    lost = {write for write in log if write.at == began} & world.old_copies.writes[key]
+    return any(write.creates and lost & write.seen for write in log)
 
 
 def judge_conflicts(world: World, host: Host, caller: str) -> None:
