@@ -228,7 +228,8 @@ def write_with_ttl(turn: Turn) -> None:
 @step("records put", "records rm")
 def write_by_command(turn: Turn) -> None:
     plan = plan_delete(turn) if turn.may("delete") and turn.one_in(2) else plan_put(turn)
-    words = ["put", turn.collection, turn.id, json.dumps(plan.body)] if plan.body else ["rm", turn.collection, turn.id]
+    record = [turn.collection, turn.id]
+    words = ["rm", *record] if plan.change.deletes else ["put", *record, json.dumps(plan.body)]
     is_allowed = plan.statuses[0] < 400
     turn.command("records", *words, caller=turn.caller, refusal=None if is_allowed else "")
     require(is_allowed, f"{turn.caller} has written {turn.key}")
