@@ -150,6 +150,11 @@ def test_the_deepest_and_the_largest_records_are_imported() -> None:
         tree = "[" * 63 + "5" + "]" * 63
         command(node, "import", "--collection", "items", text=f'{{"id": 1, "name": "x", "tree": {tree}}}')
         same(values(node, "items"), [["1", "x", None, json.loads(tree)]], "the deep record")
+        put = Client(node).expect(201, "PUT /api/items/2", {"name": "x", "tree": json.loads(tree)}).text
+        lines = command(node, "export", "--collection", "items")[0]
+        Client(node).expect(204, "DELETE /api/items/2")
+        command(node, "import", "--collection", "items", text=lines)
+        same(Client(node).get("/api/items/2").text, put, "the deep record of an export")
     with node_with(wide) as (node, _):
         client = Client(node)
         for half in [names[:64], names[64:]]:

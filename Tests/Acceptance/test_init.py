@@ -185,13 +185,15 @@ def test_a_database_reaches_three_hosts_and_survives_their_loss(transport: str, 
             same(desk.type(f"find {shlex.quote(str(folder))} -perm /077 2>/dev/null; true"), "", "the open files")
         require("runs already" in desk.type("ssh a shop/start", status=1), "a node starts twice")
         require("exists" in desk.type(commands[1], status=1), "a host's files are overwritten")
-        restore(desk, token)
-        require(synced_records(desk, token) == records, "the restored cluster has other records")
+        # The files of `init` differ by transport, and a restore does not.
+        if transport == "udp":
+            restore(desk, token)
+            require(synced_records(desk, token) == records, "the restored cluster has other records")
         if given:
             print("\n".join(f"$ {command}" for command in commands))
         data = f"{sum(map(len, records.values()))} rows of {len(records)} tables"
         print(f"{transport}: init and {len(commands) - 1} printed commands took {data} to three hosts", end="")
-        print(f" in {seconds:.0f} s; a scheduled backup restored them all", flush=True)
+        print(f" in {seconds:.0f} s", flush=True)
 
 
 def test_a_table_reaches_one_local_node() -> None:

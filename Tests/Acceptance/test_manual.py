@@ -1,6 +1,6 @@
 """Types the manual's recipes into a shell, against nodes with the collection of `make run`, and checks their results.
 
-Only the ports and paths are replaced. Tests/ProcessTests/Manual follows the procedures with todos.
+Only the ports and paths are replaced. Tests/ProcessTests/Manual follows the other procedures.
 """
 
 import contextlib
@@ -36,6 +36,10 @@ def statuses(output):
 
 def ids(node):
     return [record["id"] for record in node.ask("GET", PRODUCTS + "?sort=id")]
+
+
+def todo_keys(node):
+    return sorted(todo["extern_id"] for todo in node.ask("GET", "/todos"))
 
 
 def put(node, *names):
@@ -86,21 +90,6 @@ def test_a_repeated_create_makes_a_second_record_only_without_an_id(pair):
     assert len({node.ask("POST", PRODUCTS, {"name": "Mate"})["id"] for node in pair}) == 2
 
 
-def test_an_added_node_serves_the_collection(pair, new_node):
-    added = new_node("node-4")
-    values = {
-        "127.0.0.1:7946": pair[0].address,
-        "127.0.0.1:7947": pair[1].address,
-        "127.0.0.1:7949": added.address,
-        "8083": str(added.port),
-        "node-4.db": str(added.database),
-    }
-    text = block("operations", "Adding a node", "seeds:")
-    added.start(text=re.sub("|".join(map(re.escape, values)), lambda found: values[found[0]], text))
-    added.await_synced()
-    assert json.loads(follow(added, "operations", "Adding a node", PRODUCTS)) == [pair[0].ask("GET", PRODUCTS + "/tea")]
-
-
 def test_a_late_edit_shows_in_a_new_todo_but_not_in_a_new_record(pair):
     a, b = pair
     a.ask("POST", "/todos", {"extern_id": "tea", "todo": "old"})
@@ -122,22 +111,30 @@ def test_a_late_edit_shows_in_a_new_todo_but_not_in_a_new_record(pair):
     assert a.ask("GET", todo_path("tea"))["todo"] == "late"
 
 
-def test_rescued_records_are_restored_or_dropped(pair):
+def test_a_lost_node_comes_back_and_its_rescued_data_is_restored_or_dropped(pair):
     a, b = pair
-    put(a, "mate")
-    eventually("the record arrives", lambda: ids(b) == ["mate", "tea"])
-    b.stop()
-    eventually("one member runs", lambda: [each["status"] for each in a.info()["members"]].count("alive") == 1)
+    todos = ["shopping-1", "shopping-2"]
+    put(a, "chai", "mate")
+    for key in ["kept", *todos]:
+        a.ask("POST", "/todos", {"extern_id": key, "todo": "Buy milk"})
+    eventually("all arrives", lambda: len(ids(b)) == len(todo_keys(b)) == 3)
+    b.kill()
+    eventually("a member has failed", lambda: "failed" in [each["status"] for each in a.info()["members"]])
     follow(a, "operations", "Losing a node")
-    for name in ids(a):
-        a.ask("DELETE", f"{PRODUCTS}/{name}")
+    for path in [*(f"{PRODUCTS}/{name}" for name in ids(a)), *map(todo_path, todos)]:
+        a.ask("DELETE", path)
     eventually("the tombstones are gone", lambda: a.info()["collection"]["tombstones"] == 0)
     b.start()
     await_whole(pair)
-    eventually("both records are rescued", lambda: b.info()["collection"]["rescued"] == 2)
-    assert follow(b, "operations", "A node comes back", "--collection").count('"_collection":"products"') == 2
+    eventually("the deleted data is rescued", lambda: b.info()["collection"]["rescued"] == 5)
+    assert (ids(b), todo_keys(b)) == ([], ["kept"])
+    assert follow(b, "operations", "A node comes back", "--collection").count('{"_collection":"products","id":') == 3
+    assert follow(b, "operations", "A node comes back", "shopping").count('"extern_id":') == 2
+    assert run(executable(), "rescued", "drop", "--all", "--url", b.url) == "Dropped: 1. Still rescued: 0.\n"
     eventually("one record is back", lambda: ids(a) == ids(b) == ["tea"])
-    eventually("the other is dropped", lambda: b.info()["collection"]["rescued"] == 0)
+    eventually("one todo is back", lambda: todo_keys(a) == todo_keys(b) == ["kept", "shopping-1"])
+    eventually("the others are dropped", lambda: b.info()["collection"]["rescued"] == 0)
+    assert a.ask("GET", PRODUCTS + "/tea")["name"] == "Tea"
 
 
 def test_the_only_copy_survives_the_replacement_of_its_database(lone):

@@ -3,10 +3,12 @@
 import contextlib
 import json
 import re
+import signal
 import urllib.parse
 
 import pytest
 from harness.clients import Client, Stream, cluster
+from harness.nodes import eventually
 from test_owners import Login, moment
 
 LOGIN = Login("HS256")
@@ -41,6 +43,9 @@ def serving(collections, views=None, count=1):
     tokens = {"admin_token": ADMIN, "roles": {"form": {"token": FORM}}}
     declarations = {"collections": collections} | ({"views": views} if views else {})
     with cluster(count, declarations, lambda folder: LOGIN.settings(folder) | tokens) as nodes:
+        for node in nodes:
+            # A node that starts again without its peer waits this long.
+            node.settings["cluster"]["join_timeout"] = 1
         yield nodes
 
 
@@ -407,3 +412,65 @@ def test_the_admin_token_opens_all_collections_and_no_todos():
         for request in ["GET /todos", "GET /events"]:
             assert admin.send(request).status in [401, 403]
         Client(node, LOGIN.token("admin", "admin")).expect(403, "GET /api/closed")
+
+
+def test_roles_with_tokens_of_their_own_read_or_write_until_the_token_is_replaced(tmp_path):
+    fields = {"text": "string", "views": "counter", "stock": {"type": "counter", "minimum": 0}, "tags": "set"}
+    access = {"read": ["guest", "office"], "write": ["till", "office"]}
+    collections = {
+        "items": {"fields": fields, "history": "1h", "access": access}, "plain": {},
+        "menu": {"access": {"read": ["public"]}}, "inbox": {"access": {"write": ["public"]}},
+    }
+    tokens = {name: f"the-long-token-of-{name}" for name in ["stranger", "server", "till", "guest", "office"]}
+    roles = {name: {"tokens_file": str(tmp_path / name)} for name in ["till", "guest", "office"]}
+    for name in roles:
+        (tmp_path / name).write_text(tokens[name])
+    with cluster(1, {"collections": collections}, lambda _: {"roles": roles}) as [node]:
+        callers = [Client(node, token) for token in [None, *tokens.values()]]
+        nobody, stranger, server, till, guest, office = callers
+        office.expect(201, "PUT /api/items/a", {"text": "secret", "stock": 5})
+        to = {"to": moment()}
+        # These need the rights to read and to write. The bounds of a counter would reveal its value.
+        for status, request, body in [
+            (200, "GET /api/items/a/history", None), (200, "POST /api/items/a/undo", to),
+            (200, "GET /api/_conflicts?collection=items", None),
+            (204, "POST /api/_conflicts/dismiss", {"collection": "items", "id": "a"}),
+            (200, "POST /admin/collections/items/undo", to), (200, "POST /admin/collections/items/compact", {}),
+            (200, "PATCH /api/items/a", {"stock": {"$add": -1}}),
+        ]:
+            for client, expected in [(nobody, 401), (till, 403), (guest, 403), (office, status)]:
+                client.expect(expected, request, body)
+
+        node.stop()
+        node.token = tokens["server"]
+        node.settings["node"]["http"]["token"] = node.token
+        node.start_ready()
+        with Stream(guest, "/events/items?snapshot=true") as stream:
+            assert stream.summary == ["reset", "created a", "ready"]
+        for request, statuses in {
+            "POST /api/items": [201, 403, 201], "GET /api/items": [403, 200, 200],
+            "GET /api/items/none": [403, 404, 404], "DELETE /api/items/none": [404, 403, 404],
+            "POST /api/menu": [403] * 3, "GET /api/inbox": [403] * 3, "GET /events/inbox": [403] * 3,
+        }.items():
+            for client, expected in zip(callers, [401, 401, 403, *statuses], strict=True):
+                client.expect(expected, request, {} if request.startswith("POST") else None)
+        nobody.get("/api/menu")
+        nobody.expect(201, "POST /api/inbox", {})
+        nobody.expect(401, "GET /api/plain")
+        server.get("/api/plain")
+        for client, names in [(till, {"menu"}), (guest, {"items", "menu"}), (server, {"menu", "plain"})]:
+            assert {each["name"] for each in client.get("/api").json} == names
+
+        assert "secret" not in till.expect(409, "POST /api/items", {"id": "a"}).text
+        for write in [
+            ("PATCH /api/items/a?create=true", {"views": {"$add": 1}, "tags": {"$add": ["a"]}}),
+            ("PATCH /api/items/a", {"text": "new"}), ("PUT /api/items/a", {}),
+        ]:
+            assert till.expect(200, *write).json == {"id": "a"}
+            assert till.expect(200, "POST /api/_batch", batch(write)).json["responses"][0]["body"] == {"id": "a"}
+
+        (tmp_path / "guest").write_text(tokens["stranger"])
+        node.process.send_signal(signal.SIGHUP)
+        eventually("the new token holds", lambda: stranger.send("GET /api/items").status == 200)
+        guest.expect(401, "GET /api/items")
+        office.get("/api/items")

@@ -39,7 +39,7 @@ def field(**keys):
 # The key that the message must name, and the declaration.
 FAULTS = [
     ("access", {"access": {"remove": ["staff"]}}),
-    *(("access", {"access": {verb: ["stuff"]}}) for verb in ["create", "update", "delete"]),
+    *(("access", {"access": {verb: ["stuff"]}}) for verb in ["write", "create", "update", "delete"]),
     ("access", {"access": {"delete": ["owner"]}}),
     ("access", {"access": {"read": ["team"]}}),
     ("fields.a", field(write=["stuff"])),
@@ -67,6 +67,7 @@ def test_each_fault_is_named_by_its_key(tmp_path):
         for key, declaration, status, text in results if status != 2 or f"collections.bad.{key}" not in text
     ]
     assert not missed, "\n".join(missed)
+    assert all("stuff" in text for _, declaration, _, text in results if "stuff" in str(declaration))
 
 
 def test_a_team_needs_jwts(tmp_path):

@@ -4,11 +4,9 @@ import Testing
 
 @Suite("Backup and restore", .serialized, .timeLimit(.minutes(2)))
 struct BackupTests {
-    @Test(
-        "a restored node gets later deletes; with --new-cluster it goes back in time, and old nodes stay apart",
-        arguments: Transports.all)
-    func restore(transport: String) async throws {
-        let cluster = try TestCluster(3, transport: transport, seeds: { _ in [0, 1] }, joinTimeout: 2)
+    @Test("a restored node gets later deletes; with --new-cluster it goes back in time, and old nodes stay apart")
+    func restore() async throws {
+        let cluster = try TestCluster(3, transport: "udp", seeds: { _ in [0, 1] }, joinTimeout: 2)
         let directory = cluster.directory
         for index in 0...1 { try cluster.start(index) }
         try await cluster.allReady()

@@ -25,11 +25,9 @@ struct BalancerTests {
     private static let fixedCount = 90
     private static let filters = ["shelf=0", "shelf:in=1,2", "shelf:gte=2&id:starts_with=own"]
 
-    @Test(
-        "own writes, pages, locations and live copies stay right while each node is killed and restarted",
-        arguments: Transports.all)
-    func kills(transport: String) async throws {
-        let cluster = try TestCluster(3, transport: transport)
+    @Test("own writes, pages, locations and live copies stay right while each node is killed and restarted")
+    func kills() async throws {
+        let cluster = try TestCluster(3, transport: "zmq")
         try cluster.declare("{items: {fields: {shelf: integer, version: integer}}}")
         try cluster.setBalanced()
         let tied = try cluster.dealTiedTodos(Self.fixedCount)

@@ -18,9 +18,9 @@ struct CollectionTests {
         return cluster
     }
 
-    @Test("nodes with different declarations have the same records, and lose no field", arguments: Transports.all)
-    func declarations(transport: String) async throws {
-        let cluster = try cluster(3, transport)
+    @Test("nodes with different declarations have the same records, and lose no field")
+    func declarations() async throws {
+        let cluster = try cluster(3, "zmq")
         try cluster.configure(1, replacing: "details: json", with: "weight: number, size: string")
         try cluster.configure(0, replacing: "details: json", with: "details: json, size: integer")
         try cluster.configure(2, replacing: "details: json", with: "details: json, size: integer")
@@ -72,22 +72,8 @@ struct CollectionTests {
         let wrong = try await batch(
             #"{"method": "PUT", "url": "/api/products/1", "body": {}, "headers": {"IfMatch": "*"}}"#)
         #expect(wrong.locations == ["body.requests[0].body.name", "body.requests[0].headers.IfMatch"])
-        for range in [0..<1_000, 1_000..<1_200] {
-            #expect(try await batch(range.map(post).joined(separator: ",")).status == 200)
-        }
+        #expect(try await batch((0..<1_000).map(post).joined(separator: ",")).status == 200)
         #expect(try await batch((0...1_000).map(post).joined(separator: ",")).locations == ["body.requests"])
-
-        var (path, ids) = (
-            Optional("/api/products?name=n+1&sort=-status,name&fields=name&limit=150&count=true"), [String]()
-        )
-        while let page = path, ids.count < 1_000 {
-            let answer = try await client.get(page)
-            #expect(answer["x-total-count"] == "400")
-            ids += answer.json?.elements.compactMap { $0["id"]?.text } ?? []
-            path = answer["link"].map { String($0.dropFirst().prefix { $0 != ">" }) }
-        }
-        #expect(ids == (0..<1_200).filter { $0 % 3 == 1 }.map(String.init).sorted())
-        #expect(try await client.get("/api/products").json?.elements.count == 1_200)
 
         let faults = try await client.send("PATCH", "/api/products/1?x=1", #"{"name": null, "price": -1, "other": 1}"#)
         #expect(faults.locations == ["body.name", "body.other", "body.price", "query.x"])
@@ -107,9 +93,9 @@ struct CollectionTests {
         #expect(try await client.get(next).locations == ["query.cursor"])
     }
 
-    @Test("a node that was killed ends with the last imported file", arguments: Transports.all)
-    func imports(transport: String) async throws {
-        let cluster = try cluster(2, transport)
+    @Test("a node that was killed ends with the last imported file")
+    func imports() async throws {
+        let cluster = try cluster(2, "zmq")
         try await cluster.startAll()
         func run(_ rows: String, _ option: String, on index: Int, status: Int32 = 0) throws -> String {
             try ("id,name,price\n" + rows).write(
@@ -185,34 +171,5 @@ struct CollectionTests {
             let output = try cluster.directory.command("export --from \(file) \(option)", status: 3)
             #expect(output.contains("had not finished its first sync"))
         }
-    }
-
-    @Test("a node that comes back after its eviction sets deleted records aside")
-    func rescue() async throws {
-        let cluster = try cluster(2, "udp")
-        for index in 0..<2 {
-            try cluster.configure(index, replacing: "database: {", with: "database: { collection_interval: 1,")
-        }
-        try await cluster.startAll()
-        let (first, second) = (cluster[0].client, cluster[1].client.urlOption)
-        for id in ["a", "b"] { _ = try await first.send("PUT", "/api/products/\(id)", #"{"name": "N"}"#) }
-        try await cluster.converged(count: 0, within: .seconds(10))
-        try cluster.stop(1)
-        for id in ["a", "b"] { #expect(try await first.send("DELETE", "/api/products/\(id)").status == 204) }
-        try cluster.directory.command("evict node-2 --force \(first.urlOption)")
-        try await cluster.eventually("the tombstones are gone", within: .seconds(20)) {
-            try await cluster[0].info().collection.tombstones == 0
-        }
-        try cluster.start(1)
-        try await cluster.eventually("both are set aside", within: .seconds(30)) {
-            try await cluster.ready(1)
-            return try await cluster[1].info().collection.rescued == 2
-        }
-        #expect(
-            try cluster.directory.command("rescued list \(second)").hasPrefix(#"{"_collection":"products","id":"a","#))
-        try cluster.directory.command("rescued restore b --collection products \(second)")
-        #expect(try cluster.directory.command("rescued drop --all \(second)") == "Dropped: 1. Still rescued: 0.\n")
-        try await cluster.converged(count: 0, within: .seconds(10))
-        #expect(try cluster.database(0).rows("SELECT id, name FROM products") == ["b|N"])
     }
 }

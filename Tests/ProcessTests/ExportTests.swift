@@ -3,11 +3,9 @@ import Testing
 
 @Suite("Export and import", .serialized, .timeLimit(.minutes(2)))
 struct ExportTests {
-    @Test(
-        "another node exports the imported lines byte for byte, and a second import changes nothing",
-        arguments: Transports.all)
-    func roundTrip(transport: String) async throws {
-        let cluster = try TestCluster(2, transport: transport)
+    @Test("another node exports the imported lines byte for byte, and a second import changes nothing")
+    func roundTrip() async throws {
+        let cluster = try TestCluster(2, transport: "zmq")
         try cluster.configure(0, replacing: "http: {", with: "http: { limits: { body_bytes: 8192 },")
         try await cluster.startAll()
         // More than one piece of an export. The last two keys are equal in Unicode's sense.

@@ -8,13 +8,11 @@ extension HTTPClient {
     ///
     /// Behind the status may stand an object or an array that the answer must match, or words that it must contain.
     /// Without an arrow any success will do.
-    func expect(_ transcript: String, fields: [String] = [], sourceLocation: SourceLocation = #_sourceLocation)
-        async throws
-    {
+    func expect(_ transcript: String, sourceLocation: SourceLocation = #_sourceLocation) async throws {
         for line in transcript.split(separator: "\n") {
             let sides = line.components(separatedBy: " -> ")
             let request = sides[0].split(separator: " ", maxSplits: 2).map(String.init)
-            let answer = try await send(request[0], request[1], request.dropFirst(2).first, fields: fields)
+            let answer = try await send(request[0], request[1], request.dropFirst(2).first)
             var isRight = answer.status < 300
             if let expected = sides.dropFirst().first {
                 let text = String(expected.dropFirst(4))

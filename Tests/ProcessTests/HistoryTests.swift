@@ -107,38 +107,6 @@ final class HistoryTests: SingleNode {
         node.stop()
     }
 
-    @Test("the past needs the rights to read and to write, and so does a counter whose bounds would reveal it")
-    func rights() async throws {
-        let roles = ["till", "guest", "office"].map { "\($0): {token: the-long-token-of-\($0)}" }
-        let node = try await run(
-            http(", roles: {\(roles.joined(separator: ", "))}") + """
-                collections:
-                  products:
-                    fields: {views: counter, stock: {type: counter, minimum: 0}, tags: set}
-                    history: 1h
-                    access: {read: [guest, office], write: [till, office]}
-                """)
-        func bearer(_ role: String) -> [String] { ["Authorization: Bearer the-long-token-of-\(role)"] }
-        try await client.expect(#"PUT /api/products/tea {"stock": 5}"#, fields: bearer("office"))
-        let to = #"{"to": "\#(try await moment())"}"#
-        let requests = [
-            "GET /api/products/tea/history", "POST /api/products/tea/undo \(to)",
-            "GET /api/_conflicts?collection=products",
-            #"POST /api/_conflicts/dismiss {"collection": "products", "id": "tea"}"#,
-            "POST /admin/collections/products/undo \(to)", "POST /admin/collections/products/compact {}",
-            #"PATCH /api/products/tea {"stock": {"$add": -1}}"#,
-        ]
-        for request in requests {
-            try await client.expect("\(request) -> 401")
-            for role in ["till", "guest"] { try await client.expect("\(request) -> 403", fields: bearer(role)) }
-            try await client.expect(request, fields: bearer("office"))
-        }
-        let body = #"{"views": {"$add": 1}, "tags": {"$add": ["a"]}}"#
-        let answer = try await client.send("PATCH", "/api/products/tea?create=true", body, fields: bearer("till"))
-        #expect(answer.status == 200 && answer.json == .object(["id": .text("tea")]))
-        node.stop()
-    }
-
     /// The two nodes never run at the same time while they write, which is a cut for them.
     @Test("every node lists and counts the conflicts, in pages that hold on any node, until one dismisses them")
     func conflicts() async throws {

@@ -22,9 +22,9 @@ final class LiveCopy {
     /// The events of the present connection that are applied.
     private var blockCount = 0
 
-    /// Connects at the first `advance`. `fields`: further header lines.
-    init(_ path: String, of client: HTTPClient, in directory: URL, after lastID: String? = nil, fields: [String] = []) {
-        arguments = ["http://\(client.host):\(client.port)\(path)"] + fields.flatMap { ["--header", $0] }
+    /// Connects at the first `advance`.
+    init(_ path: String, of client: HTTPClient, in directory: URL, after lastID: String? = nil) {
+        arguments = ["http://\(client.host):\(client.port)\(path)"]
         self.directory = directory
         self.lastID = lastID
     }

@@ -110,16 +110,6 @@ struct RoundTripTests {
         #expect(try await client.get("/api/items/tea").text == original)
     }
 
-    @Test("an import takes the deepest JSON that a PUT takes")
-    func deepValue() async throws {
-        let details = String(repeating: "[", count: 63) + String(repeating: "]", count: 63)
-        let put = try await client.send("PUT", "/api/items/tea", #"{"details": \#(details)}"#)
-        try run("export saved.jsonl --collection items")
-        #expect(try await client.send("DELETE", "/api/items/tea").status == 204)
-        try run("import saved.jsonl --collection items")
-        #expect(try await client.get("/api/items/tea").text == put.text && put.status == 200)
-    }
-
     @Test("an edited line, or one of another collection, is new input, and the import names what it leaves out")
     func newInput() async throws {
         try await redeclare(Self.old, as: Self.new)

@@ -26,6 +26,7 @@ struct ManualClusterTests {
         let info = try adding.run("curl", on: 2)
         let fingerprint = try await cluster[0].info().fingerprint
         #expect(info.contains(#""synced":true"#) && info.contains(fingerprint))
+        #expect(try adding.run("/api/products", on: 2).contains("[]"))
 
         try await cluster[2].create("last", "x")
         try removing.run("leave", on: 2)
@@ -76,25 +77,6 @@ struct ManualClusterTests {
         try await cluster.deleteAndCollect(["short"])
         try await cluster.start([1])
         try await cluster.have(["forgotten", "old"])
-    }
-
-    @Test("a lost node is evicted, comes back, and its rescued todos are restored or dropped")
-    func losing() async throws {
-        let cluster = try await TestCluster.serving(["kept", "shopping-1", "shopping-2"])
-        let (losing, back) = (try Procedure(.losing, in: cluster), try Procedure(.comingBack, in: cluster))
-        cluster.crash(2)
-        try await cluster.eventually("node-3 has failed") {
-            try await cluster[0].info().status(of: "node-3") == "failed"
-        }
-        try losing.run("evict")
-        try await cluster.deleteAndCollect(["shopping-1", "shopping-2"])
-        try await cluster.start([2])
-        try await cluster.have(["kept"])
-        #expect(try back.run("list", on: 2).split(separator: "\n").count == 2)
-        for words in ["restore", "drop"] { try back.run(words, on: 2) }
-        try await cluster.have(["kept", "shopping-1"])
-        #expect(try await cluster[2].info().collection.rescued == 0)
-        for page in [losing, back] { page.finish() }
     }
 
     @Test("a cluster is renamed node by node, and keeps the writes under both names")

@@ -4,7 +4,7 @@ import Testing
 /// One section of the manual, whose commands a test runs in a shell as they are written there. Only the ports and
 /// the name `todos.db` are replaced, by those of a node of the test.
 final class Procedure {
-    /// The sections that a test follows, by their headings.
+    /// The sections that a test follows, by their headings. `test_manual.py` follows `losing` and `comingBack`.
     enum Section: String, CaseIterable {
         case running = "Running a node"
         case newVersion = "A new version"
@@ -95,7 +95,8 @@ final class Procedure {
     }
 
     private func command(_ words: String, on index: Int) throws -> String {
-        let line = try #require(blocks["bash"]?.first { $0.contains(words) }, "no command has '\(words)'")
+        let lines: [String] = blocks["bash", default: []] + blocks["sh", default: []]
+        let line = try #require(lines.first { $0.contains(words) }, "no command has '\(words)'")
         unused.remove(line)
         let member = cluster.members[index]
         return line.replacing(/localhost:\d+/, with: "\(member.host):\(member.httpPort)")
