@@ -117,6 +117,9 @@ package final class Store: Sendable {
     /// Local writes and merges that wait for the writer now. Read from memory.
     package var waitingWriteCount: Int { writer.queue.waitingCount }
 
+    /// Whether the writer has no work. All changes that a caller has seen before have then reached `onChanges`.
+    package var isIdle: Bool { waitingEditCount == 0 && writer.queue.isIdle }
+
     /// Bytes of the database file and of the log beside it, as the file system tells; 0: there is no such file. Asks
     /// the disk, so do not read it from the cooperative pool.
     package var fileSizes: (database: Int64, log: Int64) { (files.size(of: path), files.size(of: path + "-wal")) }

@@ -1,7 +1,5 @@
-import ACSReplication
-import ACSStore
 import ACSTestSupport
-@testable import AutoClusterSyncNode
+import AutoClusterSyncNode
 import Foundation
 import Testing
 import TransportKit
@@ -55,8 +53,6 @@ struct AdministrationTests {
                 try await eventually("two replicas") {
                     try await items.put(Item(id: "a"), concern: .replicas(2)).id == "a"
                 }
-                // A new node takes writes a moment before its stored roster names the replicas.
-                try await eventually("a has stored both replicas") { a.store?.gc.state.roster.replicas.count == 2 }
                 for (name, code) in [("n1", .refused), ("n2", NodeError.Code.refused), ("n3", .notFound)] {
                     await refuses(code) { try await a.evict(name) }
                 }

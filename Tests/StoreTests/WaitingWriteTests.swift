@@ -53,6 +53,20 @@ struct WaitingWriteTests {
         try await allRows(of: store).map(\.latestStamp.time.milliseconds)
     }
 
+    @Test("A store whose change is visible is not idle before it has reported the change")
+    func idleAfterEvents() async throws {
+        let hold = Hold()
+        var configuration = StoreConfiguration.test(path, clock: clock)
+        configuration.onChanges = { if $0[.todo]?.isEmpty == false { hold.wait() } }
+        let store = try Store.open(configuration)
+        async let created = store.create(externID: "a", text: "x")
+        try await hold.reached()
+        #expect(store.todoCount == 1 && store.waitingWriteCount == 0 && !store.isIdle)
+        hold.release()
+        _ = try await created
+        try await eventually("the store is idle") { store.isIdle }
+    }
+
     @Test("Each kind of write is stamped with the time of its arrival")
     func arrival() async throws {
         let store = try Store.open(.test(path, clock: clock))

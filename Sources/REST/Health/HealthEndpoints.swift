@@ -4,7 +4,7 @@ package import ACSOperations
 internal import ACSRuntime
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 
 extension Schema {
@@ -84,6 +84,10 @@ extension Schema {
                     "synced",
                     boolean.noted("Whether a comparison has proved that the node has the cluster's data.").example(
                         .boolean(true))),
+                .optional(
+                    "settled",
+                    boolean.noted("In a cluster: whether the node has stored its roster, and writes nothing just now.")
+                        .example(.boolean(true))),
                 .optional(
                     "waits_for",
                     array(of: string().example("the seed 10.0.0.2:7946, which does not answer"))

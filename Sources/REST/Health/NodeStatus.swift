@@ -73,6 +73,8 @@ struct NodeStatus: Sendable, Equatable {
     var collections: [CollectionStatus] = []
     /// See `Store.waitingEditCount`.
     var waitingEditCount: Int = 0
+    /// Whether the roster is stored and the writer is idle; `nil` for a node that stands alone.
+    var isSettled: Bool?
 }
 
 extension NodeStatus {
@@ -80,12 +82,14 @@ extension NodeStatus {
         let mistyped = mistypedCounts.filter { $1 > 0 }.sorted(by: <).map { ($0, JSONValue.integer($1)) }
         let declared: JSONValue? = collections.isEmpty ? nil : .array(collections.map(\.json))
         let waitingEdits: JSONValue? = waitingEditCount > 0 ? .integer(waitingEditCount) : nil
+        let settled: JSONValue? = isSettled.map { JSONValue.boolean($0) }
         return .object(ifAny: [
             "node_name": .string(nodeName),
             "ready": .boolean(readiness == .ready),
             "activity": readiness == .ready ? nil : .string(readiness.message),
             "unreachable": unreachableAddress.map(JSONValue.string),
             "synced": .boolean(isSynced),
+            "settled": settled,
             "waits_for": syncWaits.isEmpty ? nil : .array(syncWaits.map(JSONValue.string)),
             "stalls": stalls.isEmpty ? nil : .array(stalls.map(JSONValue.string)),
             "cut_off": isolation.isCutOff ? cutOff : nil,

@@ -20,6 +20,7 @@ struct StatusReporter: Sendable {
         var stalls: [Stall]
         var holdups: [Holdup]
         var summary: TreeSummary
+        var isRosterStored: Bool
     }
 
     /// `isForOperator`: see `CollectionStatus.all`.
@@ -32,8 +33,13 @@ struct StatusReporter: Sendable {
                 members: Self.members(core, moment), isSynced: core.isSynced(at: moment),
                 syncWaits: core.syncWaits(at: moment),
                 stalls: core.replication.stalls(wallMilliseconds: moment.wallMilliseconds),
-                holdups: core.replication.holdups(at: moment.time), summary: moment.summary)
+                holdups: core.replication.holdups(at: moment.time), summary: moment.summary,
+                isRosterStored: core.replication.isRosterStored)
         }
+        // This is read after the view, so it covers the commit that has made the view's fingerprint.
+        let isIdle: Bool = figures?.isIdle ?? false
+        let isRosterStored: Bool = view?.isRosterStored ?? false
+        let isSettled: Bool? = node.standsAlone ? nil : (isIdle && isRosterStored)
         let waitsAlone = settings.cluster == nil ? figures?.syncWaitsAlone : nil
         let stalls: [Stall] = settings.cluster == nil ? figures?.stallsAlone ?? [] : view?.stalls ?? []
         let fingerprint = (view?.summary ?? figures?.summary)?.fingerprint
@@ -50,7 +56,7 @@ struct StatusReporter: Sendable {
             mistypedCounts: figures?.mistypedCounts ?? [:], undeclared: figures?.undeclaredCollections ?? [],
             asideTables: figures?.asideTables ?? [],
             dropped: figures?.outsideChanges.dropped ?? [], backup: node.backupStatus, isolation: await node.isolation,
-            collections: collections, waitingEditCount: waitingEditCount)
+            collections: collections, waitingEditCount: waitingEditCount, isSettled: isSettled)
     }
 
     private static func members(_ core: NodeCore, _ moment: Moment) -> [NodeStatus.Member] {

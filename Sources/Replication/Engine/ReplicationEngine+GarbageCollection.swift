@@ -51,6 +51,13 @@ extension ReplicationEngine {
         listReplicas()
     }
 
+    /// Whether the store has this node, all members and their common version, so that a restart knows them.
+    package var isRosterStored: Bool {
+        let roster: Roster = gc.state.roster
+        return roster.knows(own.id.origin) && gc.keeper.complete(roster) == roster
+            && gc.state.commonVersion == commonVersion
+    }
+
     /// Whether a walk can bring a roster. Version 1 has none.
     package var exchangesRosters: Bool { versions.hasGC && peers.contains(where: \.versions.hasGC) }
 

@@ -18,8 +18,11 @@ extension ReplicationEngine {
 
     /// The roster after the order to evict the member `name`. The store has to note it.
     package func roster(evicting name: String, isForced: Bool) -> Result<Roster, EvictionRefusal> {
-        Result { () throws(EvictionRefusal) in
-            try gc.keeper.complete(gc.state.roster).evicting(
+        var known: Roster = gc.keeper.complete(gc.state.roster)
+        // A new node serves before the stored roster names it.
+        if let local = gc.keeper.local, !known.knows(local.nodeID) { known.admit(local) }
+        return Result { () throws(EvictionRefusal) in
+            try known.evicting(
                 name, isForced: isForced, on: own.id.origin, running: gc.keeper.running(table),
                 isProven: proof.holds)
         }

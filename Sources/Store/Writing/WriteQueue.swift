@@ -108,6 +108,9 @@ final class WriteQueue: @unchecked Sendable {
     /// Number of waiting requests. A merge counts as one.
     var waitingCount: Int { condition.withLock { locals.count + merges.count } }
 
+    /// See `Store.isIdle`.
+    var isIdle: Bool { condition.withLock { taken == nil && locals.isEmpty && merges.isEmpty && chores.isEmpty } }
+
     var hasChores: Bool { condition.withLock { !chores.isEmpty } }
 
     /// The arrival of the oldest write of a client that is not finished.
