@@ -94,7 +94,6 @@ def test_a_doubtful_backup_displaces_no_good_one() -> None:
         start_cluster([node, peer], executable())
         add(node, "milk")
         await_equal([node, peer])
-        eventually("the roster has both nodes", lambda: len(node.info()["collection"]["roster"]) == 2)
         await_backups(node, 1)
         same(peer.total("acs_backup_age_seconds"), 0, "the age without a schedule")
         peer.stop()

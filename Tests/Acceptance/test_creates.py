@@ -6,7 +6,7 @@ import pathlib
 from collections.abc import Iterator
 
 import pytest
-from harness.nodes import Node, await_equal, await_whole, eventually, executable, run, start_cluster
+from harness.nodes import Node, await_equal, await_settled, eventually, executable, run, start_cluster
 
 HOME = "/api/pages/home"
 
@@ -43,8 +43,7 @@ def collect_delete(node: Node, path: str = "/api/pages/other") -> None:
 
 
 def expect(nodes: list[Node], **fields: object) -> None:
-    await_whole(nodes)
-    await_equal(nodes)
+    await_settled(nodes)
     for node in nodes:
         record = node.ask("GET", HOME)
         assert {name: record[name] for name in fields} == fields

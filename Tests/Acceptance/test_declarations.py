@@ -7,8 +7,9 @@ import re
 import sqlite3
 import tempfile
 
+import pytest
 from harness.clients import Client, Record, cluster, same
-from harness.nodes import Node, await_equal, eventually, executable, require, run
+from harness.nodes import Node, await_equal, await_settled, eventually, executable, require, run
 
 DECLARATIONS: Record = {
     "collections": {"staff": {"fields": {"name": "string"}, "history": "1h"}, "notes": {"fields": {"text": "string"}}}
@@ -36,7 +37,7 @@ def test_a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration()
         first.stop()
         del first.settings["collections"]["staff"]
         first.start()
-        first.await_synced()
+        await_settled(nodes)
         require("not declared: staff" in command(first, "status"), "status does not name the collection")
         require("undeclared" not in second.info(), "a declared collection counts as undeclared")
         third.stop()
@@ -47,8 +48,7 @@ def test_a_drop_reaches_nodes_that_were_down_and_those_without_the_declaration()
         same(json.loads(command(first, *drop, "--yes"))["records"], 2_500, "the dropped records")
         require("undeclared" not in first.info(), "status names the dropped collection")
         third.start()
-        third.await_synced()
-        await_equal(nodes)
+        await_settled(nodes)
         for node in nodes:
             same(count(node, "acs_records"), 1, f"the records of {node.name}")
         for node in [second, third]:
@@ -70,6 +70,7 @@ def test_a_drop_needs_a_collection_and_the_rights_to_it() -> None:
             Client(node).expect(422, f"POST /admin/collections/{name}/drop", {})
 
 
+@pytest.mark.measured
 def test_the_largest_declarations_take_less_than_210_mib() -> None:
     fields: Record = {f"field_{number}": TYPES[number % len(TYPES)] for number in range(128)}
     indexed: list[str] = [name for name, kind in fields.items() if kind not in ("json", "set")][:32]

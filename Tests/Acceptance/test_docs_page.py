@@ -6,7 +6,7 @@
 import json, os, subprocess
 
 import pytest
-from harness.browser import Tab, element, eventually
+from harness.browser import PATIENCE_SECONDS, Tab, element, eventually
 from harness.checks import MARKUP, check, check_looks, check_names, check_quiet
 from harness.walk import new_node
 
@@ -44,7 +44,8 @@ class Walk:
         check(f"{operation}: what is copied is what is shown",
               command == self.tab.text(self.part(operation, "form .code")))
         answer = subprocess.run(
-            ["/bin/sh", "-c", command + " -s -w '\\n%{http_code}'"], capture_output=True, text=True, timeout=20).stdout
+            ["/bin/sh", "-c", command + " -s -w '\\n%{http_code}'"], capture_output=True, text=True,
+        timeout=PATIENCE_SECONDS).stdout
         body, _, status = answer.rpartition("\n")
         return status, body
 

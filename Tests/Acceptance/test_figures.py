@@ -1,7 +1,7 @@
 """What `status` and the metrics tell of the sizes and limits of collections."""
 
 from harness.clients import cluster
-from harness.nodes import Endpoint, await_equal, eventually, executable, run
+from harness.nodes import Endpoint, await_equal, await_settled, eventually, executable, run
 from harness.ports import free_port
 
 TEA = "/api/products/tea"
@@ -17,12 +17,12 @@ def status(node):
 
 def test_a_restarted_peer_shows_a_crowded_record_until_it_is_compacted():
     with cluster(2, {"collections": {"products": {"fields": {"tags": "set"}}}}) as [a, b]:
-        eventually("a record is taken", lambda: a.request("PUT", TEA, {})[0] == 201)
+        assert a.request("PUT", TEA, {})[0] == 201
         a.ask("PATCH", TEA, {"tags": {"$add": [str(number) for number in range(1100)]}})
         await_equal([a, b])
         b.stop()
-        b.start_ready()
-        b.await_synced()
+        b.start()
+        await_settled([a, b])
         eventually("the record is found", lambda: figures(b).get("most_entries") == 1100)
         assert "products: 1 record with up to 1100 of 4096 entries" in status(b)
         assert b.total("acs_collection_records") == b.total("acs_collection_crowded_records") == 1
@@ -33,7 +33,7 @@ def test_a_restarted_peer_shows_a_crowded_record_until_it_is_compacted():
 def test_status_tells_when_the_size_cuts_a_history_short():
     products = {"fields": {"name": "string"}, "history": "7d", "history_size": "1MiB"}
     with cluster(1, {"collections": {"products": products}}) as [node]:
-        eventually("a record is taken", lambda: node.request("PUT", TEA, {})[0] == 201)
+        assert node.request("PUT", TEA, {})[0] == 201
         assert "history_size" not in status(node)
         for number in range(30):
             node.ask("PUT", TEA, {"name": f"{number:050000}"})
@@ -46,7 +46,7 @@ def test_a_stranger_sees_no_figures_of_a_collection_with_access():
     products = {"fields": {"name": "string"}, "access": {"write": ["public"]}}
     port = free_port()
     with cluster(1, {"collections": {"products": products}}, lambda _: {"admin": f"127.0.0.1:{port}"}) as [node]:
-        eventually("a record is taken", lambda: node.request("PUT", TEA, {})[0] == 201)
+        assert node.request("PUT", TEA, {})[0] == 201
         probes = Endpoint(port, "probes")
         eventually("the operator sees it", lambda: figures(probes).get("records") == 1)
         assert b'acs_collection_records{collection="products"} 1' in probes.request("GET", "/metrics")[1]

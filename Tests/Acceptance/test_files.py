@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 
+import pytest
 from harness.clients import Client, same
 from harness.importing import command, has, node_with, values
 from harness.nodes import PATIENCE_SECONDS, eventually, executable, require, run
@@ -177,6 +178,7 @@ def test_a_large_wrapper_comes_through_a_pipe_in_its_order() -> None:
         same([record[1] for record in values(node, "items")], list(range(5_000)), "the order of the records")
 
 
+@pytest.mark.measured
 def test_a_file_ten_times_as_large_takes_no_more_memory() -> None:
     """The ids are long, so that few rows show it if a command keeps them."""
     with tempfile.TemporaryDirectory(prefix="acs-files-") as name:

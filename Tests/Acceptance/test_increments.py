@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 import pytest
 from harness.clients import cluster, same
-from harness.nodes import PATIENCE_SECONDS, Node, await_equal, await_whole, eventually, executable, require, run
+from harness.nodes import PATIENCE_SECONDS, Node, await_equal, await_settled, eventually, executable, require, run
 
 DECLARATIONS = {"collections": {"hits": {"fields": {"name": "string", "n": "counter", "m": "counter"}}}}
 
@@ -36,8 +36,7 @@ def counts(node: Node) -> dict[str, int]:
 
 
 def settled(nodes: list[Node]) -> dict[str, int]:
-    await_whole(nodes)
-    await_equal(nodes)
+    await_settled(nodes)
     return counts(nodes[0])
 
 
@@ -169,7 +168,7 @@ def test_an_export_is_refused_where_it_could_count_twice(pair: list[Node], tmp_p
         require(f"could not ask {missing}" in errors, errors)
     same(counts(second), before, "the counters after a refusal")
     first.start()
-    await_whole(pair)
+    await_settled(pair)
     for file in files:
         command(second, "import", file, "--update")
     same(settled(pair), {"home": 500}, "the counters")

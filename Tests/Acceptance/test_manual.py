@@ -10,7 +10,7 @@ import shlex
 import shutil
 
 import pytest
-from harness.nodes import ROOT, Node, await_equal, await_whole, eventually, executable, run, start_cluster, todo_path
+from harness.nodes import ROOT, Node, await_settled, eventually, executable, run, start_cluster, todo_path
 
 PRODUCTS = "/api/products"
 
@@ -74,10 +74,7 @@ def pair(new_node):
     for node in nodes:
         node.settings["node"]["database"]["collection_interval"] = 1
     start_cluster(nodes, executable())
-    eventually(
-        "both nodes have a record",
-        lambda: nodes[0].request("PUT", PRODUCTS + "/tea?w=2", {"name": "Tea"})[0] in (200, 201),
-    )
+    assert nodes[0].request("PUT", PRODUCTS + "/tea?w=2", {"name": "Tea"})[0] == 201
     return nodes
 
 
@@ -105,8 +102,7 @@ def test_a_late_edit_shows_in_a_new_todo_but_not_in_a_new_record(pair):
     b.ask("PATCH", PRODUCTS + "/tea", {"name": "late"})
     b.ask("PUT", todo_path("tea"), {"todo": "late"})
     a.start()
-    await_whole(pair)
-    await_equal(pair)
+    await_settled(pair)
     assert a.ask("GET", PRODUCTS + "/tea")["name"] == "new"
     assert a.ask("GET", todo_path("tea"))["todo"] == "late"
 
@@ -125,7 +121,7 @@ def test_a_lost_node_comes_back_and_its_rescued_data_is_restored_or_dropped(pair
         a.ask("DELETE", path)
     eventually("the tombstones are gone", lambda: a.info()["collection"]["tombstones"] == 0)
     b.start()
-    await_whole(pair)
+    await_settled(pair)
     eventually("the deleted data is rescued", lambda: b.info()["collection"]["rescued"] == 5)
     assert (ids(b), todo_keys(b)) == ([], ["kept"])
     assert follow(b, "operations", "A node comes back", "--collection").count('{"_collection":"products","id":') == 3

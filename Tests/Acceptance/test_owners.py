@@ -23,7 +23,7 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from harness.clients import Client, Record, Stream, cluster, same
-from harness.nodes import Node, await_equal, await_whole, eventually, executable, require, run
+from harness.nodes import Node, await_equal, await_settled, eventually, executable, require, run
 from harness.ports import free_port
 
 CURVES = {"ES256": ec.SECP256R1(), "ES384": ec.SECP384R1(), "ES512": ec.SECP521R1()}
@@ -325,10 +325,8 @@ def test_owners_never_create_the_same_id() -> None:
 
 def test_streams_have_only_own_records() -> None:
     with shop(2) as (nodes, login, ann, bob, office):
-        await_equal(nodes)
+        await_settled(nodes)
         far = Client(nodes[1], login.token("bob"))
-        # A merge changes the fingerprint before it sends its events. The answer to a later write follows both.
-        far.expect(200, "PATCH /api/notes/bob:a", {"size": 40})
         with Stream(ann, "/events/notes?snapshot=true") as anns, Stream(far, "/events/notes?q=TEA") as bobs:
             bob.expect(200, "PATCH /api/notes/bob:a?w=all", {"text": "coffee"})
             ann.expect(200, "PATCH /api/notes/ann:a?w=all", {"size": 3})
@@ -392,8 +390,7 @@ def test_conflicts_are_only_those_of_own_records() -> None:
         for node in nodes:
             node.settings["cluster"]["seeds"] = [nodes[0].address]
             node.start()
-        await_whole(nodes)
-        await_equal(nodes)
+        await_settled(nodes)
         same(sorted(office.get("/api/_conflicts").ids), ["ann:a", "ann:b", "bob:a"], "all conflicts")
         same(sorted(ann.get("/api/_conflicts").ids), ["ann:a", "ann:b"], "ann's conflicts")
         same(ann.get("/api/_conflicts?collection=notes&id=bob:a").ids, [], "ann's conflicts of bob's record")
@@ -448,6 +445,7 @@ class KeyServer:
         self.server.server_close()
 
 
+@pytest.mark.measured
 def test_fetched_keys_rotate_and_outlive_their_server() -> None:
     old, new, unknown = Login("RS256"), Login("ES256", "second"), Login("ES256", "third")
     with contextlib.ExitStack() as serving:

@@ -375,6 +375,7 @@ def test_answers_equal_an_independent_computation(pytestconfig: pytest.Config, o
     require(results > QUERY_COUNT / 2 and pages > 1.5 * QUERY_COUNT, f"only {results} results in {pages} pages")
 
 
+@pytest.mark.measured
 def test_costly_queries_end_and_hold_up_no_write() -> None:
     numbers = "WITH RECURSIVE n(id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n {}) SELECT id, -id AS other FROM n"
     declarations = {
@@ -404,6 +405,5 @@ def test_costly_queries_end_and_hold_up_no_write() -> None:
 
         before = peak_bytes()
         for path in ["/api/endless", "/api/million?group=other&limit=1"]:
-            # One slow commit can outlast the query. A query that holds up writes does so each time.
-            require(any(lets_writes_pass(path) for _ in range(3)), f"{path} holds up writes")
+            require(lets_writes_pass(path), f"{path} holds up writes")
         require(peak_bytes() - before < 100 << 20, f"the node has grown by {peak_bytes() - before} bytes")

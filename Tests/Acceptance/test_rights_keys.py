@@ -68,9 +68,6 @@ def test_an_import_derives_ids_and_earlier_records_keep_theirs(tmp_path):
 
 def test_both_sides_of_a_cut_make_one_rating_and_reset_no_protected_field():
     with serving({"ratings": RATINGS, "cards": CARDS}, count=2) as [a, b]:
-        # A node takes records alone only if it knows that its peer can store them.
-        for node in [a, b]:
-            staff(node).expect(201, "POST /api/cards?w=all", {})
         b.stop()
         name = user(a, "ann").expect(201, RATE, TEA | {"stars": 2}).json["id"]
         staff(a).expect(200, f"PATCH /api/ratings/{name}", {"paid": True})

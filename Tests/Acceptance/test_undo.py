@@ -2,12 +2,13 @@
 
 import contextlib
 import json
+import sqlite3
 import subprocess
 import time
 
 import pytest
 from harness.clients import Client, cluster
-from harness.nodes import await_equal, await_whole, eventually, executable, run
+from harness.nodes import PATIENCE_SECONDS, await_equal, await_settled, eventually, executable, run
 from test_owners import moment, shop
 
 FIELDS = {"name": "string", "price": "integer", "stock": "counter", "tags": "set"}
@@ -19,7 +20,7 @@ TEA, NOTE = "/api/products/tea", "/api/notes/ann:a"
 def products(count):
     with cluster(count, DECLARATIONS) as nodes:
         tea = {"name": "Tea", "price": 1, "stock": 100}
-        eventually("a record is taken", lambda: nodes[0].request("PUT", TEA, tea)[0] == 201)
+        assert nodes[0].request("PUT", TEA, tea)[0] == 201
         await_equal(nodes)
         yield nodes
 
@@ -27,14 +28,12 @@ def products(count):
 def bring_back(nodes, *stopped):
     for node in stopped:
         node.start()
-    for node in nodes:
-        node.await_synced()
-    await_equal(nodes)
+    await_settled(nodes)
 
 
 def undo(node, to):
     command = [executable(), "undo", "--collection", "products", "--to", to, "--yes", "--json", "--url", node.url]
-    return subprocess.run(command, capture_output=True, text=True, timeout=90)
+    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 def compact(node, name):
@@ -52,10 +51,15 @@ def write_apart(nodes, path, bodies, token=None):
 
 
 def let_catch_up(node):
-    """Time is the input: a node knows a few seconds later that it had all writes, and notes that with a change."""
-    for _ in range(8):
-        time.sleep(1)
-        node.ask("PUT", "/api/products/other", {"name": "Other"})
+    """Waits until the history notes that the node had all writes up to now. Only a change makes such a note."""
+    now = time.time() * 1_000
+
+    def is_noted():
+        node.ask("PATCH", "/api/products/other?create=true", {"stock": {"$add": 1}})
+        with contextlib.closing(sqlite3.connect(node.database, timeout=PATIENCE_SECONDS)) as database:
+            return database.execute('SELECT max(caught_up) FROM "acs_history:products:notes"').fetchone()[0] >= now
+
+    eventually(f"{node.name} has noted that it is caught up", is_noted)
 
 
 def remove_database(node):
@@ -199,7 +203,6 @@ def test_a_cursor_gives_the_same_page_on_another_node_or_410():
         for price in range(2, 9):
             a.ask("PATCH", TEA, {"price": price})
         bring_back([a, b], b)
-        await_whole([a, b])
         for price in range(9, 16):
             a.ask("PATCH", f"{TEA}?w=all", {"price": price})
         page, statuses = Client(a).get(f"{TEA}/history?limit=3"), []

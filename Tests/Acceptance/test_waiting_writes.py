@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 
+import pytest
 from harness.clients import Client
 from harness.nodes import eventually
 from test_reload import reload
@@ -18,6 +19,7 @@ def anonymous_mib(node):
     return int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())[1]) >> 10
 
 
+@pytest.mark.measured
 def test_short_writes_do_not_hold_large_records_while_they_wait():
     """The 20 waiting batches change 120 MB of records, which their sender may not read."""
     with serving({"notes": NOTES}, count=2) as (node, peer), contextlib.ExitStack() as ends:

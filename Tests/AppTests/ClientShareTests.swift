@@ -8,7 +8,7 @@ import Transport
 @testable import AutoClusterSync
 
 /// One client that takes nothing of its answers, from 127.0.0.1, and others that need room meanwhile.
-@Suite("The share of one client", .timeLimit(.minutes(1)))
+@Suite("The share of one client", .timeLimit(.minutes(5)))
 struct ClientShareTests {
     private static let other = "127.0.0.2"
     private static let list = "HEAD /todos HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"

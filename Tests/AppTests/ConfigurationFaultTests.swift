@@ -191,7 +191,7 @@ struct ConfigurationFaultTests {
     }
 
     @Test("Deep nesting, bombs of aliases and huge files are faults, soon")
-    func bombs() throws {
+    func measuredBombs() throws {
         let clock = ContinuousClock()
         let bomb =
             "a: &a [x,x,x,x,x,x,x,x]\n"

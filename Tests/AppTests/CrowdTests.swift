@@ -10,7 +10,7 @@ import Testing
 @testable import AutoClusterSync
 
 /// Many clients at once, of whom some leave everything undone.
-@Suite("A crowd of clients", .timeLimit(.minutes(1)))
+@Suite("A crowd of clients", .timeLimit(.minutes(5)))
 struct CrowdTests {
     private static let ask = "GET /todos HTTP/1.1\r\nHost: x\r\n\r\n"
     private static let health = "GET /health/ready HTTP/1.1\r\nHost: x\r\n\r\n"

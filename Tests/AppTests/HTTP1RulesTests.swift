@@ -7,7 +7,7 @@ import Testing
 @testable import ACSServer
 @testable import AutoClusterSync
 
-@Suite("What HTTP/1 asks of a connection", .timeLimit(.minutes(1)))
+@Suite("What HTTP/1 asks of a connection", .timeLimit(.minutes(5)))
 struct HTTP1RulesTests {
     private static let path = "GET /health/ready HTTP/1.1\r\nHost: x\r\n"
 

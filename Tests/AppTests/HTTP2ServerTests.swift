@@ -12,7 +12,7 @@ import Testing
 @testable import AutoClusterSync
 
 /// What clients may do to the server over HTTP/2, with connections that say things a proper client would not.
-@Suite("The HTTP server over HTTP/2", .timeLimit(.minutes(1)))
+@Suite("The HTTP server over HTTP/2", .timeLimit(.minutes(5)))
 struct HTTP2ServerTests {
     private let secure: SecureServer
 

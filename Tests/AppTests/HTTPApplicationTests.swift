@@ -11,7 +11,7 @@ import Testing
 @testable import ACSServer
 @testable import AutoClusterSync
 
-@Suite("The HTTP server", .timeLimit(.minutes(1)))
+@Suite("The HTTP server", .timeLimit(.minutes(5)))
 struct HTTPApplicationTests {
     private static let post = "POST /todos HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n"
 

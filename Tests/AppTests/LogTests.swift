@@ -11,7 +11,7 @@ import Transport
 @testable import AutoClusterSync
 @testable import AutoClusterSyncNode
 
-@Suite("The log", .timeLimit(.minutes(1)))
+@Suite("The log", .timeLimit(.minutes(5)))
 struct LogTests {
     /// A pipe of 4 KiB.
     private struct Pipe {
@@ -41,7 +41,7 @@ struct LogTests {
     }
 
     @Test("Logging never waits for the reader; dropped lines are counted, and reported as soon as there is room")
-    func unread() throws {
+    func measuredUnread() throws {
         let pipe = try Pipe()
         let writer = LineWriter(pipe.writer, maximumBytes: 10_000)
         let start = ContinuousClock.now
@@ -65,7 +65,7 @@ struct LogTests {
     }
 
     @Test("A reader that is gone, and a full disk, end nothing", arguments: [true, false])
-    func broken(isPipe: Bool) throws {
+    func measuredBroken(isPipe: Bool) throws {
         let descriptor: Int32
         if isPipe {
             let pipe = try Pipe()

@@ -8,7 +8,7 @@ import Testing
 @testable import ACSREST
 @testable import ACSServer
 
-@Suite("Claims, keys and the shares of users", .timeLimit(.minutes(1)))
+@Suite("Claims, keys and the shares of users", .timeLimit(.minutes(5)))
 struct LoginTests {
     @Test("A dot in the path of a claim leads into an object, or is part of a name")
     func claims() throws {

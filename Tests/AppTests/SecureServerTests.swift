@@ -14,7 +14,7 @@ import Testing
 @testable import AutoClusterSync
 
 /// What clients may do to the server over TLS, with connections that say things a proper client would not.
-@Suite("The HTTP server over TLS", .timeLimit(.minutes(1)))
+@Suite("The HTTP server over TLS", .timeLimit(.minutes(5)))
 struct SecureServerTests {
     private let secure: SecureServer
 
@@ -110,7 +110,7 @@ struct SecureServerTests {
 
     @Test(
         "Clients that finish nothing do not hold up the shutdown beyond its limit", arguments: ["h2", "http/1.1", nil])
-    func shutdownLimit(alpn: String?) async throws {
+    func measuredShutdownLimit(alpn: String?) async throws {
         let service = MemoryTodoService()
         service.fill(20_000, text: String(repeating: "x", count: 500))
         let client = try secure.client(alpn)

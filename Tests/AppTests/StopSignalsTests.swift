@@ -7,7 +7,7 @@ import Testing
 @testable import ACSOperations
 @testable import AutoClusterSync
 
-@Suite("What signals to stop set off", .serialized, .timeLimit(.minutes(1)))
+@Suite("What signals to stop set off", .serialized, .timeLimit(.minutes(5)))
 struct StopSignalsTests {
     private struct Seen: Sendable {
         var stop: [ContinuousClock.Instant] = []

@@ -3,9 +3,10 @@ import Transport
 import TransportInMemory
 
 @testable import ACSBenchmarks
+@testable import ACSWorkloads
 
 /// Tests the measuring itself, over a transport in memory. The figures do not matter.
-@Suite("Measuring a transport", .timeLimit(.minutes(1)))
+@Suite("Measuring a transport", .timeLimit(.minutes(5)))
 struct ClusterTests {
     private static func candidate() -> TransportCandidate {
         let network = InMemoryNetwork()

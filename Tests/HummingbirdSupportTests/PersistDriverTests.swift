@@ -4,7 +4,7 @@ import AutoClusterSyncNode
 import Hummingbird
 import Testing
 
-@Suite("Hummingbird's PersistDriver", .timeLimit(.minutes(2)))
+@Suite("Hummingbird's PersistDriver", .timeLimit(.minutes(5)))
 struct PersistDriverTests {
     private struct Cart: Codable, Equatable {
         var lines: [String: Int]

@@ -7,7 +7,7 @@ import NIOHTTP1
 import ServiceLifecycle
 import Testing
 
-@Suite("The node's routes in a user's router", .timeLimit(.minutes(2)))
+@Suite("The node's routes in a user's router", .timeLimit(.minutes(5)))
 struct RoutesTests {
     private static let token = "a-token-of-the-staff"
     private static let yaml = """

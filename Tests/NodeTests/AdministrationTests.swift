@@ -5,7 +5,7 @@ import Testing
 import TransportKit
 import TransportUDP
 
-@Suite("Backups, eviction and keys in the library", .timeLimit(.minutes(2)))
+@Suite("Backups, eviction and keys in the library", .timeLimit(.minutes(5)))
 struct AdministrationTests {
     private let nodes: TestNodes
 

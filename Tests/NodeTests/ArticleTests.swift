@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@Suite("The first article of the documentation", .timeLimit(.minutes(2)))
+@Suite("The first article of the documentation", .timeLimit(.minutes(5)))
 struct ArticleTests {
     @Test("Its code gives the result that it names")
     func result() async throws {

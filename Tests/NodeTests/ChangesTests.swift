@@ -1,7 +1,7 @@
 import AutoClusterSyncNode
 import Testing
 
-@Suite("Sequences of changes", .timeLimit(.minutes(2)))
+@Suite("Sequences of changes", .timeLimit(.minutes(5)))
 struct ChangesTests {
     private let nodes: TestNodes
 

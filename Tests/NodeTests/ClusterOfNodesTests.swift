@@ -6,7 +6,7 @@ import ServiceLifecycle
 import Testing
 
 /// Nodes without their program: real stores, and a network within this process.
-@Suite("Nodes in one process", .timeLimit(.minutes(2)))
+@Suite("Nodes in one process", .timeLimit(.minutes(5)))
 struct ClusterOfNodesTests {
     private let nodes: TestNodes
 

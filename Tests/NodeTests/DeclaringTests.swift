@@ -1,7 +1,7 @@
 import AutoClusterSyncNode
 import Testing
 
-@Suite("New declarations of a running node", .timeLimit(.minutes(2)))
+@Suite("New declarations of a running node", .timeLimit(.minutes(5)))
 struct DeclaringTests {
     private let nodes: TestNodes
 

@@ -3,7 +3,7 @@ import AutoClusterSyncNode
 import Foundation
 import Testing
 
-@Suite("Counters, sets, history and conflicts in the library", .timeLimit(.minutes(2)))
+@Suite("Counters, sets, history and conflicts in the library", .timeLimit(.minutes(5)))
 struct MergingTests {
     private struct Product: Codable, Equatable {
         var id: String? = "tea"

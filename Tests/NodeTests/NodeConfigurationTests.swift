@@ -4,7 +4,7 @@ import Testing
 import TransportInMemory
 import TransportKit
 
-@Suite("A node's configuration in code and in YAML", .timeLimit(.minutes(2)))
+@Suite("A node's configuration in code and in YAML", .timeLimit(.minutes(5)))
 struct NodeConfigurationTests {
     private let nodes: TestNodes
 

@@ -3,7 +3,7 @@ import AutoClusterSyncNode
 import Foundation
 import Testing
 
-@Suite("Typed collections", .timeLimit(.minutes(2)))
+@Suite("Typed collections", .timeLimit(.minutes(5)))
 struct RecordCollectionTests {
     private let nodes: TestNodes
 

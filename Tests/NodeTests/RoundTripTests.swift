@@ -1,7 +1,7 @@
 import AutoClusterSyncNode
 import Testing
 
-@Suite("What the library gives out", .timeLimit(.minutes(2)))
+@Suite("What the library gives out", .timeLimit(.minutes(5)))
 struct RoundTripTests {
     private struct Thing: Codable, Equatable {
         var id: String

@@ -2,7 +2,7 @@ import AutoClusterSyncNode
 import Foundation
 import Testing
 
-@Suite("Searches, totals and views of the library", .timeLimit(.minutes(2)))
+@Suite("Searches, totals and views of the library", .timeLimit(.minutes(5)))
 struct RowsTests {
     private struct Sum: Decodable, Equatable {
         let status: String

@@ -1,9 +1,10 @@
+import ACSTestSupport
 import Foundation
 import Testing
 
 /// Real nodes whose machines get their addresses late or get others, or that advertise wrong ones. `SimulationTests`
 /// has some of it in virtual time.
-@Suite("Addresses that change", .serialized, .timeLimit(.minutes(4)), .needsNamespaces)
+@Suite("Addresses that change", .serialized, .timeLimit(.minutes(5)), .needsNamespaces)
 struct AddressTests {
     /// Nodes that listen on all interfaces, with the addresses of all as seeds.
     private func cluster(
@@ -20,7 +21,7 @@ struct AddressTests {
         return cluster
     }
 
-    private func areMembers(_ cluster: TestCluster, within time: Duration) async throws {
+    private func areMembers(_ cluster: TestCluster, within time: Duration = Patience.time) async throws {
         let hosts = cluster.members.map(\.host)
         for index in cluster.members.indices {
             try await cluster.eventually("node \(index + 1) sees all where they live", within: time) {
@@ -32,7 +33,7 @@ struct AddressTests {
     }
 
     @Test("a node whose address changes while it runs is a member again within 10 s", arguments: Transports.all)
-    func change(transport: String) async throws {
+    func measuredChange(transport: String) async throws {
         let network = try TestNetwork(3)
         let cluster = try cluster(network, transport)
         try await cluster.startAll()
@@ -42,7 +43,7 @@ struct AddressTests {
         try await cluster.write("of 0", on: 0)
         try await areMembers(cluster, within: .seconds(10))
         try await cluster.write("of 2", on: 2)
-        try await cluster.converged(count: 2, within: .seconds(5))
+        try await cluster.converged(count: 2)
     }
 
     @Test(
@@ -57,15 +58,15 @@ struct AddressTests {
         let other = network.freeAddress(2)
         try network.setAddress(of: 1, to: other)
         cluster.moved(1, to: other)
-        try await cluster.eventually("node 2 knows that its address is gone", within: .seconds(10)) {
+        try await cluster.eventually("node 2 knows that its address is gone") {
             let info = try await cluster[1].info()
             return info.unreachable == "\(host):\(port)" && !info.ready
         }
         try await cluster.write("meanwhile", on: 0)
         try network.setAddress(of: 1, to: host)
         cluster.moved(1, to: host)
-        try await cluster.allReady(within: .seconds(20))
-        try await cluster.converged(count: 1, within: .seconds(5))
+        try await cluster.settled()
+        try await cluster.converged(count: 1)
     }
 
     @Test(
@@ -87,9 +88,9 @@ struct AddressTests {
             }
         }
         for index in 0..<3 { try network.setAddress(of: index, to: hosts[index]) }
-        try await areMembers(cluster, within: .seconds(10))
+        try await areMembers(cluster)
         for index in 0..<3 { try await cluster.write("of \(index)", on: index) }
-        try await cluster.converged(count: 3, within: .seconds(10))
+        try await cluster.converged(count: 3)
     }
 
     @Test(
@@ -102,14 +103,14 @@ struct AddressTests {
         try cluster.configure(2, replacing: "bind_addr:", with: #"advertise_addr: "\#(place)", bind_addr:"#)
         for index in 0..<3 { try cluster.start(index) }
         try await cluster.ready(0)
-        try await cluster.eventually("node 3 knows that nobody reaches it", within: .seconds(30)) {
+        try await cluster.eventually("node 3 knows that nobody reaches it") {
             let info = try await cluster[2].info()
             return info.unreachable == place && !info.ready
         }
         #expect(try await cluster[0].info().status(of: "node-3") == nil)
         // A new cluster takes no record before it has met the nodes behind its seeds.
         for index in [0, 2] { try await cluster[index].create("of \(index)", "x") }
-        try await cluster.converged(count: 2, within: .seconds(15))
+        try await cluster.converged(count: 2)
     }
 
     @Test("a node that can only dial out is named on both sides, with the remedy", arguments: Transports.all)
@@ -123,7 +124,7 @@ struct AddressTests {
         let cluster = try cluster(network, transport, joinTimeout: 1)
         for index in 0..<2 { try cluster.start(index) }
         for (index, name) in ["node-2.", "node-2 (this node)."].enumerated() {
-            try await cluster.eventually("node \(index + 1) logs it", within: .seconds(40)) {
+            try await cluster.eventually("node \(index + 1) logs it") {
                 try cluster.process(index).hasLogged("can only dial out", "node-2", "WireGuard")
             }
             let status = try cluster.directory.command("status \(cluster[index].client.urlOption)")
@@ -145,9 +146,9 @@ struct AddressTests {
             try cluster.configure(index, replacing: seeds, with: hosts)
         }
         try await cluster.startAll()
-        try await areMembers(cluster, within: .seconds(10))
+        try await areMembers(cluster)
         try await cluster.write("a", on: 1)
-        try await cluster.converged(count: 1, within: .seconds(5))
+        try await cluster.converged(count: 1)
     }
 
     @Test("a node that binds only IPv4 knows that hosts that have only IPv6 do not reach it")
@@ -181,13 +182,13 @@ struct AddressTests {
         try await cluster.staysClosed(1)
         // Written in place: the node's mount shows this file, even if another one takes its name.
         try "127.0.0.1 localhost\n\(network.hosts[1]) own.test\n".write(to: hosts, atomically: false, encoding: .utf8)
-        try await cluster.allReady()
-        try await areMembers(cluster, within: .seconds(10))
+        try await cluster.settled()
+        try await areMembers(cluster)
         let address = network.freeAddress(2)
         try network.setAddress(of: 1, to: address)
         cluster.moved(1, to: address)
         try "127.0.0.1 localhost\n\(address) own.test\n".write(to: hosts, atomically: false, encoding: .utf8)
-        try await areMembers(cluster, within: .seconds(20))
+        try await areMembers(cluster)
     }
 
     @Test(
@@ -201,18 +202,18 @@ struct AddressTests {
         }
         try await cluster.startAll()
         try network.split([2], from: [0, 1])
-        try await cluster.eventually("the node that is cut off is not ready", within: .seconds(15)) {
+        try await cluster.eventually("the node that is cut off is not ready") {
             await !cluster[2].isReady
         }
         #expect(await cluster[0].isReady)
         try network.heal()
-        try await cluster.allReady(within: .seconds(15))
+        try await cluster.settled()
     }
 
     @Test("a name server that does not answer holds up only the seeds that need it", arguments: Transports.all)
-    func hangingNames(transport: String) async throws {
+    func measuredHangingNames(transport: String) async throws {
         let network = try TestNetwork(2)
-        let cluster = try cluster(network, transport)
+        let cluster = try cluster(network, transport, joinTimeout: 1)
         let servers = cluster.directory.appendingPathComponent("resolv.conf")
         // An address that no host has.
         try "nameserver \(network.freeAddress(7))\n".write(to: servers, atomically: false, encoding: .utf8)

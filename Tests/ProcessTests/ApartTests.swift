@@ -7,7 +7,7 @@ import Testing
 struct ApartTests {
     @Test(
         "clusters with different names stay apart though their seeds are mixed",
-        .timeLimit(.minutes(2)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func crossedSeeds(transport: String) async throws {
         let cluster = try TestCluster(4, transport: transport, joinTimeout: 3)
         let names = ["north", "north", "south", "south"]
@@ -29,19 +29,19 @@ struct ApartTests {
 
     @Test(
         "a node at the address of another cluster's dead member is not mistaken for it",
-        .timeLimit(.minutes(2)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func reusedAddress(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, seeds: { $0 == 2 ? [2] : [0, 1] }, joinTimeout: 2)
         let (own, dead) = (cluster.members[2].address, cluster.members[1].address)
         try cluster.configure(2, replacing: own, with: dead)
         try cluster.configure(2, replacing: "cluster:\n", with: "cluster:\n  name: staging\n")
         for index in 0..<2 { try cluster.start(index) }
-        try await cluster.allReady()
+        try await cluster.settled()
         cluster.crash(1)
         try cluster.start(2)
         try await cluster.ready(2)
         try await cluster.refusesOthers(2)
-        try await cluster.eventually("the member has failed", within: .seconds(20)) {
+        try await cluster.eventually("the member has failed") {
             try await cluster[0].info().status(of: "node-2") == "failed"
         }
         #expect(try await cluster[2].info().member_count == 1)
@@ -49,7 +49,7 @@ struct ApartTests {
 
     @Test(
         "a new node at the address of another cluster's dead member joins its own cluster, even if both have one name",
-        .timeLimit(.minutes(2)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func reusedAddressOfOneName(transport: String) async throws {
         let cluster = try TestCluster(5, transport: transport, seeds: { $0 < 2 ? [0, 1] : [2, 3] }, joinTimeout: 5)
         let (own, dead) = (cluster.members[4].address, cluster.members[1].address)
@@ -62,7 +62,7 @@ struct ApartTests {
         try await cluster.has(3, "of-other")
         try await cluster.founded(0..<4)
         cluster.crash(1)
-        try await cluster.eventually("the member has failed", within: .seconds(20)) {
+        try await cluster.eventually("the member has failed") {
             try await cluster[0].info().status(of: "node-2") == "failed"
         }
         // The first cluster tries its failed member again every second or two. One of these starts coincides with such
@@ -71,7 +71,7 @@ struct ApartTests {
             try cluster.start(4)
             try await cluster.ready(4)
             try await cluster.has(4, "of-other")
-            try await cluster.eventually("it is one of three", within: .seconds(10)) {
+            try await cluster.eventually("it is one of three") {
                 try await cluster[4].info().member_count == 3
             }
             try cluster.stop(4)
@@ -83,7 +83,7 @@ struct ApartTests {
 
     @Test(
         "a node left over from a wiped cluster brings no old todos into the new one until it is detached",
-        .timeLimit(.minutes(3)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func survivor(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, joinTimeout: 3)
         try await cluster.startAll()
@@ -99,7 +99,7 @@ struct ApartTests {
         try await cluster.founded(0..<2)
         try cluster.start(2)
         try await cluster.ready(2)
-        try await cluster.eventually("the survivor says what to do", within: .seconds(20)) {
+        try await cluster.eventually("the survivor says what to do") {
             try cluster.process(2).hasLogged("auto-cluster-sync detach")
         }
         #expect(try await cluster[0].todos().map(\.extern_id) == ["new"])
@@ -109,12 +109,12 @@ struct ApartTests {
         try cluster.detach(2)
         try cluster.start(2)
         try await cluster.ready(2)
-        try await cluster.converged(count: 2, within: .seconds(20))
+        try await cluster.converged(count: 2)
     }
 
     @Test(
         "a wiped node that has served alone rejoins the others when they come back, and no todo is lost",
-        .timeLimit(.minutes(2)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func wipedAlone(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, joinTimeout: 2)
         try await cluster.startAll()
@@ -126,16 +126,16 @@ struct ApartTests {
         try await cluster.ready(0)
         try await cluster[0].create("new", "new")
         for index in 1..<3 { try cluster.start(index) }
-        try await cluster.converged(count: 2, within: .seconds(30))
+        try await cluster.converged(count: 2)
     }
 
     @Test(
         "a backup of production that is started as staging changes nothing in production",
-        .timeLimit(.minutes(2)), arguments: Transports.all, [nil, "staging"])
+        .timeLimit(.minutes(5)), arguments: Transports.all, [nil, "staging"])
     func staging(transport: String, name: String?) async throws {
         let cluster = try TestCluster(4, transport: transport, seeds: { $0 < 2 ? [0, 1] : [2, 3] }, joinTimeout: 3)
         for index in 0..<2 { try cluster.start(index) }
-        try await cluster.allReady()
+        try await cluster.settled()
         try await cluster[0].create("common", "production")
         try await cluster.has(1, "common")
         try cluster.stop(0)
@@ -152,7 +152,7 @@ struct ApartTests {
         #expect(try await cluster[2].todo("common")?.todo == "production")
         try await cluster.has(3, "common")
         try await cluster[3].delete("common")
-        try await cluster.eventually("the delete is in staging", within: .seconds(10)) {
+        try await cluster.eventually("the delete is in staging") {
             try await cluster[2].todo("common") == nil
         }
         try await cluster[1].create("later", "production")
@@ -164,7 +164,7 @@ struct ApartTests {
 
     @Test(
         "a second node with the same name does not open; renamed, it joins with its todos",
-        .timeLimit(.minutes(2)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func oneName(transport: String) async throws {
         let cluster = try TestCluster(2, transport: transport, seeds: { $0 == 0 ? [0] : [1] }, joinTimeout: 2)
         for index in 0..<2 { try cluster.start(index) }
@@ -180,17 +180,17 @@ struct ApartTests {
         try cluster.configure(1, replacing: "name: node-1", with: "name: node-2")
         try cluster.start(1)
         try await cluster.ready(1)
-        try await cluster.converged(count: 2, within: .seconds(10))
+        try await cluster.converged(count: 2)
     }
 
     @Test(
         "of two nodes with one name that start together one opens, and the other does not",
-        .timeLimit(.minutes(2)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func oneNameTogether(transport: String) async throws {
         let cluster = try TestCluster(2, transport: transport, joinTimeout: 2)
         try cluster.configure(1, replacing: "name: node-2", with: "name: node-1")
         for index in 0..<2 { try cluster.start(index) }
-        try await cluster.eventually("one is ready", within: .seconds(15)) {
+        try await cluster.eventually("one is ready") {
             await (0..<2).asyncMap { await cluster[$0].isReady }.contains(true)
         }
         let first = await cluster[0].isReady ? 0 : 1
@@ -200,11 +200,11 @@ struct ApartTests {
 
     @Test(
         "a copy of a database does not open while the original's node runs, and opens once it is adopted",
-        .timeLimit(.minutes(2)), arguments: Transports.all)
+        .timeLimit(.minutes(5)), arguments: Transports.all)
     func copy(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, joinTimeout: 2)
         for index in 0..<2 { try cluster.start(index) }
-        try await cluster.allReady()
+        try await cluster.settled(isSynced: false)
         try await cluster[0].create("a", "text")
         try await cluster.has(1, "a")
         try cluster.stop(0)
@@ -219,8 +219,8 @@ struct ApartTests {
         try cluster.directory.command("adopt node-1.db", status: 1)
         try cluster.directory.command("adopt node-3.db")
         try cluster.start(2)
-        try await cluster.allReady()
-        try await cluster.converged(count: 2, within: .seconds(20))
+        try await cluster.settled()
+        try await cluster.converged(count: 2)
     }
 }
 
@@ -256,7 +256,7 @@ extension TestCluster {
     }
 
     fileprivate func has(_ index: Int, _ externID: String) async throws {
-        try await eventually("\(members[index].name) has \(externID)", within: .seconds(20)) {
+        try await eventually("\(members[index].name) has \(externID)") {
             try await self[index].todo(externID) != nil
         }
     }

@@ -10,10 +10,19 @@ struct AttackTests {
     private static let seconds = ProcessInfo.processInfo.environment["AUTO_CLUSTER_SYNC_ATTACK_SECONDS"]
         .flatMap { Double($0) }
 
-    @Test(
-        "random bytes and mutated messages do no harm to a cluster, with or without a key",
-        arguments: Transports.all, [false, true])
-    func rubbish(transport: String, isSealed: Bool) async throws {
+    @Test("random bytes and mutated messages do no harm to a cluster without a key", arguments: Transports.all)
+    func rubbish(transport: String) async throws {
+        try await forgetsInventedMembers(sendRubbish(transport: transport, isSealed: false).cluster)
+    }
+
+    @Test("they take little memory, and do no harm with a key", arguments: Transports.all, [false, true])
+    func measuredRubbish(transport: String, isSealed: Bool) async throws {
+        let (cluster, peakBytes) = try await sendRubbish(transport: transport, isSealed: isSealed)
+        #expect(peakBytes < 200_000_000)
+        if isSealed { try await forgetsInventedMembers(cluster) }
+    }
+
+    private func sendRubbish(transport: String, isSealed: Bool) async throws -> (cluster: TestCluster, peakBytes: Int) {
         let seconds = Self.seconds ?? 15
         let cluster = try TestCluster(
             3, transport: transport, keys: { _ in isSealed ? ClusterTests.key(3) : "" }, hasPublishPorts: true)
@@ -33,14 +42,14 @@ struct AttackTests {
             }
             try await Task.sleep(for: .milliseconds(5))
         }
-        try await cluster.allReady(within: .seconds(30))
-        try await cluster.converged(count: count, within: .seconds(30))
+        try await cluster.allReady()
+        try await cluster.converged(count: count)
         // Forged stream numbers have cut off no node: new writes of each node still reach all others.
         for index in 0..<3 {
             try await cluster[index].create("after-\(index)", "x")
             count += 1
         }
-        try await cluster.converged(count: count, within: .seconds(30))
+        try await cluster.converged(count: count)
         #expect(try (0..<3).map { try cluster.process($0).pid } == pids, "no node has died")
         #expect(attacker.sentCount > 300)
         if isSealed, let recorder = (attacker as? UDPAttacker)?.recorder {
@@ -48,10 +57,13 @@ struct AttackTests {
             let counts = try await (0..<3).asyncMap { try await cluster[$0].scrape()[replayed] ?? 0 }
             #expect(recorder.sentCount > 300 && counts.allSatisfy { $0 > 50 }, "\(counts) of \(recorder.sentCount)")
         }
-        #expect((resident.max() ?? .max) < 200_000_000, "\(resident.max() ?? 0) bytes")
-        // Nodes may list invented members for a while, but must forget them.
+        return (cluster, resident.max() ?? .max)
+    }
+
+    /// Nodes may list invented members for a while.
+    private func forgetsInventedMembers(_ cluster: TestCluster) async throws {
         for index in 0..<3 {
-            try await cluster.eventually("only real members on node \(index + 1)", within: .seconds(90)) {
+            try await cluster.eventually("only real members on node \(index + 1)") {
                 let members = try await cluster[index].info().members
                 return members.count == 3 && members.allSatisfy { $0.status == "alive" }
             }
@@ -63,7 +75,7 @@ extension AttackTests {
     @Test(
         "under all attacks at once nodes stay within the stated memory, and todos still reach all nodes",
         arguments: Transports.all)
-    func everything(transport: String) async throws {
+    func measuredEverything(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, hasPublishPorts: true)
         // The largest limit for one body that a configuration may set. Only the limit for all requests together
         // remains.
@@ -94,11 +106,11 @@ extension AttackTests {
             try await cluster[count % 3].create(name, "x")
             count += 1
             guard count % 10 == 0 else { continue }
-            try await cluster.eventually("\(name) reaches all nodes", within: .seconds(15)) {
+            try await cluster.eventually("\(name) reaches all nodes") {
                 try await (0..<3).asyncMap { try await cluster[$0].todo(name) }.allSatisfy { $0 != nil }
             }
         }
-        try await cluster.converged(count: count, within: .seconds(30))
+        try await cluster.converged(count: count)
         let most = nodes.map(\.peakResidentBytes)
         #expect(most.allSatisfy { $0 > 0 && $0 < stated.sum }, "\(most) bytes")
     }

@@ -2,34 +2,34 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Backup and restore", .serialized, .timeLimit(.minutes(2)))
+@Suite("Backup and restore", .serialized, .timeLimit(.minutes(5)))
 struct BackupTests {
     @Test("a restored node gets later deletes; with --new-cluster it goes back in time, and old nodes stay apart")
     func restore() async throws {
         let cluster = try TestCluster(3, transport: "udp", seeds: { _ in [0, 1] }, joinTimeout: 2)
         let directory = cluster.directory
         for index in 0...1 { try cluster.start(index) }
-        try await cluster.allReady()
+        try await cluster.settled()
         for key in ["kept", "deleted"] { try await cluster[0].create(key, "x") }
-        try await cluster.converged(count: 2, within: .seconds(10))
+        try await cluster.converged(count: 2)
         let saved = try directory.command("backup saved.db --json \(cluster[0].client.urlOption)")
         #expect(saved.contains(try await cluster[1].info().fingerprint))
         try await cluster[1].delete("deleted")
-        try await cluster.converged(count: 1, within: .seconds(10))
+        try await cluster.converged(count: 1)
 
         try directory.command("restore saved.db node-3.db")
         try cluster.start(2)
         try await cluster.allReady()
         #expect(try await cluster[2].todos().map(\.extern_id) == ["kept"])
-        try await cluster.converged(count: 1, within: .seconds(10))
+        try await cluster.converged(count: 1)
         try await cluster.founded(2..<3)
 
         for index in 0...2 { try cluster.stop(index) }
         for index in 0...1 { try cluster.removeDatabase(index) }
         try directory.command("restore saved.db node-1.db --new-cluster")
         for index in 0...1 { try cluster.start(index) }
-        try await cluster.allReady()
-        try await cluster.converged(count: 2, within: .seconds(20))
+        try await cluster.settled()
+        try await cluster.converged(count: 2)
         try cluster.start(2)
         try await cluster.ready(2)
         #expect(try await cluster[2].todo("deleted") == nil)

@@ -1,3 +1,4 @@
+import ACSTestSupport
 import Foundation
 import Testing
 
@@ -14,7 +15,7 @@ struct BalancedClient: Sendable {
     init(_ client: HTTPClient) { self.client = client }
 
     mutating func send(_ method: String, _ path: String, _ body: String? = nil) async throws -> HTTPAnswer {
-        let deadline = ContinuousClock.now + .seconds(40)
+        let deadline = ContinuousClock.now + Patience.time
         wasRepeated = false
         while true {
             let answer = try? await client.send(method, path, body, fields: tokenField.map { [$0] } ?? [])

@@ -3,7 +3,7 @@ import Foundation
 import Testing
 
 /// Clients that know only the address of a round-robin balancer.
-@Suite("Clients behind a balancer", .serialized, .timeLimit(.minutes(3)))
+@Suite("Clients behind a balancer", .serialized, .timeLimit(.minutes(5)))
 struct BalancerTests {
     private struct Progress: Sendable {
         /// The finished rounds of each writer, and last those of the reader of pages.
@@ -52,11 +52,11 @@ struct BalancerTests {
         }
 
         let expected = tied.union(progress.value.keptTodos)
-        try await cluster.converged(within: .seconds(30))
+        try await cluster.converged()
         #expect(Set(try await cluster[0].todos().map(\.extern_id)).symmetricDifference(expected) == [])
         for (filter, copy) in zip(Self.filters, copies) {
             let list = try await cluster[0].client.get("/api/items?\(filter)")
-            try await cluster.eventually("the copy of \(filter) is exact", within: .seconds(20)) {
+            try await cluster.eventually("the copy of \(filter) is exact") {
                 try copy.advance()
                 return copy.equals(list)
             }
@@ -74,7 +74,7 @@ struct BalancerTests {
         let batch = try await client.send(
             "POST", "/api/_batch", #"{"requests": [\#(requests.joined(separator: ","))]}"#)
         try #require(batch.status == 200)
-        try await cluster.converged(count: Self.fixedCount, within: .seconds(20))
+        try await cluster.converged(count: Self.fixedCount)
         let (todos, items) = (try await client.get("/todos"), try await client.get("/api/items?sort=-shelf"))
         try #require(items.texts("id").count == Self.fixedCount)
         return [

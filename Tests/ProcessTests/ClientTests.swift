@@ -11,22 +11,22 @@ struct ClientTests {
         let client = try Client(of: cluster)
         // Changes from before the client's subscription are not repeated, so create todos until it prints one.
         var earlyCount = 0
-        try await cluster.eventually("the client hears", within: .seconds(10)) {
+        try await cluster.eventually("the client hears") {
             try await cluster[0].create("early-\(earlyCount)", "x")
             earlyCount += 1
             return client.process.output.contains("\n")
         }
         let key = "käse \"🦀\""
         try await cluster[0].create(key, "first text")
-        try await cluster.eventually("created", within: .seconds(5)) {
+        try await cluster.eventually("created") {
             try client.rows(of: key).last == Client.Row(extern_id: key, text: "first text", deleted: false)
         }
         try await cluster[0].update(key, ["todo": "second text"])
-        try await cluster.eventually("changed", within: .seconds(5)) {
+        try await cluster.eventually("changed") {
             try client.rows(of: key).last?.text == "second text"
         }
         try await cluster[0].delete(key)
-        try await cluster.eventually("deleted", within: .seconds(5)) { try client.rows(of: key).last?.deleted == true }
+        try await cluster.eventually("deleted") { try client.rows(of: key).last?.deleted == true }
         #expect(client.process.isRunning)
         client.process.crash()
     }
@@ -37,14 +37,14 @@ struct ClientTests {
         try await cluster.startAll()
         let client = try Client(of: cluster)
         var count = 0
-        try await cluster.eventually("the client gives up", within: .seconds(15)) {
+        try await cluster.eventually("the client gives up") {
             try await cluster[0].create("todo-\(count)", "x")
             count += 1
             return !client.process.isRunning
         }
-        #expect(client.process.waitForExit(seconds: 1)?.status != 0)
+        #expect(client.process.waitForExit()?.status != 0)
         #expect(client.process.output.isEmpty)
-        try await cluster.converged(count: count, within: .seconds(5))
+        try await cluster.converged(count: count)
     }
 }
 

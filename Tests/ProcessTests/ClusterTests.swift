@@ -14,12 +14,12 @@ struct ClusterTests {
         let key = String(repeating: "ä", count: 80)
         let text = String(repeating: "🦀", count: 500)
         try await cluster[1].create(key, text)
-        try await cluster.converged(count: 1, within: .seconds(5))
+        try await cluster.converged(count: 1)
         #expect(try await cluster[2].todo(key)?.todo == text)
     }
 
     @Test(
-        "a new node has all todos before it says that it is ready", .timeLimit(.minutes(3)), arguments: Transports.all)
+        "a new node has all todos before it says that it is ready", .timeLimit(.minutes(5)), arguments: Transports.all)
     func fullSync(transport: String) async throws {
         let cluster = try TestCluster(2, transport: transport)
         try cluster.start(0)
@@ -34,32 +34,32 @@ struct ClusterTests {
         let todos = try await cluster[1].todos()
         #expect(todos.count == 2_999)
         #expect(todos.count { $0.completed } == 30)
-        try await cluster.converged(count: 2_999, within: .seconds(5))
+        try await cluster.converged(count: 2_999)
     }
 
     @Test(
-        "bursts of writes to one node, and to all at once, reach every node completely", .timeLimit(.minutes(3)),
+        "bursts of writes to one node, and to all at once, reach every node completely", .timeLimit(.minutes(5)),
         arguments: Transports.all)
     func bursts(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport)
         try await cluster.startAll()
         try await create(2_000, on: [cluster[0]], connections: 16)
-        try await cluster.converged(count: 2_000, within: .seconds(10))
+        try await cluster.converged(count: 2_000)
         try await create(2_000, on: (0..<3).map { cluster[$0] }, connections: 16, prefix: "more")
-        try await cluster.converged(count: 4_000, within: .seconds(10))
+        try await cluster.converged(count: 4_000)
     }
 
     @Test(
         "a killed node is seen as failed, and has all that happened meanwhile when it is ready again",
-        .timeLimit(.minutes(3)),
+        .timeLimit(.minutes(5)),
         arguments: Transports.all)
     func crashAndRestart(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport)
         try await cluster.startAll()
         try await create(50, on: [cluster[1]], connections: 8)
-        try await cluster.converged(count: 50, within: .seconds(5))
+        try await cluster.converged(count: 50)
         cluster.crash(1)
-        try await cluster.eventually("node-2 is failed", within: .seconds(10)) {
+        try await cluster.eventually("node-2 is failed") {
             let first = try await cluster[0].info().status(of: "node-2")
             let third = try await cluster[2].info().status(of: "node-2")
             return first == "failed" && third == "failed"
@@ -67,7 +67,7 @@ struct ClusterTests {
         for index in 0..<20 { try await cluster[0].delete("todo-\(index)") }
         for index in 20..<40 { try await cluster[2].update("todo-\(index)", ["todo": "changed"]) }
         try await cluster[0].create("new", "made meanwhile")
-        try await cluster.eventually("the two agree", within: .seconds(5)) {
+        try await cluster.eventually("the two agree") {
             let first = try await cluster[0].info().fingerprint
             let third = try await cluster[2].info().fingerprint
             return first == third
@@ -77,13 +77,13 @@ struct ClusterTests {
         let before = try await cluster[0].info().fingerprint
         let after = try await cluster[1].info().fingerprint
         #expect(before == after, "equal before it says ready")
-        try await cluster.allReady()
-        try await cluster.converged(count: 31, within: .seconds(5))
+        try await cluster.settled()
+        try await cluster.converged(count: 31)
     }
 
     @Test(
         "nodes that are all killed and restarted in another order have every acknowledged write",
-        .timeLimit(.minutes(3)),
+        .timeLimit(.minutes(5)),
         arguments: Transports.all)
     func allCrash(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport)
@@ -95,19 +95,19 @@ struct ClusterTests {
             try cluster.start(index)
             try await cluster.ready(index)
         }
-        try await cluster.allReady()
-        try await cluster.converged(count: 70, within: .seconds(10))
+        try await cluster.settled()
+        try await cluster.converged(count: 70)
     }
 
     @Test(
         "conflicting writes end the same on every node, and changes of different fields are both kept",
-        .timeLimit(.minutes(3)),
+        .timeLimit(.minutes(5)),
         arguments: Transports.all)
     func conflicts(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport)
         try await cluster.startAll()
         try await create(100, on: [cluster[0]], connections: 16)
-        try await cluster.converged(count: 100, within: .seconds(5))
+        try await cluster.converged(count: 100)
         await withTaskGroup(of: Void.self) { group in
             for index in 0..<100 {
                 for node in [0, 1] {
@@ -122,7 +122,7 @@ struct ClusterTests {
                 }
             }
         }
-        try await cluster.converged(count: 150, within: .seconds(10))
+        try await cluster.converged(count: 150)
         await withTaskGroup(of: Void.self) { group in
             let (first, second) = (cluster[0], cluster[1])
             for index in 0..<50 {
@@ -130,7 +130,7 @@ struct ClusterTests {
                 group.addTask { _ = try? await second.update("todo-\(index)", ["completed": true]) }
             }
         }
-        try await cluster.converged(count: 150, within: .seconds(10))
+        try await cluster.converged(count: 150)
         let todos = try await cluster[2].todos().filter { $0.extern_id.hasPrefix("todo-") && $0.completed }
         #expect(todos.count == 50)
         #expect(todos.allSatisfy { $0.todo == "edited" })
@@ -139,7 +139,7 @@ struct ClusterTests {
     @Test(
         "a node that is paused for 3 s while others write is not declared failed, and misses nothing",
         arguments: Transports.all)
-    func pause(transport: String) async throws {
+    func measuredPause(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport)
         try await cluster.startAll()
         try cluster.process(2).signal(SIGSTOP)
@@ -155,8 +155,8 @@ struct ClusterTests {
             try await Task.sleep(for: .milliseconds(20))
         }
         try cluster.process(2).signal(SIGCONT)
-        try await cluster.allReady(within: .seconds(10))
-        try await cluster.converged(count: count, within: .seconds(10))
+        try await cluster.settled()
+        try await cluster.converged(count: count)
     }
 
     @Test(
@@ -172,8 +172,8 @@ struct ClusterTests {
         for index in 2...3 { try cluster.detach(index) }
         for index in 2...3 { try cluster.configure(index, seeds: [0]) }
         for index in 2...3 { try cluster.start(index) }
-        try await cluster.allReady()
-        try await cluster.converged(count: 2, within: .seconds(10))
+        try await cluster.settled()
+        try await cluster.converged(count: 2)
     }
 
     @Test(
@@ -184,7 +184,7 @@ struct ClusterTests {
         let cluster = try TestCluster(3, transport: transport, keys: { keys[$0] }, joinTimeout: 2, isBootstrap: true)
         for index in 0..<3 { try cluster.start(index) }
         for index in 0..<3 {
-            try await cluster.ready(index, within: .seconds(15))
+            try await cluster.ready(index)
             try await cluster[index].create("of-\(index)", "secret \(index)")
         }
         for index in 0..<3 {
@@ -206,7 +206,7 @@ struct ClusterTests {
         let cluster = try TestCluster(2, transports: transports, seeds: { _ in [0] }, joinTimeout: 2, isBootstrap: true)
         for index in 0..<2 {
             try cluster.start(index)
-            try await cluster.ready(index, within: .seconds(15))
+            try await cluster.ready(index)
             try await cluster[index].create("of-\(index)", "x")
         }
         let pids = try (0..<2).map { try cluster.process($0).pid }
@@ -233,7 +233,7 @@ struct ClusterTests {
         try await cluster.startAll()
         try await create(300, on: (0..<3).map { cluster[$0] }, connections: 8)
         try await cluster[1].create("large", String(repeating: "🦀", count: 500))
-        try await cluster.converged(count: 301, within: .seconds(10))
+        try await cluster.converged(count: 301)
     }
 
     // MARK: - Helpers

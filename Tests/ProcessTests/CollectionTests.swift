@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Collections on real nodes", .serialized, .timeLimit(.minutes(2)))
+@Suite("Collections on real nodes", .serialized, .timeLimit(.minutes(5)))
 struct CollectionTests {
     private static let fields = """
         name: {type: string, required: true}, price: {type: integer, minimum: 0},
@@ -30,7 +30,7 @@ struct CollectionTests {
         let created = try await first.send(
             "POST", "/api/products", #"{"id": "tea", "name": "Tea", "details": [1], "size": 3}"#)
         #expect(created.status == 201 && created["location"] == "/api/products/tea")
-        try await cluster.converged(count: 0, within: .seconds(10))
+        try await cluster.converged(count: 0)
         let other = try #require(created["etag"])
         #expect(try await second.get("/api/products/tea", ["If-Match: \(other)"]).status == 412)
         let tag = try #require(try await second.get("/api/products/tea")["etag"])
@@ -38,7 +38,7 @@ struct CollectionTests {
             "PUT", "/api/products/tea", #"{"name": "Green", "weight": 0.5}"#, fields: ["If-Match: \(tag)"])
         #expect(put.status == 200)
         try cluster.database(1).run("UPDATE products SET price = 9007199254740993")
-        try await cluster.eventually("the edit has come", within: .seconds(10)) {
+        try await cluster.eventually("the edit has come") {
             try cluster.database(0).rows("SELECT name, price, details, size FROM products") == [
                 "Green|9007199254740993|[1]|3"
             ]
@@ -47,7 +47,7 @@ struct CollectionTests {
         let status = try cluster.directory.command("status \(first.urlOption)")
         #expect(status.contains("1 record") && status.contains("Other declarations of collections: node-2, node-3"))
 
-        try await cluster.converged(count: 0, within: .seconds(10))
+        try await cluster.converged(count: 0)
         try cluster.stop(2)
         try cluster.configure(2, replacing: "others:", with: "products:")
         try cluster.start(2)
@@ -106,7 +106,7 @@ struct CollectionTests {
         #expect(
             try run("a,A,1\nb,B,2\nc,C,3\nd,D,-4\n", "", on: 0, status: 1).contains(
                 "line 5, price: expected number >= 0"))
-        try await cluster.converged(count: 0, within: .seconds(10))
+        try await cluster.converged(count: 0)
         cluster.crash(0)
         #expect(try run("", "--replace", on: 1, status: 1).contains("would delete all"))
         #expect(
@@ -114,7 +114,7 @@ struct CollectionTests {
                 == "Created 1 record, updated 1, deleted 1, skipped 1 that were equal\n")
         try cluster.start(0)
         try await cluster.ready(0)
-        try await cluster.converged(count: 0, within: .seconds(10))
+        try await cluster.converged(count: 0)
         #expect(
             try cluster.database(0).rows("SELECT id, price, status FROM products ORDER BY id") == [
                 "a|1|draft", "b|NULL|draft", "e|5|draft",

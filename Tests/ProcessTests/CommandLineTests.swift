@@ -104,7 +104,7 @@ final class CommandLineTests: SingleNode {
     private func execute(_ arguments: [String]) throws -> (exit: NodeProcess.Exit, output: String) {
         try? FileManager.default.removeItem(at: directory.appendingPathComponent("out.log"))
         let process = try NodeProcess(arguments, in: directory, log: "out.log")
-        let exit = try #require(process.waitForExit(seconds: 20), "still running: \(process.output)")
+        let exit = try #require(process.waitForExit(), "still running: \(process.output)")
         return (exit, process.output)
     }
 }

@@ -34,7 +34,7 @@ final class ConfigurationTests: SingleNode {
         try await cluster.startAll()
         // A node without todos would stay closed until all its seeds have the new transport.
         try await cluster[0].create("first", "written before the change")
-        try await cluster.converged(count: 1, within: .seconds(30))
+        try await cluster.converged(count: 1)
         for index in 0..<3 {
             try cluster.configure(index, replacing: "kind: zmq", with: "kind: udp")
             // The first node of the new transport waits this long for the others.
@@ -44,8 +44,8 @@ final class ConfigurationTests: SingleNode {
             try await cluster.ready(index)
             for writer in 0..<3 { try await cluster[writer].create("\(index)-\(writer)", "written during the change") }
         }
-        try await cluster.allReady()
-        try await cluster.converged(count: 10, within: .seconds(30))
+        try await cluster.settled()
+        try await cluster.converged(count: 10)
         #expect(try await cluster[0].info().transport == "udp")
     }
 }

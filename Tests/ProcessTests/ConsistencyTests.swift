@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Tokens, write concern and balanced nodes", .serialized, .timeLimit(.minutes(2)))
+@Suite("Tokens, write concern and balanced nodes", .serialized, .timeLimit(.minutes(5)))
 struct ConsistencyTests {
     private static let body = #"{"text": "tea"}"#
     private static let todo = #"{"extern_id": "a", "todo": "tea"}"#
@@ -11,16 +11,6 @@ struct ConsistencyTests {
         let cluster = try TestCluster(count, transport: "udp", joinTimeout: 1)
         try cluster.declare("{notes: {fields: {text: string}}, orders: {fields: {text: string}, write_concern: all}}")
         return cluster
-    }
-
-    /// Starts the nodes, and waits until a write concern counts all of them.
-    private func startWithRoster(_ cluster: TestCluster) async throws {
-        try await cluster.startAll()
-        for index in cluster.members.indices {
-            try await cluster.eventually("the roster is complete") {
-                try await cluster[index].info().collection.roster.count == cluster.members.count
-            }
-        }
     }
 
     @Test("every write has a token, with which the other node shows the whole chain")
@@ -73,7 +63,7 @@ struct ConsistencyTests {
     @Test("a write with a concern is in the other node's file at its answer")
     func concern() async throws {
         let cluster = try cluster()
-        try await startWithRoster(cluster)
+        try await cluster.startAll()
         let client = cluster[0].client
         for (table, id, query) in [
             ("notes", "a", "?w=2"), ("notes", "b", "?w=majority"), ("notes", "c", "?w=all"), ("orders", "d", ""),
@@ -96,7 +86,7 @@ struct ConsistencyTests {
     @Test("a write that one node alone has is 202; its token is 503 elsewhere, and 410 after that node's eviction")
     func lostWrite() async throws {
         let cluster = try cluster()
-        try await startWithRoster(cluster)
+        try await cluster.startAll()
         // Otherwise the empty node would begin another cluster at its next start.
         try await cluster.founded(0..<2)
         cluster.crash(1)
@@ -113,7 +103,7 @@ struct ConsistencyTests {
         #expect(waited.isProblem(503) && waited["retry-after"] != nil)
         #expect(try await client.get("/api/orders/a").status == 404)
         try cluster.directory.command("evict node-1 --force \(client.urlOption)")
-        try await cluster.eventually("the token is void", within: .seconds(20)) {
+        try await cluster.eventually("the token is void") {
             try await client.get("/api/orders/a", fields).isProblem(410)
         }
     }
@@ -124,7 +114,7 @@ struct ConsistencyTests {
         try cluster.setBalanced()
         let tied = try cluster.dealTiedTodos(10)
         try await cluster.startAll()
-        try await cluster.converged(count: tied.count, within: .seconds(20))
+        try await cluster.converged(count: tied.count)
         let (first, second) = (cluster[0].client, cluster[1].client)
 
         var (next, names) = (Optional("/todos?limit=3"), [String]())
@@ -160,7 +150,7 @@ struct ConsistencyTests {
         let cluster = try cluster()
         let tied = try cluster.dealTiedTodos(4)
         try await cluster.startAll()
-        try await cluster.converged(count: tied.count, within: .seconds(20))
+        try await cluster.converged(count: tied.count)
         let next = try #require(await cluster[0].client.get("/todos?limit=2").nextPage)
         #expect(try await cluster[0].client.get(next).texts("extern_id").count == 2)
         let refused = try await cluster[1].client.get(next)
@@ -189,7 +179,7 @@ struct ConsistencyTests {
     @Test("a repeated write has a token and a concern that cover the first one, though an earlier start took that")
     func repeatedAfterRestart() async throws {
         let cluster = try cluster()
-        try await startWithRoster(cluster)
+        try await cluster.startAll()
         try await cluster.founded(0..<2)
         let (first, second) = (cluster[0].client, cluster[1].client)
         try #require(await first.send("PUT", "/api/notes/old?w=all", "{}").status == 201)
@@ -225,7 +215,7 @@ struct ConsistencyTests {
     @Test("a repeated write on another node sends the rows again, and waits until the replicas have them")
     func repeatedElsewhere() async throws {
         let cluster = try cluster()
-        try await startWithRoster(cluster)
+        try await cluster.startAll()
         let (first, second) = (cluster[0].client, cluster[1].client)
         try #require(await first.send("PUT", "/api/notes/old?w=all", "{}").status == 201)
         try #require(await first.create("old").status == 201)

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@Suite("Counters and sets on one node", .serialized, .timeLimit(.minutes(2)))
+@Suite("Counters and sets on one node", .serialized, .timeLimit(.minutes(5)))
 final class CounterAndSetTests: SingleNode {
     private static let collections = """
         collections:

@@ -1,3 +1,4 @@
+import ACSTestSupport
 import Foundation
 
 /// Debian's `curl`: a client that shares no code with the nodes. It speaks TLS and HTTP/2, which `HTTPClient` does not.
@@ -27,7 +28,7 @@ enum Curl {
         process.executableURL = URL(fileURLWithPath: "/usr/bin/curl")
         process.arguments =
             [
-                "--silent", "--show-error", "--include", "--max-time", "20", "--write-out",
+                "--silent", "--show-error", "--include", "--max-time", "\(Patience.seconds)", "--write-out",
                 "\n%{http_code} %{http_version}",
             ]
             + arguments

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@Suite("A node that is cut off", .timeLimit(.minutes(2)))
+@Suite("A node that is cut off", .timeLimit(.minutes(5)))
 struct CutOffTests {
     @Test("it says since when and how many writes only it has, also after a crash, until a peer has them")
     func unshared() async throws {
@@ -25,7 +25,7 @@ struct CutOffTests {
             return String(try #require(status.split(separator: "\n").first { $0.hasPrefix("Cut off") }))
         }
         try await cluster[0].create("shared", "x")
-        try await cluster.converged(count: 1, within: .seconds(10))
+        try await cluster.converged(count: 1)
         try await count(is: 0)
         try cluster.stop(1)
         // The log may tell of the cut before the last write. It has a further line for each power of ten.
@@ -49,7 +49,7 @@ struct CutOffTests {
 
         try cluster.start(1)
         try await count(is: 0)
-        try await cluster.converged(count: 12, within: .seconds(20))
+        try await cluster.converged(count: 12)
         #expect(try await !client.get("/health/info").text.contains("cut_off"))
         try await cluster.eventually("the note is gone") { !FileManager.default.fileExists(atPath: note) }
     }

@@ -9,7 +9,7 @@ struct DescriptorTests {
     @Test(
         "A node whose descriptors strangers use up stays idle, and members still come and go",
         arguments: Transports.all, [false, true])
-    func strangers(transport: String, isSealed: Bool) async throws {
+    func measuredStrangers(transport: String, isSealed: Bool) async throws {
         let cluster = try TestCluster(
             3, transport: transport, keys: { _ in isSealed ? ClusterTests.key(3) : "" }, hasPublishPorts: true)
         for index in 0..<3 {
@@ -33,11 +33,11 @@ struct DescriptorTests {
             (try? await cluster[0].create("while", "one is away")) != nil
         }
         try cluster.start(2)
-        try await cluster.allReady(within: .seconds(30))
+        try await cluster.allReady()
         try await cluster[2].create("after", "it is back")
         // The last step of this comparison lists the todos, and may get 503 like any other client.
-        try await cluster.eventually("the nodes have the same todos", within: .seconds(20)) {
-            try await cluster.converged(count: 2, within: .seconds(20))
+        try await cluster.eventually("the nodes have the same todos") {
+            try await cluster.converged(count: 2)
             return true
         }
         #expect(try await cluster.process(0).processorShare(during: .seconds(3)) < 0.5)
@@ -66,13 +66,13 @@ struct DescriptorTests {
         for number in 0..<300 {
             for crowd in crowds { crowd.open(from: 2 + number % 50, number < 150 ? unfinished : []) }
         }
-        try await cluster.eventually("they are there", within: .seconds(20)) { figures.descriptorCount > 170 }
+        try await cluster.eventually("they are there") { figures.descriptorCount > 170 }
         cluster.crash(2)
         try cluster.start(2)
-        try await cluster.allReady(within: .seconds(30))
+        try await cluster.allReady()
         try await cluster[2].create("after", "it is back")
         var most = 0
-        try await cluster.eventually("the node has it", within: .seconds(20)) {
+        try await cluster.eventually("the node has it") {
             most = max(most, figures.descriptorCount)
             return try await cluster[0].info().todo_count == 1
         }

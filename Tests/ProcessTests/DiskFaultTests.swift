@@ -23,7 +23,7 @@ struct DiskFaultTests {
             try await takesWrites(scene)
             try await scene.pass(1)
         }
-        try await scene.settled(within: .seconds(10))
+        try await scene.agrees()
         #expect(try scene.cluster.process(0).pid == pid, "not restarted")
     }
 
@@ -52,13 +52,13 @@ struct DiskFaultTests {
             try await goesOnReading(scene)
             let process = try cluster.process(0)
             process.signal(SIGTERM)
-            #expect(process.waitForExit(seconds: 10)?.wasSignal == false)
+            #expect(process.waitForExit()?.wasSignal == false)
             try disk.mountAnew()
             try cluster.start(0)
             try await cluster.ready(0)
             try await takesWrites(scene)
         }
-        try await scene.settled(within: .seconds(10))
+        try await scene.agrees()
     }
 
     @Test(
@@ -74,7 +74,7 @@ struct DiskFaultTests {
         }
         try disk.makeReadOnly()
         try cluster.start(0)
-        #expect(try cluster.process(0).waitForExit(seconds: 10) == NodeProcess.Exit(status: 1, wasSignal: false))
+        #expect(try cluster.process(0).waitForExit() == NodeProcess.Exit(status: 1, wasSignal: false))
     }
 
     /// Linux may report success for a sync that an abort cuts short, and lose its data. So the node stands still meanwhile.
@@ -93,7 +93,7 @@ struct DiskFaultTests {
     /// Runs `action` before each try: the node may have freed space that has to be taken again.
     private func refusesWrites(_ scene: FaultScene, by action: () throws -> Void = {}, status: Int) async throws {
         var answer: HTTPAnswer?
-        try await scene.cluster.eventually("node-1 refuses writes", within: .seconds(10)) {
+        try await scene.cluster.eventually("node-1 refuses writes") {
             try action()
             answer = try await scene.write(to: 0)
             return answer?.isProblem(status) == true
@@ -109,7 +109,7 @@ struct DiskFaultTests {
     }
 
     private func takesWrites(_ scene: FaultScene) async throws {
-        try await scene.cluster.eventually("node-1 takes writes again", within: .seconds(5)) {
+        try await scene.cluster.eventually("node-1 takes writes again") {
             try await scene.write(to: 0).status == 200
         }
     }

@@ -16,7 +16,7 @@ struct EventTests {
         try await curl.prints(#""todo":"milk""#, #""local":false,"origin":"node-1""#)
         for _ in 0..<2 { _ = try await cluster[1].update("a", ["todo": "tea"]) }
         try await curl.prints(#""todo":"tea""#, #""local":true,"origin":"node-2""#)
-        try await cluster.converged(within: .seconds(20))
+        try await cluster.converged()
         try await cluster[0].delete("a")
         try await curl.prints(#""todo":"tea""#, #""origin":"node-1""#)
         let names = curl.output.matches(of: /event: (\w+ted)/).map(\.1)
@@ -28,14 +28,14 @@ struct EventTests {
         ] {
             try cluster.database(1).run(sql)
             try await curl.prints(#""todo":"\#(text)""#, #""local":true,"origin":"node-2""#)
-            try await cluster.converged(count: 1, within: .seconds(20))
+            try await cluster.converged(count: 1)
             #expect(try await cluster[0].todo("b")?.todo == text)
         }
         #expect(curl.output.dropFirst(count).matches(of: /event: (\w+ted|reset)/).map(\.1) == ["created", "updated"])
         try cluster.stop(0)
         try await curl.prints(#""name":"node-1""#, #""status":"left""#)
         try cluster.stop(1)
-        #expect(curl.waitForExit(seconds: 10)?.status == 0)
+        #expect(curl.waitForExit()?.status == 0)
     }
 
     @Test("The documented clients, and curl over HTTP/2, follow a node with TLS and a token")
@@ -73,7 +73,7 @@ struct EventTests {
         let page = try await Curl.get(url, ["--cacert", pem])
         #expect(page.status == 200 && !page.body.contains("a secret plan"))
         process.stop()
-        #expect(curl.waitForExit(seconds: 10)?.status == 0 && curl.output.hasPrefix("HTTP/2 200"))
+        #expect(curl.waitForExit()?.status == 0 && curl.output.hasPrefix("HTTP/2 200"))
         process = try node.start(yaml)
         for client in clients { try await client.prints("reset {}") }
         process.stop()

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@Suite("Expiry of records", .serialized, .timeLimit(.minutes(2)))
+@Suite("Expiry of records", .serialized, .timeLimit(.minutes(5)))
 struct ExpiryTests {
     private static let body = #"{"user": "ann"}"#
 
@@ -53,7 +53,7 @@ struct ExpiryTests {
         let copy = LiveCopy("/events/sessions?snapshot=true", of: client, in: cluster.directory)
         try await cluster.eventually("the stream is ready") { try copy.hasSeen("ready") }
         #expect(try await client.send("PATCH", "/api/sessions/brief?ttl=1s", "{}").status == 200)
-        try await cluster.eventually("the stream tells", within: .seconds(20)) { try copy.hasSeen("deleted brief") }
+        try await cluster.eventually("the stream tells") { try copy.hasSeen("deleted brief") }
 
         #expect(try await client.get("/api/sessions/brief").status == 404)
         #expect(try await client.send("PATCH", "/api/sessions/brief", "{}").status == 404)
@@ -86,9 +86,6 @@ struct ExpiryTests {
     @Test("rows stay while a replica is away, whose renewal then wins; the other rows go")
     func renewal() async throws {
         let cluster = try await start(2)
-        try await cluster.eventually("the roster is complete") {
-            try await cluster[0].info().collection.roster.count == 2
-        }
         let (first, second) = (cluster[0].client, cluster[1].client)
         func rows(_ index: Int) throws -> [String] {
             try cluster.database(index).rows("SELECT id FROM sessions ORDER BY id")

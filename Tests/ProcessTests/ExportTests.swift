@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@Suite("Export and import", .serialized, .timeLimit(.minutes(2)))
+@Suite("Export and import", .serialized, .timeLimit(.minutes(5)))
 struct ExportTests {
     @Test("another node exports the imported lines byte for byte, and a second import changes nothing")
     func roundTrip() async throws {

@@ -88,18 +88,18 @@ final class FaultScene {
             ledger.note(.acknowledged, of: .create("at first"), toShared: key, begin: begin, end: .now)
         }
         try await cluster.writeRecord(on: 0)
-        try await cluster.converged(count: LoadClient.sharedKeys.count, within: .seconds(10))
+        try await cluster.converged(count: LoadClient.sharedKeys.count)
     }
 
     /// Lets the current faults and load go on for this time. Not for waiting on a condition.
     func pass(_ seconds: Double = FaultScene.seconds) async throws { try await Task.sleep(for: .seconds(seconds)) }
 
-    /// Checks that all nodes run, agree within `seconds`, and show only what the ledger allows.
-    func settled(within time: Duration) async throws {
+    /// Checks that all nodes run, agree, and show only what the ledger allows.
+    func agrees() async throws {
         try await telling {
             let begin = ContinuousClock.now
             #expect(cluster.running.count == nodes.count, "a node has died")
-            try await cluster.converged(within: time)
+            try await cluster.converged()
             for index in nodes {
                 let faults = ledger.faults(in: try await cluster[index].todos())
                 if !faults.isEmpty {

@@ -19,8 +19,8 @@ struct FileFaultTests {
         try await cluster.write("old", text, on: 0)
         try cluster.stop(0)
         try cluster.start(0)
-        try await cluster.allReady()
-        try await cluster.converged(count: 1, within: .seconds(10))
+        try await cluster.settled()
+        try await cluster.converged(count: 1)
         return cluster
     }
 
@@ -35,7 +35,7 @@ struct FileFaultTests {
         let cluster = try await start(transport)
         try FileDamage.flip(text, in: path)
         try await counts(#"acs_store_outside_changes_total{kind="damaged"}"#, cluster)
-        try await cluster.converged(count: 1, within: .seconds(20))
+        try await cluster.converged(count: 1)
         #expect(try await cluster[0].todo("old")?.todo == text)
         #expect(try await cluster[0].scrape()["acs_store_scrub_mismatches_total"] == 1)
     }
@@ -51,7 +51,7 @@ struct FileFaultTests {
         try await cluster.allReady()
         try damage.undo()
         try await cluster.write("after", on: 0)
-        try await cluster.converged(count: 3, within: .seconds(20))
+        try await cluster.converged(count: 3)
     }
 
     @Test("removed files are written anew, and a crash afterwards loses nothing", arguments: Transports.all)
@@ -69,7 +69,7 @@ struct FileFaultTests {
         #expect(try await cluster[0].todo("first") != nil)
         try await counts("acs_store_recovered_files_total", atLeast: 2, cluster)
         try await cluster.write("second", on: 0)
-        try await cluster.converged(count: 4, within: .seconds(20))
+        try await cluster.converged(count: 4)
 
         for index in 0...1 { cluster.crash(index) }
         try cluster.start(0)
@@ -93,6 +93,6 @@ struct FileFaultTests {
         #expect(try await cluster[0].todo("old")?.todo == text)
         try #require(rename(path + ".away", path) == 0)
         try await cluster.write("after", on: 0)
-        try await cluster.converged(count: 2, within: .seconds(20))
+        try await cluster.converged(count: 2)
     }
 }

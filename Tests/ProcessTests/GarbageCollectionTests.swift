@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Collection of tombstones, and members that go and come back", .timeLimit(.minutes(2)))
+@Suite("Collection of tombstones, and members that go and come back", .timeLimit(.minutes(5)))
 struct GarbageCollectionTests {
     @Test(
         "a member that is down holds collection up until it is evicted, and comes back as a guest",
@@ -35,7 +35,7 @@ struct GarbageCollectionTests {
         try directory.command("rescued restore kept \(third)", status: 1)
         try directory.command("rescued restore wanted \(third)")
         #expect(try directory.command("rescued drop --all --json \(third)") == "{\"count\":1,\"remaining\":0}\n")
-        try await cluster.converged(count: 3, within: .seconds(10))
+        try await cluster.converged(count: 3)
     }
 
     @Test(
@@ -48,7 +48,7 @@ struct GarbageCollectionTests {
         try await cluster[2].delete("deleted")
         try cluster.directory.command("leave \(cluster[2].client.urlOption)")
         #expect(try await cluster[0].info().collection.roster == ["node-1"])
-        #expect(try cluster.process(2).waitForExit(seconds: 10) == NodeProcess.Exit(status: 0, wasSignal: false))
+        #expect(try cluster.process(2).waitForExit() == NodeProcess.Exit(status: 0, wasSignal: false))
         try await cluster.collected(count: 1, roster: ["node-1"])
         try cluster.directory.command("leave \(cluster[0].client.urlOption)", status: 1)
 
@@ -68,7 +68,7 @@ struct GarbageCollectionTests {
             WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 9000)
             INSERT INTO todos (extern_id, todo) SELECT 'key ' || i, 'text' FROM n
             """)
-        try await cluster.converged(count: 9_000, within: .seconds(60))
+        try await cluster.converged(count: 9_000)
         try cluster.database(1).run("DELETE FROM todos")
         try await cluster.collected(count: 0, roster: ["node-1", "node-2", "node-3"])
         for index in 0..<3 {
@@ -94,7 +94,7 @@ struct GarbageCollectionTests {
         try await cluster.ready(1)
         try await cluster[1].create("of the copy", "x")
         try cluster.process(0).signal(SIGCONT)
-        try await cluster.eventually("the copy stands back", within: .seconds(30)) {
+        try await cluster.eventually("the copy stands back") {
             try await cluster[1].client.get("/health/ready").text.contains("adopt")
         }
         #expect(try await cluster[1].client.get("/todos").status == 503)
@@ -102,8 +102,8 @@ struct GarbageCollectionTests {
         try cluster.stop(1)
         try cluster.directory.command("adopt node-2.db")
         try cluster.start(1)
-        try await cluster.allReady()
-        try await cluster.converged(count: 2, within: .seconds(20))
+        try await cluster.settled()
+        try await cluster.converged(count: 2)
     }
 
     @Test("a node that stands alone collects too")
@@ -136,11 +136,11 @@ extension TestCluster {
 
     /// Waits until all running nodes have `count` equal todos, this roster, and no tombstone.
     fileprivate func collected(count: Int, roster: [String]) async throws {
-        try await eventually("\(count) todos, no tombstone, and the roster \(roster)", within: .seconds(60)) {
+        try await eventually("\(count) todos, no tombstone, and the roster \(roster)") {
             try await self.running.asyncMap { try await self[$0].info() }.allSatisfy {
                 $0.ready && $0.todo_count == count && $0.collection.tombstones == 0 && $0.collection.roster == roster
             }
         }
-        try await converged(count: count, within: .seconds(10))
+        try await converged(count: count)
     }
 }

@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Guards fail closed", .serialized, .timeLimit(.minutes(3)))
+@Suite("Guards fail closed", .serialized, .timeLimit(.minutes(5)))
 final class GuardTests: SingleNode {
     private static let collections = """
         collections:
@@ -88,7 +88,7 @@ final class GuardTests: SingleNode {
                 """
             return try NodeProcess(command: ["/bin/sh", "-c", script], in: directory, log: "reader-\(index).log")
         }
-        try await node.eventually("all answers have begun", within: .seconds(40)) {
+        try await node.eventually("all answers have begun") {
             readers.allSatisfy { $0.output.contains("begun") }
         }
         for name in ["office", "admin"] { try write(Self.token("other-\(name)"), to: name) }
@@ -98,7 +98,7 @@ final class GuardTests: SingleNode {
         }
         try write("", to: "go")
         for (reader, request) in zip(readers, requests) {
-            try await node.eventually("\(request.2) ends", within: .seconds(60)) { !reader.isRunning }
+            try await node.eventually("\(request.2) ends") { !reader.isRunning }
             let byteCount = try #require(reader.output.split(separator: "\n").last.flatMap { Int($0) })
             #expect((1..<12_000_000).contains(byteCount), "of 24 MB, \(request.2)")
         }
@@ -193,7 +193,7 @@ final class GuardTests: SingleNode {
         try cluster.stop(1)
         try cluster.configure(1, replacing: "fields: {}", with: "fields: {}, access: {read: []}")
         try cluster.start(1)
-        try await cluster.ready(1)
+        try await cluster.settled()
         try await gauges(are: 0)
     }
 }

@@ -10,7 +10,7 @@ final class HTTPAttackTests: SingleNode {
     }
 
     @Test("Six hundred unfinished bodies of 1 MB do not fill the memory, and clients can still write todos")
-    func bodies() async throws {
+    func measuredBodies() async throws {
         let node = try await run(http(", limits: { body_bytes: 1048576, connections: 10000 }"))
         let body = unfinished(1_000_000)
         let attacker = HTTPAttacker(port: port)
@@ -30,7 +30,7 @@ final class HTTPAttackTests: SingleNode {
     }
 
     @Test("Bytes after the offer of another protocol take no memory")
-    func upgrade() async throws {
+    func measuredUpgrade() async throws {
         let node = try await run(http())
         let before = node.residentBytes
         let head = "GET /events HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n"

@@ -1,3 +1,4 @@
+import ACSTestSupport
 import Foundation
 
 /// A client of one node that shares no code with it. It sends a request exactly as given, at most once, on a connection of
@@ -9,8 +10,6 @@ struct HTTPClient: Sendable {
         /// The node did not end the connection in time.
         case noEnd
     }
-
-    private static let limitSeconds = 20
 
     /// The node's address. One of IPv6 has brackets.
     var host = "127.0.0.1"
@@ -57,7 +56,7 @@ struct HTTPClient: Sendable {
         var rest = request[...]
         var answer: [UInt8] = []
         var chunk = [UInt8](repeating: 0, count: 65_536)
-        let deadline = ContinuousClock.now + .seconds(Self.limitSeconds)
+        let deadline = ContinuousClock.now + Patience.time
         while ContinuousClock.now < deadline {
             var state = pollfd(fd: descriptor, events: Int16(rest.isEmpty ? POLLIN : POLLIN | POLLOUT), revents: 0)
             guard poll(&state, 1, 100) > 0 else { continue }
@@ -89,7 +88,7 @@ struct HTTPClient: Sendable {
         else { throw Failed.notConnected }
         let descriptor = socket(address.ai_family, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         // It limits `connect` too.
-        var limit = timeval(tv_sec: Self.limitSeconds, tv_usec: 0)
+        var limit = timeval(tv_sec: Patience.seconds, tv_usec: 0)
         setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
         guard Glibc.connect(descriptor, address.ai_addr, address.ai_addrlen) == 0 else {
             close(descriptor)

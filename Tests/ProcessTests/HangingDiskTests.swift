@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("A disk that hangs", .serialized, .timeLimit(.minutes(3)))
+@Suite("A disk that hangs", .serialized, .timeLimit(.minutes(5)))
 struct HangingDiskTests {
     private let cluster: TestCluster
     private let disk: HangingDisk
@@ -18,7 +18,7 @@ struct HangingDiskTests {
     @Test("writes that wait behind a short hang lose against their repetitions, although their connections stay open")
     func shortHang() async throws {
         for key in ["edited", "deleted"] { try await cluster[0].create(key, "first") }
-        try await cluster.converged(count: 2, within: .seconds(10))
+        try await cluster.converged(count: 2)
         try disk.hang()
         try await cluster[1].create("other", "its merge hangs on node-1")
         try await cluster.eventually("a commit of node-1 hangs") { disk.isHolding }
@@ -45,7 +45,7 @@ struct HangingDiskTests {
         try disk.release()
         for request in givenUp { _ = try await request.value }
 
-        try await cluster.converged(within: .seconds(20))
+        try await cluster.converged()
         for key in keys {
             let todo = try await cluster[0].todo(key)
             #expect(todo?.todo == "final" && todo?.completed == true, "\(key): \(String(describing: todo))")
@@ -64,7 +64,7 @@ struct HangingDiskTests {
         #expect(try await cluster[0].todos().isEmpty)
         try await cluster[1].create("begun", "final")
 
-        try await cluster.eventually("node-1 blames its store", within: .seconds(40)) {
+        try await cluster.eventually("node-1 blames its store") {
             let scrape = try await cluster[0].scrape()
             #expect(scrape[#"acs_replication_obstacles{cause="no_answer"}"#] == 0)
             return scrape[#"acs_replication_obstacles{cause="store"}"#] == 2
@@ -79,7 +79,7 @@ struct HangingDiskTests {
         try disk.release()
         try await cluster.ready(0)
         try await cluster[0].create("after", "x")
-        try await cluster.converged(count: 2, within: .seconds(30))
+        try await cluster.converged(count: 2)
         #expect(try await cluster[0].todo("begun")?.todo == "final")
         #expect(try await cluster[0].scrape().sum("acs_store_disk_fault") == 0)
     }

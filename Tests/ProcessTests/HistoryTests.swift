@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("History, undo and conflicts", .serialized, .timeLimit(.minutes(2)))
+@Suite("History, undo and conflicts", .serialized, .timeLimit(.minutes(5)))
 final class HistoryTests: SingleNode {
     private static let collections = """
         collections:
@@ -114,9 +114,6 @@ final class HistoryTests: SingleNode {
         try cluster.declare("{products: {fields: {name: string, price: integer, size: integer}, history: 7d}}")
         try await cluster.startAll()
         let clients = [cluster[0].client, cluster[1].client]
-        try await cluster.eventually("the roster is complete") {
-            try await cluster[0].info().collection.roster.count == 2
-        }
         for (index, id) in [(0, "tea"), (0, "gum"), (1, "tea")] {
             try await clients[index].expect(#"PUT /api/products/\#(id)?w=all {"name": "by \#(index)", "price": 1}"#)
         }
@@ -135,10 +132,10 @@ final class HistoryTests: SingleNode {
             DELETE /api/products/gum
             """)
         try cluster.start(0)
-        try await cluster.allReady()
+        try await cluster.settled()
         func awaitConflicts(_ count: Int) async throws {
             for client in clients {
-                try await cluster.eventually("there are \(count) conflicts", within: .seconds(20)) {
+                try await cluster.eventually("there are \(count) conflicts") {
                     let answer = try await client.get("/api/_conflicts")
                     return answer.status == 200 && answer.json?.elements.count == count
                 }

@@ -4,7 +4,7 @@ import Foundation
 import Testing
 
 /// Real nodes whose keys change. The scenes mostly wait, so each runs over all transports at once.
-@Suite("Keys of processes", .serialized, .timeLimit(.minutes(2)))
+@Suite("Keys of processes", .serialized, .timeLimit(.minutes(5)))
 struct KeysTests {
     private static let old = Data(1...32).base64EncodedString()
     private static let new = Data(101...132).base64EncodedString()
@@ -40,7 +40,7 @@ struct KeysTests {
             for index in 0...1 { #expect(try await cluster[index].scrape()["acs_membership_failures_total"] == 0) }
             cluster.crash(1)
             try cluster.start(1)
-            try await cluster.allReady()
+            try await cluster.settled()
             #expect(
                 try await cluster.keys("list").matches(of: /node-\d +(\w+) +- +-/).map { String($0.1) }
                     == Array(repeating: Self.newName, count: 3))
@@ -65,10 +65,10 @@ struct KeysTests {
                     try await cluster[1 - index].create("before \(count)", "x")
                     try cluster.configure(index, replacing: line, with: next)
                     try cluster.start(index)
-                    try await cluster.allReady()
+                    try await cluster.settled()
                     try await cluster[index].create("after \(count)", "x")
                     count += 2
-                    try await cluster.converged(count: count, within: .seconds(20))
+                    try await cluster.converged(count: count)
                 }
                 line = next
                 try await cluster.keys("use \(Self.newName) --force", status: ring == "KEY" ? 0 : 1)
@@ -111,6 +111,6 @@ extension TestCluster {
         defer { stop.set() }
         try await body()
         stop.set()
-        try await converged(count: try await writer.value, within: .seconds(30))
+        try await converged(count: try await writer.value)
     }
 }

@@ -20,7 +20,7 @@ struct LargeSyncTests {
         "a database of the first version is taken over and synced to a new node, in bounded memory on both",
         .timeLimit(.minutes(10)),
         arguments: Transports.all, [0, 1])
-    func newNode(transport: String, ownCount: Int) async throws {
+    func measuredNewNode(transport: String, ownCount: Int) async throws {
         // The third node stands alone. Its memory is the baseline of an empty, idle node.
         let cluster = try TestCluster(3, transport: transport, seeds: { $0 == 2 ? [2] : [0, 1] }, joinTimeout: 0.5)
         try cluster.database(0).fill("a", Self.rowCount)
@@ -49,7 +49,7 @@ struct LargeSyncTests {
         let time = ContinuousClock.now - start
         let infos = [try await cluster[0].info(), try await cluster[1].info()]
         // The last rows are stored before the walk has ended.
-        try await cluster.eventually("the new node is synced", within: .seconds(10)) {
+        try await cluster.eventually("the new node is synced") {
             try await cluster[1].info().synced
         }
         #expect(infos[1].todo_count == Self.rowCount + ownCount)

@@ -2,7 +2,7 @@ import Foundation
 import Testing
 
 /// Real nodes that leave while other nodes may lack their last writes. `SimulationTests` has the same in virtual time.
-@Suite("Leaving of processes", .serialized, .timeLimit(.minutes(2)))
+@Suite("Leaving of processes", .serialized, .timeLimit(.minutes(5)))
 struct LeavingTests {
     /// Too long for a broadcast, so that a paused peer gets none of it.
     private static let text = String(repeating: "\u{1f600}", count: 500)
@@ -20,7 +20,7 @@ struct LeavingTests {
             leaver.stop()
             #expect(leaver.hasLogged("Leaving", "keep the database") == (count == 2), "\(count) nodes")
             stopped.signal(SIGCONT)
-            if count == 3 { try await cluster.converged(count: 50, within: .seconds(20)) }
+            if count == 3 { try await cluster.converged(count: 50) }
         }
     }
 }

@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@Suite("Live queries of processes", .serialized, .timeLimit(.minutes(2)))
+@Suite("Live queries of processes", .serialized, .timeLimit(.minutes(5)))
 struct LiveQueryTests {
     private static let path = "/events/products?price:gte=10&snapshot=true"
 
@@ -12,7 +12,7 @@ struct LiveQueryTests {
         try await cluster.startAll()
         try await put("tea", 10, on: cluster[0])
         try await put("gum", 1, on: cluster[0])
-        try await cluster.converged(within: .seconds(20))
+        try await cluster.converged()
         return cluster
     }
 
@@ -22,7 +22,7 @@ struct LiveQueryTests {
     }
 
     private func wait(for summary: String, at copy: LiveCopy, of cluster: TestCluster) async throws {
-        try await cluster.eventually("the stream says \(summary)", within: .seconds(20)) { try copy.hasSeen(summary) }
+        try await cluster.eventually("the stream says \(summary)") { try copy.hasSeen(summary) }
     }
 
     @Test("a snapshot comes first, and then the changes of matching records on any node")
@@ -79,7 +79,7 @@ struct LiveQueryTests {
         try await wait(for: "left tea", at: copy, of: cluster)
         #expect(copy.summaries.dropFirst(3).filter { $0 != "ready" } == ["created gum", "left tea"])
 
-        try await cluster.converged(within: .seconds(20))
+        try await cluster.converged()
         let withoutSnapshot = "/events/products?price:gte=10"
         for (index, path, id) in [(0, Self.path, resetID), (1, Self.path, readyID), (1, withoutSnapshot, readyID)] {
             let other = LiveCopy(path, of: cluster[index].client, in: cluster.directory, after: id)

@@ -2,10 +2,11 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Long lists of records", .serialized, .timeLimit(.minutes(2)))
+@Suite("Long lists of records", .serialized, .timeLimit(.minutes(5)))
 struct LongListTests {
     private func node(count: Int, fields: String, values: String) async throws -> TestCluster {
         let cluster = try TestCluster(1, transport: "udp")
+        try cluster.configure(0, replacing: "database: {", with: "database: { query_timeout: \(Patience.seconds),")
         try cluster.declare("{items: {fields: {\(fields)}, indexes: [n]}}")
         try await cluster.startAll()
         try cluster.stop(0)
@@ -47,7 +48,7 @@ struct LongListTests {
     }
 
     @Test("a sort holds neither its rows nor its keys in memory")
-    func memory() async throws {
+    func measuredMemory() async throws {
         let cluster = try await node(
             count: 1_100, fields: "n: integer, k: integer, v: string", values: "-n, hex(randomblob(30000))")
         func peak() throws -> Int {
@@ -59,12 +60,7 @@ struct LongListTests {
             try cluster.stop(0)
             try await cluster.startAll()
             let before = try peak()
-            // On a busy machine a sort may exceed the node's time limit. The peak counts each attempt.
-            try await cluster.eventually("the sort ends in time") {
-                let answer = try await cluster[0].client.get("/api/items?\(query)")
-                #expect(answer.status == 200 || answer.text.contains("took too long"), "\(answer.status)")
-                return answer.status == 200
-            }
+            #expect(try await cluster[0].client.get("/api/items?\(query)").status == 200)
             let growth = try peak() - before
             // The rows have 66 MB, and a page of 8 MiB is held twice.
             #expect(growth < 48 << 20, "\(query)")

@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("A node speaks only for the cluster that it knows", .serialized, .timeLimit(.minutes(2)))
+@Suite("A node speaks only for the cluster that it knows", .serialized, .timeLimit(.minutes(5)))
 struct MajorityTests {
     private func start(_ transport: String) async throws -> TestCluster {
         let cluster = try TestCluster(3, transport: transport, seeds: { _ in [0, 1, 2] }, joinTimeout: 1)

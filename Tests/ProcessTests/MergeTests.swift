@@ -2,7 +2,7 @@ import ACSRuntime
 import Foundation
 import Testing
 
-@Suite("Concurrent writes across a cut", .serialized, .timeLimit(.minutes(3)), .needsNamespaces)
+@Suite("Concurrent writes across a cut", .serialized, .timeLimit(.minutes(5)), .needsNamespaces)
 struct MergeTests {
     /// One row of the manual's table. Requests are lines of a transcript, in which `@` is the path of the row's record.
     private struct Row {
@@ -92,13 +92,13 @@ struct MergeTests {
             }
         }
         try await run(on: 0) { $0.before.map { "PUT @ \($0)" } ?? "" }
-        try await cluster.converged(within: .seconds(10))
+        try await cluster.converged()
 
         try network.cut([0, 1, 2])
         try await run(on: 0, \.a)
         try await run(on: 1, \.b)
         try network.heal()
-        try await cluster.converged(within: .seconds(20))
+        try await cluster.settled()
         for index in 0..<3 {
             try await run(on: index) { "GET @ -> \($0.shown)\nGET /api/_conflicts?id=ID -> 200 \($0.conflicts)" }
         }
@@ -142,7 +142,7 @@ struct MergeTests {
         let network = try TestNetwork(3)
         let cluster = try await start(transport, in: network)
         try await cluster[0].client.expect(#"PUT /api/products/tea {"name": "Tea"}"#)
-        try await cluster.converged(within: .seconds(10))
+        try await cluster.converged()
         let tally = LockedBox(Tally())
         let writers = (0..<6).map { number in
             Task { [client = cluster[number % 3].client] in await Self.increment(on: number % 3, by: client, tally) }
@@ -166,7 +166,7 @@ struct MergeTests {
         }
         tally.update { $0.isOver = true }
         for writer in writers { await writer.value }
-        try await cluster.converged(within: .seconds(30))
+        try await cluster.converged()
 
         let acknowledged = tally.value.acknowledged.reduce(0, +)
         let sums = try await (0..<3).asyncMap {

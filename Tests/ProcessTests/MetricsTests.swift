@@ -9,7 +9,7 @@ import Testing
 @Suite("Metrics of processes", .serialized)
 struct MetricsTests {
     @Test(
-        "the metrics of a cluster show its writes and merges, and a node that was killed", .timeLimit(.minutes(3)),
+        "the metrics of a cluster show its writes and merges, and a node that was killed", .timeLimit(.minutes(5)),
         arguments: Transports.all)
     func cluster(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport)
@@ -19,7 +19,7 @@ struct MetricsTests {
         for index in 0..<40 { try await cluster[0].create("todo-\(index)", "text") }
         for index in 0..<10 { try await cluster[0].update("todo-\(index)", ["completed": true]) }
         for path in ["/todos/99999", "/nowhere"] { _ = try await cluster[0].client.get(path) }
-        try await cluster.converged(count: 40, within: .seconds(10))
+        try await cluster.converged(count: 40)
 
         let writer = try await cluster[0].scrape()
         #expect(writer.fallen(since: before) == [])
@@ -42,7 +42,7 @@ struct MetricsTests {
         let sent = try #require(writer[#"acs_replication_sent_changes_total{way="broadcast"}"#])
         #expect((1...50).contains(sent))
         for index in 1...2 {
-            try await cluster.eventually("all rows and messages are counted", within: .seconds(10)) {
+            try await cluster.eventually("all rows and messages are counted") {
                 let reader = try await cluster[index].scrape()
                 return reader["acs_replication_merged_rows_total"] == 50
                     && reader[#"acs_transport_received_messages_total{channel="replication"}"#] ?? 0 >= sent
@@ -52,13 +52,13 @@ struct MetricsTests {
             #expect(reader[#"acs_transport_received_bytes_total{channel="membership"}"#] ?? 0 > 0)
             #expect(reader[#"acs_membership_members{state="alive"}"#] == 3)
             #expect(reader[#"acs_replication_lag_seconds{peer="node-1"}"#] == 0)
-            try await cluster.eventually("a member is probed", within: .seconds(10)) {
+            try await cluster.eventually("a member is probed") {
                 try await cluster[index].scrape()["acs_membership_probes_total"] ?? 0 > 0
             }
         }
 
         cluster.crash(2)
-        try await cluster.eventually("node-1 counts node-3 as failed", within: .seconds(15)) {
+        try await cluster.eventually("node-1 counts node-3 as failed") {
             let scrape = try await cluster[0].scrape()
             return scrape[#"acs_membership_members{state="failed"}"#] == 1
         }
@@ -70,11 +70,11 @@ struct MetricsTests {
         #expect(after.fallen(since: writer) == [])
 
         try cluster.start(2)
-        try await cluster.allReady()
+        try await cluster.settled()
         let (first, third) = (try await cluster[0].scrape(), try await cluster[2].scrape())
         #expect(first[#"acs_membership_members{state="failed"}"#] == 0)
         #expect(first[#"acs_membership_members{state="alive"}"#] == 3)
-        try await cluster.eventually("node-3 is heard again", within: .seconds(10)) {
+        try await cluster.eventually("node-3 is heard again") {
             try await cluster[0].scrape()[#"acs_replication_lag_seconds{peer="node-3"}"#] != nil
         }
         #expect(third["acs_replication_started_walks_total"] ?? 0 >= 1, "its first sync")
@@ -90,7 +90,7 @@ struct MetricsTests {
         try await cluster.ready(0)
         for index in 0..<200 { try await cluster[0].create("todo-\(index)", String(repeating: "x", count: 100)) }
         try cluster.start(1)
-        try await cluster.allReady()
+        try await cluster.settled()
         let (donor, joiner) = (try await cluster[0].scrape(), try await cluster[1].scrape())
         #expect(joiner[#"acs_replication_walk_rows_total{direction="received"}"#] ?? 0 >= 200)
         #expect(joiner["acs_replication_merged_rows_total"] == 200)

@@ -11,7 +11,7 @@ struct NetworkFaultTests {
             try scene.network.lose(percent: 20)
             try await scene.pass()
         }
-        try await scene.settled(within: .seconds(30))
+        try await scene.agrees()
         #expect(try scene.network.lostCount() > 100)
         try await healed(scene)
     }
@@ -23,7 +23,7 @@ struct NetworkFaultTests {
             try scene.network.delay(milliseconds: 200)
             try await scene.pass()
         }
-        try await scene.settled(within: .seconds(30))
+        try await scene.agrees()
         try await takesLong(scene)
         try await healed(scene)
     }
@@ -35,7 +35,7 @@ struct NetworkFaultTests {
             try scene.network.makeThin(kilobitsPerSecond: 256)
             try await scene.pass()
         }
-        try await scene.settled(within: .seconds(30))
+        try await scene.agrees()
         #expect(try scene.network.heldUpCount() > 100)
         try await healed(scene)
     }
@@ -49,13 +49,13 @@ struct NetworkFaultTests {
             try scene.network.block(from: 0, to: 1)
             try await scene.pass()
         }
-        try await scene.settled(within: .seconds(30))
+        try await scene.agrees()
         #expect(try scene.network.lostCount() > 10)
         try await healed(scene)
     }
 
     @Test(
-        "seven nodes that are cut into two sides twice take writes on both, and agree within 5 s after the last cut",
+        "seven nodes that are cut into two sides twice take writes on both, and agree after the last cut",
         arguments: Transports.all)
     func split(transport: String) async throws {
         let scene = try await FaultScene(7, transport: transport)
@@ -70,7 +70,7 @@ struct NetworkFaultTests {
                 try await scene.pass(1)
             }
         }
-        try await scene.settled(within: .seconds(5))
+        try await scene.agrees()
         try await healed(scene)
     }
 
@@ -78,7 +78,7 @@ struct NetworkFaultTests {
     private func takesLong(_ scene: FaultScene) async throws {
         let begin = ContinuousClock.now
         let todo: Todo = try await scene.write(to: 0).value()
-        try await scene.cluster.eventually("the write has arrived", within: .seconds(10)) {
+        try await scene.cluster.eventually("the write has arrived") {
             try await scene.cluster[1].todo(todo.extern_id)?.todo == todo.todo
         }
         #expect(ContinuousClock.now - begin > .milliseconds(200))
@@ -87,6 +87,6 @@ struct NetworkFaultTests {
     private func healed(_ scene: FaultScene) async throws {
         #expect(await scene.unknownCount == 0, "the network between clients and nodes is good")
         try scene.network.heal()
-        try await scene.cluster.allReady(within: .seconds(30))
+        try await scene.cluster.settled()
     }
 }

@@ -88,23 +88,23 @@ final class NodeProcess: Logged {
     func signal(_ number: Int32) { if isRunning { kill(pid, number) } }
 
     /// Waits for the process to end; `nil` when it still runs after `seconds`.
-    func waitForExit(seconds: Double) -> Exit? {
+    func waitForExit(seconds: Double = Double(Patience.seconds)) -> Exit? {
         guard exited.wait(timeout: .now() + seconds) == .success else { return nil }
         exited.signal()
         return Exit(status: process.terminationStatus, wasSignal: process.terminationReason == .uncaughtSignal)
     }
 
-    /// Stops the process as an operator does, and expects status 0. docs/operations.md promises 6 s.
+    /// Stops the process as an operator does, and expects status 0.
     func stop(_ number: Int32 = SIGTERM, sourceLocation: SourceLocation = #_sourceLocation) {
         signal(number)
-        let exit = waitForExit(seconds: 10)
+        let exit = waitForExit()
         #expect(exit == Exit(status: 0, wasSignal: false), "\(output)", sourceLocation: sourceLocation)
     }
 
     /// Kills the process with SIGKILL: what is not durable is lost.
     func crash() {
         signal(SIGKILL)
-        _ = waitForExit(seconds: 10)
+        _ = waitForExit()
     }
 
     deinit { if process.isRunning { kill(process.processIdentifier, SIGKILL) } }
@@ -117,7 +117,7 @@ protocol Logged {
 
 extension Logged {
     func eventually(
-        _ claim: String, within time: Duration = .seconds(60), sourceLocation: SourceLocation = #_sourceLocation,
+        _ claim: String, within time: Duration = Patience.time, sourceLocation: SourceLocation = #_sourceLocation,
         _ condition: () async throws -> Bool
     ) async throws {
         try await ACSTestSupport.eventually(

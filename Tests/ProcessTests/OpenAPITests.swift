@@ -53,7 +53,7 @@ struct OpenAPITests {
                 ] + phase, in: cluster.directory)
         }
         #expect(cluster.members[0].process?.isRunning == true)
-        try await cluster.eventually("all nodes hold the same", within: .seconds(10)) {
+        try await cluster.eventually("all nodes hold the same") {
             let infos = try await [cluster[0].info(), cluster[1].info(), cluster[2].info()]
             return Set(infos.map(\.fingerprint)).count == 1
         }

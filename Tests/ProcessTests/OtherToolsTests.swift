@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Files that other tools have worked on", .serialized, .timeLimit(.minutes(2)))
+@Suite("Files that other tools have worked on", .serialized, .timeLimit(.minutes(5)))
 struct OtherToolsTests {
     private let cluster: TestCluster
     private var client: HTTPClient { cluster[0].client }
@@ -18,7 +18,7 @@ struct OtherToolsTests {
 
     private func shell(_ line: String) throws {
         let process = try NodeProcess(command: ["/bin/sh", "-ec", line], in: cluster.directory, log: "\(UUID()).log")
-        try #require(process.waitForExit(seconds: 60)?.status == 0, "\(line): \(process.output)")
+        try #require(process.waitForExit()?.status == 0, "\(line): \(process.output)")
     }
 
     /// Runs the commands for files on the stopped node, and then starts it.

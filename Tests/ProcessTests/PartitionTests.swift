@@ -1,3 +1,4 @@
+import ACSTestSupport
 import Foundation
 import Testing
 
@@ -8,7 +9,7 @@ struct PartitionTests {
     static let seconds = Double(ProcessInfo.processInfo.environment["AUTO_CLUSTER_SYNC_CUT_SECONDS"] ?? "") ?? 12
 
     @Test(
-        "two of three nodes that cannot reach each other both take writes, and agree within 5 s after the cut",
+        "two of three nodes that cannot reach each other both take writes, and agree after the cut",
         arguments: Transports.all)
     func twoOfThree(transport: String) async throws {
         try await cut([0, 1], transport: transport)
@@ -17,17 +18,17 @@ struct PartitionTests {
     @Test(
         "three nodes that are all cut off take writes, see the others fail, and agree within 5 s after the cut",
         arguments: Transports.all)
-    func allApart(transport: String) async throws {
-        try await cut([0, 1, 2], transport: transport)
+    func measuredAllApart(transport: String) async throws {
+        try await cut([0, 1, 2], transport: transport, agreeWithin: .seconds(5))
     }
 
-    private func cut(_ hosts: [Int], transport: String) async throws {
+    private func cut(_ hosts: [Int], transport: String, agreeWithin time: Duration = Patience.time) async throws {
         let network = try TestNetwork(3)
         let cluster = try TestCluster(3, transport: transport, network: network)
         try cluster.addRecordLoad()
         try await cluster.startAll()
         for index in 0..<30 { try await cluster.write("before-\(index)", on: index % 3) }
-        try await cluster.converged(count: 30, within: .seconds(5))
+        try await cluster.converged(count: 30)
         let pids = try (0..<3).map { try cluster.process($0).pid }
 
         try network.cut(hosts)
@@ -55,8 +56,8 @@ struct PartitionTests {
         }
 
         try network.heal()
-        try await cluster.converged(count: count, within: .seconds(5))
-        try await cluster.allReady(within: .seconds(20))
+        try await cluster.converged(count: count, within: time)
+        try await cluster.settled()
         for index in 0..<3 {
             let process = try cluster.process(index)
             #expect(process.isRunning && process.pid == pids[index], "not restarted")

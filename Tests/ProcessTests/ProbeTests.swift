@@ -13,10 +13,7 @@ struct ProbeTests {
         #expect(try cluster.directory.command(lines[0], status: 1).contains("no answer"))
         try await cluster.startAll()
         try await cluster[0].create("a", "x")
-        try await cluster.converged(count: 1, within: .seconds(30))
-        try await cluster.eventually("each node has the other in its roster") {
-            try await [0, 1].asyncMap { try await cluster[$0].info().collection.roster.count } == [2, 2]
-        }
+        try await cluster.converged(count: 1)
         for index in 0..<2 { cluster.crash(index) }
 
         // The node opens after `join_timeout`, and cannot know what the other one has.
@@ -28,7 +25,7 @@ struct ProbeTests {
         }
 
         try cluster.start(1)
-        try await cluster.eventually("the first node is synced") { try await cluster[0].info().synced }
+        try await cluster.settled()
         for line in lines { #expect(try cluster.directory.command(line) == "The node is ready and synced.\n") }
     }
 }

@@ -21,8 +21,8 @@ struct ProcessFaultTests {
                 if Bool.random(using: &scene.generator) { try await cluster.ready(victims[0]) }
             }
         }
-        try await cluster.allReady()
-        try await scene.settled(within: .seconds(10))
+        try await cluster.settled()
+        try await scene.agrees()
     }
 
     @Test("nodes that are paused again and again miss nothing", arguments: Transports.all)
@@ -39,8 +39,8 @@ struct ProcessFaultTests {
                 try await scene.pass(.random(in: 0...0.2, using: &scene.generator))
             }
         }
-        try await scene.settled(within: .seconds(10))
-        try await cluster.allReady()
+        try await scene.agrees()
+        try await cluster.settled()
     }
 
     @Test(
@@ -60,7 +60,7 @@ struct ProcessFaultTests {
                 if index == 0 { #expect(try await cluster[0].info().status(of: "node-2") != "alive") }
             }
         }
-        try await scene.settled(within: .seconds(10))
-        try await cluster.allReady()
+        try await scene.agrees()
+        try await cluster.settled()
     }
 }

@@ -100,7 +100,7 @@ final class ProcessLimitTests: SingleNode {
     @Test("A node with too few descriptors ends at its start, and leaves no database")
     func tooFewFiles() throws {
         let node = try start(http(), launcher: ["/usr/bin/env", "prlimit", "--nofile=40:40"])
-        #expect(node.waitForExit(seconds: 20) == NodeProcess.Exit(status: 1, wasSignal: false))
+        #expect(node.waitForExit() == NodeProcess.Exit(status: 1, wasSignal: false))
         #expect(!FileManager.default.fileExists(atPath: directory.appendingPathComponent("node.db").path))
     }
 
@@ -120,7 +120,7 @@ final class ProcessLimitTests: SingleNode {
     }
 
     @Test("A node without free descriptors stays idle, and recovers when there are some again")
-    func usedUpFiles() async throws {
+    func measuredUsedUpFiles() async throws {
         let ports = try FreePorts.take(2)
         let transport = "node: { transport: { kind: udp, bind_addr: \"127.0.0.1:\(ports[0])\" },"
         let node = try await run(http().replacing("node: {", with: transport) + "cluster: { bootstrap: true }\n")

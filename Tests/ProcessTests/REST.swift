@@ -32,6 +32,7 @@ struct Info: Codable {
     var ready: Bool
     var unreachable: String?
     var synced: Bool
+    var settled: Bool?
     var cluster_mode: Bool
     var transport: String?
     var member_count: Int
@@ -41,6 +42,10 @@ struct Info: Codable {
     var collection: Collection
 
     func status(of name: String) -> String? { members.first { $0.name == name }?.status }
+
+    func isSettled(among names: [String]) -> Bool {
+        ready && settled == true && names.allSatisfy { status(of: $0) == "alive" && collection.roster.contains($0) }
+    }
 }
 
 /// What the tests of clusters ask of a node, as values. Any other answer than the usual one is thrown.

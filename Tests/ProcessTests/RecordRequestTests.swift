@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@Suite("Options and headers of requests for records", .serialized, .timeLimit(.minutes(2)))
+@Suite("Options and headers of requests for records", .serialized, .timeLimit(.minutes(5)))
 final class RecordRequestTests: SingleNode {
     private func run() async throws -> NodeProcess {
         try await run(http() + "collections: {notes: {fields: {text: string}, ttl: 1h}, plain: {fields: {}}}")

@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("A node takes back what it gave out", .serialized, .timeLimit(.minutes(2)))
+@Suite("A node takes back what it gave out", .serialized, .timeLimit(.minutes(5)))
 struct RoundTripTests {
     private static let old = """
         {fields: {name: string, size: integer, gone: timestamp, kind: string, price: number, details: json}, ttl: never}
@@ -133,10 +133,10 @@ struct RoundTripTests {
     func expired() async throws {
         try cluster.stop(0)
         try cluster.database(0).run("UPDATE items SET expires_at = strftime('%Y-%m-%dT%H:%M:%fZ', 'now', '+5 seconds')")
-        try await cluster.startAll()
+        try await cluster.start([0])
         try run("backup saved.db")
         try #require(try run("export saved.jsonl --collection items").contains("1 record"))
-        try await cluster.eventually("the record has expired", within: .seconds(20)) {
+        try await cluster.eventually("the record has expired") {
             try await client.get("/api/items/tea").status == 404
         }
         #expect(try run("import saved.jsonl --collection items").contains("Past their expiry"))

@@ -2,15 +2,13 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("SQL tools on the file of a real node", .serialized, .timeLimit(.minutes(2)))
+@Suite("SQL tools on the file of a real node", .serialized, .timeLimit(.minutes(5)))
 struct SQLToolTests {
     private func started() async throws -> TestCluster {
         let cluster = try TestCluster(2, transport: "udp")
         try cluster.declare("{items: {fields: {name: string, at: timestamp, details: json}}}")
         try await cluster.startAll()
-        try await cluster.eventually("records are admitted", within: .seconds(20)) {
-            try await cluster[1].client.send("PUT", "/api/items/first?w=all", "{}").status < 202
-        }
+        #expect(try await cluster[1].client.send("PUT", "/api/items/first?w=all", "{}").status == 201)
         return cluster
     }
 
@@ -42,7 +40,7 @@ struct SQLToolTests {
             try Checkers.run("python", [script.path, path, step], in: directory)
         }
         func peerHas(_ rows: [String]) async throws {
-            try await cluster.eventually("the peer has \(rows)", within: .seconds(20)) {
+            try await cluster.eventually("the peer has \(rows)") {
                 try cluster.database(1).rows("SELECT id, name, at, details FROM items WHERE id <> 'first' ORDER BY id")
                     == rows
             }

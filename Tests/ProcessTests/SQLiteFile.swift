@@ -1,3 +1,4 @@
+import ACSTestSupport
 import CACSSQLite
 import Foundation
 
@@ -62,7 +63,8 @@ struct SQLiteFile: Sendable {
             }
             return SQLITE_OK
         }
-        guard sqlite3_open(path, &handle) == SQLITE_OK, sqlite3_busy_timeout(handle, 5_000) == SQLITE_OK,
+        guard sqlite3_open(path, &handle) == SQLITE_OK,
+            sqlite3_busy_timeout(handle, Int32(Patience.seconds * 1_000)) == SQLITE_OK,
             sqlite3_exec(handle, statements, collect, Unmanaged.passUnretained(rows).toOpaque(), nil) == SQLITE_OK
         else { throw Failed(message: String(cString: sqlite3_errmsg(handle))) }
         return rows.list

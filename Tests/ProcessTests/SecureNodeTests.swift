@@ -48,7 +48,7 @@ struct SecureNodeTests {
     }
 
     @Test("TLS 1.2 and 1.3 are accepted; older versions and requests in clear are refused at once")
-    func versions() async throws {
+    func measuredVersions() async throws {
         let node = try await start("tls: { cert: first.pem, key: first.key }")
         for (version, isSpoken) in [("1.0", false), ("1.1", false), ("1.2", true), ("1.3", true)] {
             let old = ["--tlsv1", "--tls-max", version, "--ciphers", "DEFAULT@SECLEVEL=0"]
@@ -252,7 +252,7 @@ struct SecureNodeTests {
         ] {
             try configure(http)
             let node = try NodeProcess(["-config", "node.yaml"], in: files.directory, log: "\(UUID().uuidString).log")
-            #expect(node.waitForExit(seconds: 20) == NodeProcess.Exit(status: 1, wasSignal: false))
+            #expect(node.waitForExit() == NodeProcess.Exit(status: 1, wasSignal: false))
             #expect(!FileManager.default.fileExists(atPath: files.path("node.db")))
         }
     }

@@ -2,7 +2,7 @@ import Testing
 
 /// Real nodes whose only seed is a name that leads to all of them, as the name of a headless service does.
 /// `SimulationTests` has the same and more in virtual time.
-@Suite("A seed name with several addresses", .serialized, .timeLimit(.minutes(3)), .needsNamespaces)
+@Suite("A seed name with several addresses", .serialized, .timeLimit(.minutes(5)), .needsNamespaces)
 struct SeedNameTests {
     @Test(
         "two halves that started during a cut, and have never met, become one cluster when the cut ends",
@@ -17,7 +17,7 @@ struct SeedNameTests {
         for half in halves {
             for index in half {
                 try await cluster.ready(index)
-                try await cluster.eventually("node \(index + 1) sees its half", within: .seconds(10)) {
+                try await cluster.eventually("node \(index + 1) sees its half") {
                     try await cluster[index].info().members.count { $0.status == "alive" } == 2
                 }
             }
@@ -26,8 +26,8 @@ struct SeedNameTests {
         // Neither half knows of the other.
         for index in 0..<4 { #expect(try await cluster[index].info().members.count == 2) }
         try network.heal()
-        try await cluster.allReady(within: .seconds(60))
-        try await cluster.converged(count: 2, within: .seconds(10))
+        try await cluster.settled()
+        try await cluster.converged(count: 2)
     }
 
     @Test("one living node is enough to join, though the name has three addresses", arguments: Transports.all)
@@ -39,11 +39,11 @@ struct SeedNameTests {
             try cluster.start(index)
             if index == 0 { try await cluster.ready(0) }
         }
-        try await cluster.allReady()
+        try await cluster.settled(isSynced: false)
         try await cluster.write("a", on: 2)
-        try await cluster.converged(count: 1, within: .seconds(5))
+        try await cluster.converged(count: 1)
         try cluster.start(1)
-        try await cluster.allReady()
-        try await cluster.converged(count: 1, within: .seconds(5))
+        try await cluster.settled()
+        try await cluster.converged(count: 1)
     }
 }

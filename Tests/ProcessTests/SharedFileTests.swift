@@ -5,13 +5,13 @@ import Foundation
 import Testing
 
 /// The database file, and the other programs and users that work on it.
-@Suite("A file that others use", .serialized, .timeLimit(.minutes(3)))
+@Suite("A file that others use", .serialized, .timeLimit(.minutes(5)))
 final class SharedFileTests: SingleNode {
     /// The user and the group `nobody`.
     private static let serviceID = 65_534
 
     @Test("a reader of another program does not hold up a stop")
-    func readerAtStop() async throws {
+    func measuredReaderAtStop() async throws {
         let node = try await run(http())
         try await during("BEGIN; SELECT count(*) FROM todos", on: database.path) {
             try await REST(client: client).create("a", "x")
@@ -27,10 +27,10 @@ final class SharedFileTests: SingleNode {
         let rest = REST(client: client)
         try await during("BEGIN; SELECT count(*) FROM todos", on: database.path) {
             try database.run("CREATE TABLE ballast AS SELECT zeroblob(70 << 20)")
-            try await node.eventually("the node warns", within: .seconds(20)) { node.hasLogged("write-ahead log") }
+            try await node.eventually("the node warns") { node.hasLogged("write-ahead log") }
             #expect(try await client.create("a").status == 201)
         }
-        try await node.eventually("the log is empty", within: .seconds(20)) {
+        try await node.eventually("the log is empty") {
             try await rest.scrape().sum("acs_store_log_bytes") < 1e6
         }
     }
@@ -54,13 +54,13 @@ final class SharedFileTests: SingleNode {
         try await leaveHotJournal(after: change)
         let before = try databaseFiles()
         let node = try start(http())
-        #expect(node.waitForExit(seconds: 30)?.status == 1 && node.output.contains(reason), "\(node.output)")
+        #expect(node.waitForExit()?.status == 1 && node.output.contains(reason), "\(node.output)")
         let isUnchanged = try databaseFiles() == before
         #expect(isUnchanged)
     }
 
     @Test("building an index does not hold its keys in memory")
-    func indexMemory() async throws {
+    func measuredIndexMemory() async throws {
         try database.run(
             SQLiteFile.seedSchema + """
                 DROP INDEX idx_todos_extern_id;

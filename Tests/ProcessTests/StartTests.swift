@@ -3,14 +3,14 @@ import Testing
 
 /// Nodes that start while others are down, as after a power cut. A node that may lack data of the cluster does not say
 /// that it is synced. `SimulationTests` has the same in virtual time.
-@Suite("Starts of processes", .serialized, .timeLimit(.minutes(3)))
+@Suite("Starts of processes", .serialized, .timeLimit(.minutes(5)))
 struct StartTests {
     /// Three nodes that all had `count` todos and were killed.
     private func stoppedCluster(_ transport: String, count: Int, joinTimeout: Double = 10) async throws -> TestCluster {
         let cluster = try TestCluster(3, transport: transport, joinTimeout: joinTimeout)
         try await cluster.startAll()
         for number in 0..<count { try await cluster[number % 3].create("todo \(number)", "x") }
-        try await cluster.converged(count: count, within: .seconds(10))
+        try await cluster.converged(count: count)
         for index in 0..<3 { cluster.crash(index) }
         return cluster
     }
@@ -33,13 +33,10 @@ struct StartTests {
         #expect(try await cluster[2].client.get("/todos").status == 503)
         try cluster.start(0)
         try cluster.start(1)
-        try await cluster.eventually("the wiped node is ready", within: .seconds(20)) { await cluster[2].isReady }
+        try await cluster.eventually("the wiped node is ready") { await cluster[2].isReady }
         #expect(try await cluster[2].todos().count == 12)
-        try await cluster.allReady()
-        try await cluster.converged(count: 12, within: .seconds(5))
-        try await cluster.eventually("all are synced", within: .seconds(15)) {
-            try await cluster.running.asyncMap { try await cluster[$0].info().synced }.allSatisfy { $0 }
-        }
+        try await cluster.settled()
+        try await cluster.converged(count: 12)
     }
 
     @Test(
@@ -64,18 +61,17 @@ struct StartTests {
         for index in [0, 2] { try cluster.start(index) }
         for index in [0, 2] { try await cluster.ready(index) }
         try await cluster[0].delete("todo 0")
-        try await cluster.converged(count: 5, within: .seconds(10))
+        try await cluster.converged(count: 5)
         for index in [0, 2] { cluster.crash(index) }
+        // A node that waited for its seeds would outlast the test's patience.
+        try cluster.configure(1, replacing: "join_timeout: 10.0", with: "join_timeout: 100")
         try cluster.start(1)
-        try await cluster.ready(1, within: .seconds(5))
+        try await cluster.ready(1)
         #expect(try await cluster[1].info().synced == false)
         #expect(try await cluster[1].todos().count == 6)
         for index in [0, 2] { try cluster.start(index) }
-        try await cluster.allReady()
-        try await cluster.converged(count: 5, within: .seconds(20))
-        try await cluster.eventually("all are synced", within: .seconds(15)) {
-            try await cluster.running.asyncMap { try await cluster[$0].info().synced }.allSatisfy { $0 }
-        }
+        try await cluster.settled()
+        try await cluster.converged(count: 5)
     }
 
     @Test(
@@ -89,11 +85,11 @@ struct StartTests {
             try cluster.start(index)
         }
         for index in 0..<2 { try await cluster.ready(index) }
-        try await cluster.converged(count: count, within: .seconds(60))
+        try await cluster.converged(count: count)
         for index in 0..<2 { cluster.crash(index) }
         for index in 0..<3 { try cluster.start(index) }
         var isChecked = false
-        try await cluster.eventually("all are ready", within: .seconds(60)) {
+        try await cluster.eventually("all are ready") {
             // The empty node is asked first, so that the answers of the others are not older than its answer.
             let isEmptyOneReady = await cluster[2].isReady
             let areReady = await (0..<2).asyncMap { await cluster[$0].isReady } + [isEmptyOneReady]
@@ -105,6 +101,6 @@ struct StartTests {
             }
             return areReady.allSatisfy { $0 }
         }
-        try await cluster.converged(count: count, within: .seconds(20))
+        try await cluster.converged(count: count)
     }
 }

@@ -3,7 +3,7 @@ import Foundation
 import Testing
 
 /// What real nodes say when they cannot have the cluster's data. `SimulationTests` has more in virtual time.
-@Suite("Nodes that are not synced say so, and why", .serialized, .timeLimit(.minutes(3)))
+@Suite("Nodes that are not synced say so, and why", .serialized, .timeLimit(.minutes(5)))
 struct SyncedTests {
     private static let keys = [1, 2].map { Data(repeating: $0, count: 32).base64EncodedString() }
 
@@ -39,7 +39,7 @@ struct SyncedTests {
             #expect(try await !cluster[index].info().synced)
         }
         try cluster.process(0).signal(SIGCONT)
-        try await cluster.converged(count: 1, within: .seconds(30))
+        try await cluster.converged(count: 1)
         try await cluster.areAllSynced()
     }
 
@@ -77,7 +77,7 @@ struct SyncedTests {
         let cluster = try TestCluster(2, transport: "udp", joinTimeout: 1)
         try await cluster.startAll()
         try await cluster[0].create("a", "x")
-        try await cluster.converged(count: 1, within: .seconds(10))
+        try await cluster.converged(count: 1)
         try await cluster.founded(0..<2)
         for index in [1, 0] { try cluster.stop(index) }
         #expect(try cluster.process(0).hasLogged("keep the database"))
@@ -96,9 +96,9 @@ struct SyncedTests {
     func lostName(transport: String) async throws {
         let cluster = try TestCluster(3, transport: transport, seeds: { _ in [0] })
         for index in 0..<2 { try cluster.start(index) }
-        try await cluster.allReady()
+        try await cluster.settled()
         try cluster.process(1).signal(SIGSTOP)
-        try await cluster.eventually("the member has failed", within: .seconds(30)) {
+        try await cluster.eventually("the member has failed") {
             try await cluster[0].info().status(of: "node-2") == "failed"
         }
         try cluster.configure(2, replacing: "name: node-3", with: "name: node-2")
@@ -128,7 +128,7 @@ struct SyncedTests {
         try cluster.start(0)
         try await cluster.ready(0)
         try await cluster[0].create("forgotten", "x")
-        try await cluster.converged(count: 1, within: .seconds(10))
+        try await cluster.converged(count: 1)
         for index in 0..<3 { try cluster.stop(index) }
 
         try snapshot.write(to: file)
@@ -142,7 +142,7 @@ struct SyncedTests {
         try await cluster.eventually("the delete is collected") { try await cluster[0].info().collection.floor != nil }
         for index in 1...2 { try cluster.start(index) }
         for index in 1...2 {
-            try await cluster.eventually("the member says that it keeps its todos", within: .seconds(30)) {
+            try await cluster.eventually("the member says that it keeps its todos") {
                 try cluster.process(index).hasLogged("takes living todos of this node for deleted")
             }
             #expect(try await cluster[index].todo("forgotten") != nil)
@@ -152,20 +152,20 @@ struct SyncedTests {
         try cluster.removeDatabase(0)
         try cluster.start(0)
         try await cluster.areAllSynced()
-        try await cluster.converged(count: 2, within: .seconds(30))
+        try await cluster.converged(count: 2)
     }
 }
 
 extension TestCluster {
     fileprivate func isClosed(_ index: Int, because reason: String) async throws {
-        try await eventually("\(members[index].name) is not ready: \(reason)", within: .seconds(20)) {
+        try await eventually("\(members[index].name) is not ready: \(reason)") {
             let answer = try await self[index].client.get("/health/ready")
             return answer.status == 503 && answer.text.contains(reason)
         }
     }
 
     fileprivate func areAllSynced() async throws {
-        try await eventually("all are synced", within: .seconds(30)) {
+        try await eventually("all are synced") {
             try await self.running.asyncMap { try await self[$0].info() }.allSatisfy { $0.ready && $0.synced }
         }
     }

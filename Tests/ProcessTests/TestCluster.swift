@@ -1,3 +1,4 @@
+import ACSTestSupport
 import Foundation
 import Testing
 
@@ -19,6 +20,8 @@ final class TestCluster: Logged {
         var configuration: String { "\(name).yaml" }
         var database: String { "\(name).db" }
     }
+
+    private struct Unsettled: Error { var info: Info }
 
     let directory: URL
     private(set) var members: [Member] = []
@@ -147,7 +150,7 @@ final class TestCluster: Logged {
 
     func startAll() async throws {
         for index in members.indices { try start(index) }
-        try await allReady()
+        try await settled()
     }
 
     func stop(_ index: Int) throws { try process(index).stop() }
@@ -171,16 +174,32 @@ final class TestCluster: Logged {
 
     var running: [Int] { members.indices.filter { members[$0].process?.isRunning == true } }
 
-    func ready(_ index: Int, within time: Duration = .seconds(30)) async throws {
+    func ready(_ index: Int, within time: Duration = Patience.time) async throws {
         try await eventually("\(members[index].name) is ready", within: time) { await self[index].isReady }
     }
 
-    /// Waits until every running node is ready and sees every running node alive.
-    func allReady(within time: Duration = .seconds(30)) async throws {
-        for index in running { try await ready(index, within: time) }
+    /// The barrier after a start or a heal. All running nodes are ready, see each other, have each other in their stored
+    /// rosters, and have equal data. Their writers are idle, and have reported all changes.
+    ///
+    /// - Parameter isSynced: whether to wait for that too. Nodes that miss a seed or a replica cannot become synced.
+    func settled(isSynced: Bool = true, sourceLocation: SourceLocation = #_sourceLocation) async throws {
+        let indices = running
+        try await eventually("the nodes are settled", sourceLocation: sourceLocation) {
+            let infos = try await indices.asyncMap { try await self[$0].info() }
+            let names = infos.map(\.node_name)
+            let late = infos.first { !$0.isSettled(among: names) || (isSynced && !$0.synced) }
+            if let late { throw Unsettled(info: late) }
+            return Set(infos.map(\.fingerprint)).count == 1
+        }
+    }
+
+    /// Waits until every running node is ready and sees every running node alive. For a cluster that cannot settle,
+    /// since a fault or a load goes on, and for claims about the moment of readiness.
+    func allReady() async throws {
+        for index in running { try await ready(index) }
         let names = running.map { members[$0].name }
         for index in running {
-            try await eventually("\(members[index].name) sees all alive", within: time) {
+            try await eventually("\(members[index].name) sees all alive") {
                 let info = try await self[index].info()
                 return names.allSatisfy { info.status(of: $0) == "alive" }
             }
@@ -189,7 +208,7 @@ final class TestCluster: Logged {
 
     /// Waits until all running nodes have `count` todos (where given) and equal fingerprints. Then checks that their
     /// todos are equal, `id` aside, and that the records of a `RecordLoad` are right.
-    func converged(count: Int? = nil, within time: Duration) async throws {
+    func converged(count: Int? = nil, within time: Duration = Patience.time) async throws {
         try await eventually("nodes agree on \(count.map(String.init) ?? "all") todos", within: time) {
             let infos = try await self.running.asyncMap { try await self[$0].info() }
             // An unreachable node is not ready, and serves all the same.

@@ -8,7 +8,7 @@ extension URL {
     func command(_ line: String, status: Int32 = 0, sourceLocation: SourceLocation = #_sourceLocation) throws -> String
     {
         let process = try NodeProcess(line.split(separator: " ").map(String.init), in: self, log: "\(UUID()).log")
-        let exit = process.waitForExit(seconds: 60)
+        let exit = process.waitForExit()
         try #require(
             exit == NodeProcess.Exit(status: status, wasSignal: false), "\(line): \(process.output)",
             sourceLocation: sourceLocation)

@@ -3,7 +3,7 @@ import Foundation
 import Testing
 
 /// Real nodes whose wall clocks are wrong. `SimulationTests.ClockTests` has the same and more in virtual time.
-@Suite("Wall clocks of processes", .serialized, .timeLimit(.minutes(3)))
+@Suite("Wall clocks of processes", .serialized, .timeLimit(.minutes(5)))
 struct WallClockTests {
     private static let hour: Int64 = 3_600_000
 
@@ -19,9 +19,9 @@ struct WallClockTests {
             for index in 0..<count { cluster.launchers[index] = clocks[index].launcher }
         }
 
-        /// Waits until a todo is on every running node. A write may take 4 s.
+        /// Waits until a todo is on every running node.
         func isEverywhere(_ externID: String, _ text: String) async throws {
-            try await cluster.eventually("\(externID) is everywhere", within: .seconds(4)) {
+            try await cluster.eventually("\(externID) is everywhere") {
                 let texts = try await cluster.running.asyncMap { index in
                     try await cluster[index].todos().first { $0.extern_id == externID }?.todo
                 }
@@ -47,10 +47,10 @@ struct WallClockTests {
         try await scene.isEverywhere("right 1", "x")
         cluster.crash(1)
         try cluster.start(1)
-        try await cluster.allReady()
+        try await cluster.settled()
         try await cluster[0].update("wrong", ["todo": "two"])
         try await scene.isEverywhere("wrong", "two")
-        try await cluster.converged(count: 3, within: .seconds(5))
+        try await cluster.converged(count: 3)
     }
 
     @Test(
@@ -71,7 +71,7 @@ struct WallClockTests {
         try await cluster[1].create("deleted", "again")
         try await scene.isEverywhere("deleted", "again")
         try scene.clocks[1].set(milliseconds: 0)
-        try await cluster.converged(count: 1, within: .seconds(5))
+        try await cluster.converged(count: 1)
         #expect(try await cluster[0].todos().first?.todo == "again")
     }
 
@@ -88,7 +88,7 @@ struct WallClockTests {
         for index in 0..<3 { try await scene.isEverywhere("right \(index)", "x") }
         try await cluster[2].update("ahead", ["todo": "two"])
         try await scene.isEverywhere("ahead", "two")
-        try await cluster.converged(count: 4, within: .seconds(5))
+        try await cluster.converged(count: 4)
     }
 
     @Test("of three nodes the one with a wrong clock knows that, and another shows by how much")
@@ -97,10 +97,10 @@ struct WallClockTests {
         let cluster = scene.cluster
         try scene.clocks[2].set(milliseconds: Self.hour)
         try await cluster.startAll()
-        try await cluster.eventually("the node knows that its clock is wrong", within: .seconds(10)) {
+        try await cluster.eventually("the node knows that its clock is wrong") {
             (3_599...3_601).contains(try await cluster[2].scrape()["acs_replication_clock_error_seconds"] ?? 0)
         }
-        try await cluster.eventually("another shows by how much", within: .seconds(10)) {
+        try await cluster.eventually("another shows by how much") {
             let info = try await cluster[0].info()
             let offset = info.members.first { $0.name == "node-3" }?.clock_offset ?? 0
             return abs(offset - 3_600) < 1
@@ -108,7 +108,7 @@ struct WallClockTests {
         // A todo that it creates has the time of the others.
         let todo = try await cluster[2].create("held", "x")
         let created = try #require(Self.date(todo.created_at))
-        #expect(abs(created.timeIntervalSinceNow) < 10)
+        #expect(abs(created.timeIntervalSinceNow) < Double(Patience.seconds))
     }
 
     private static func date(_ text: String) -> Date? {

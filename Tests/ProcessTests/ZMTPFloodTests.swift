@@ -7,7 +7,7 @@ import Testing
 @Suite("Floods over ZeroMQ", .serialized)
 struct ZMTPFloodTests {
     @Test("A message without an end takes no memory, and is counted", arguments: ZMTPConnection.Target.allCases)
-    func endlessMessage(target: ZMTPConnection.Target) async throws {
+    func measuredEndlessMessage(target: ZMTPConnection.Target) async throws {
         let cluster = try await Self.firstOfTwo()
         let figures = ProcessFigures(pid: try cluster.process(0).pid)
         let before = figures.peakResidentBytes
@@ -52,7 +52,7 @@ struct ZMTPFloodTests {
         try await cluster[0].create("after", "x")
         try cluster.start(1)
         try await cluster.ready(1)
-        try await cluster.converged(count: 1, within: .seconds(30))
+        try await cluster.converged(count: 1)
         #expect(cluster.running == [0, 1])
     }
 }

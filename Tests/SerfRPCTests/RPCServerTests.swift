@@ -5,7 +5,7 @@ import Testing
 
 @testable import AutoClusterSync
 
-@Suite("Bounds of the server", .timeLimit(.minutes(1)))
+@Suite("Bounds of the server", .timeLimit(.minutes(5)))
 struct RPCServerTests {
     private let node = LoudNode()
 

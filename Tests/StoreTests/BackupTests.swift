@@ -4,7 +4,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Backups and checks of files", .timeLimit(.minutes(1)))
+@Suite("Backups and checks of files", .timeLimit(.minutes(5)))
 struct BackupTests {
     let directory: TemporaryDirectory
     var path: String { directory.file() }

@@ -7,7 +7,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Writes of other programs cost what they change", .timeLimit(.minutes(1)))
+@Suite("Writes of other programs cost what they change", .timeLimit(.minutes(5)))
 struct ChangeLogTests {
     private let directory: TemporaryDirectory
     private let clock = TestClock()

@@ -7,7 +7,7 @@ import ACSTestSupport
 import Testing
 import Transport
 
-@Suite("The cluster that a database belongs to", .timeLimit(.minutes(1)))
+@Suite("The cluster that a database belongs to", .timeLimit(.minutes(5)))
 struct ClusterRecordTests {
     private let directory: TemporaryDirectory
     private let member = KnownMember(

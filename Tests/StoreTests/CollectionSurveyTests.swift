@@ -4,7 +4,7 @@ import ACSRuntime
 import Dispatch
 import Testing
 
-@Suite("Figures of collections", .timeLimit(.minutes(2)))
+@Suite("Figures of collections", .timeLimit(.minutes(5)))
 struct CollectionSurveyTests {
     private func patientSurvey() -> CollectionSurvey { CollectionSurvey(patience: .seconds(120)) }
 

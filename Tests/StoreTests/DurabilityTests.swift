@@ -5,7 +5,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Durability", .timeLimit(.minutes(1)))
+@Suite("Durability", .timeLimit(.minutes(5)))
 struct DurabilityTests {
     let directory: TemporaryDirectory
     let clock = TestClock()

@@ -4,7 +4,7 @@ import ACSTestSupport
 import Testing
 import Transport
 
-@Suite("The time of a write by SQL", .timeLimit(.minutes(1)))
+@Suite("The time of a write by SQL", .timeLimit(.minutes(5)))
 struct EditTimeTests {
     /// What the node does between the writes of another program and the moment at which it notices them.
     enum Life: CaseIterable { case running, stopped, killed }

@@ -5,7 +5,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Lists side by side", .timeLimit(.minutes(1)))
+@Suite("Lists side by side", .timeLimit(.minutes(5)))
 struct FairReadingTests {
     private typealias Query = Task<StoreError?, Never>
 

@@ -3,7 +3,7 @@ import ACSReplication
 import Foundation
 import Testing
 
-@Suite("Files that are taken away", .timeLimit(.minutes(1)))
+@Suite("Files that are taken away", .timeLimit(.minutes(5)))
 struct FileRecoveryTests {
     let directory: TemporaryDirectory
     var path: String { directory.file() }

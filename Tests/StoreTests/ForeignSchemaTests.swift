@@ -3,7 +3,7 @@ import ACSReplication
 import ACSTestSupport
 import Testing
 
-@Suite("What other programs do to the tables", .timeLimit(.minutes(1)))
+@Suite("What other programs do to the tables", .timeLimit(.minutes(5)))
 struct ForeignSchemaTests {
     /// SQL for an index whose function or collation only its own program has.
     private static func unknown(_ index: String, as known: String, _ unknown: String) -> String {

@@ -5,7 +5,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Collection in the store", .timeLimit(.minutes(1)))
+@Suite("Collection in the store", .timeLimit(.minutes(5)))
 struct GarbageCollectionTests {
     let directory: TemporaryDirectory
     var path: String { directory.file() }

@@ -6,7 +6,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Damage to an index alone", .timeLimit(.minutes(1)))
+@Suite("Damage to an index alone", .timeLimit(.minutes(5)))
 struct IndexDamageTests {
     let directory: TemporaryDirectory
     let clock = TestClock()

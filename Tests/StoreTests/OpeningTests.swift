@@ -5,7 +5,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Opening a database", .timeLimit(.minutes(1)))
+@Suite("Opening a database", .timeLimit(.minutes(5)))
 struct OpeningTests {
     let directory: TemporaryDirectory
     var path: String { directory.file() }

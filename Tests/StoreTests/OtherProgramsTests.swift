@@ -3,7 +3,7 @@ import ACSReplication
 import ACSTestSupport
 import Testing
 
-@Suite("A store beside other programs", .timeLimit(.minutes(1)))
+@Suite("A store beside other programs", .timeLimit(.minutes(5)))
 struct OtherProgramsTests {
     @Test(
         "The tables tell the version of a file whose header was cleared",

@@ -6,7 +6,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Writes of other programs, and damage", .timeLimit(.minutes(1)))
+@Suite("Writes of other programs, and damage", .timeLimit(.minutes(5)))
 struct OutsideChangeTests {
     let directory: TemporaryDirectory
     let clock = TestClock()

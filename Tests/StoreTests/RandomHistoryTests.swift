@@ -4,7 +4,7 @@ import ACSTestSupport
 import Testing
 import Transport
 
-@Suite("Random histories", .timeLimit(.minutes(2)))
+@Suite("Random histories", .timeLimit(.minutes(5)))
 struct RandomHistoryTests {
     @Test("Random writes and merges have the same results as in the replica in memory", arguments: 1...6)
     func sameAsOracle(seed: Int) async throws {

@@ -73,7 +73,7 @@ enum StoreKind: CaseIterable {
 }
 
 /// What the replication engine expects of every replica store.
-@Suite("Replica store", .timeLimit(.minutes(2)))
+@Suite("Replica store", .timeLimit(.minutes(5)))
 struct ReplicaStoreTests {
     let clock = TestClock()
 

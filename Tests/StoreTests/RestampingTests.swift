@@ -5,7 +5,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Surveys of stamps, and restamping", .timeLimit(.minutes(1)))
+@Suite("Surveys of stamps, and restamping", .timeLimit(.minutes(5)))
 struct RestampingTests {
     private static let now: Int64 = 1_767_323_045_678
     private static let cut = now - 24 * 3_600_000

@@ -6,7 +6,7 @@ import Transport
 
 @testable import ACSStore
 
-@Suite("The saved tree", .timeLimit(.minutes(1)))
+@Suite("The saved tree", .timeLimit(.minutes(5)))
 struct SavedTreeTests {
     private let directory: TemporaryDirectory
     private var path: String { directory.file() }

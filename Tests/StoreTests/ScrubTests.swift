@@ -4,7 +4,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("Scrub", .timeLimit(.minutes(1)))
+@Suite("Scrub", .timeLimit(.minutes(5)))
 struct ScrubTests {
     let directory: TemporaryDirectory
     var path: String { directory.file() }

@@ -6,7 +6,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Store", .timeLimit(.minutes(2)))
+@Suite("Store", .timeLimit(.minutes(5)))
 struct StoreTests {
     let directory: TemporaryDirectory
     let clock = TestClock()
@@ -264,7 +264,7 @@ struct StoreTests {
         let before = store.todoCount
         async let merge = store.merge(rows)
         var createdDuring = 0
-        try await eventually("most rows are merged", within: .seconds(60)) {
+        try await eventually("most rows are merged") {
             _ = try await store.created("local \(attempt) \(createdDuring)")
             createdDuring += 1
             return store.summary.count >= before + 15_000

@@ -5,7 +5,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Taking over the seed's database", .timeLimit(.minutes(1)))
+@Suite("Taking over the seed's database", .timeLimit(.minutes(5)))
 struct TakeoverTests {
     let directory: TemporaryDirectory
     let clock = TestClock()

@@ -7,7 +7,7 @@ import Foundation
 import Testing
 import Transport
 
-@Suite("Writes that wait", .timeLimit(.minutes(1)))
+@Suite("Writes that wait", .timeLimit(.minutes(5)))
 struct WaitingWriteTests {
     let directory: TemporaryDirectory
     let clock = TestClock()
@@ -39,7 +39,7 @@ struct WaitingWriteTests {
 
     /// `eventually`, for a thread that may block.
     private func block(_ claim: Comment, until condition: () -> Bool) throws {
-        let deadline = ContinuousClock.now + .seconds(20)
+        let deadline = ContinuousClock.now + Patience.time
         while !condition(), ContinuousClock.now < deadline { usleep(1_000) }
         try #require(condition(), claim)
     }

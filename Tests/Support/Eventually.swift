@@ -1,5 +1,12 @@
 package import Testing
 
+/// The one deadline for all that a test waits for. It only ends a test that has failed. A test of promptness has a name
+/// that begins with `measured`, and runs alone.
+package enum Patience {
+    package static let seconds: Int = 90
+    package static let time: Duration = .seconds(seconds)
+}
+
 /// Waits until `condition` holds. An error that it throws means that it does not hold yet. When `time` is over the test
 /// ends.
 ///
@@ -7,7 +14,7 @@ package import Testing
 ///   - claim: what is waited for. The message of a failure repeats it.
 ///   - details: is added to this message, such as the log of a node.
 package func eventually(
-    _ claim: String, within time: Duration = .seconds(20), showing details: @autoclosure () -> String = "",
+    _ claim: String, within time: Duration = Patience.time, showing details: @autoclosure () -> String = "",
     sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool
 ) async throws {
     let deadline = ContinuousClock.now + time

@@ -7,7 +7,7 @@ import TransportUDP
 import TransportZMQ
 
 /// The promises of plugins that declare `followsKeyring`.
-@Suite("Keyrings of transports", .timeLimit(.minutes(1)))
+@Suite("Keyrings of transports", .timeLimit(.minutes(5)))
 struct KeyringTests {
     private static let plugins: [TransportPlugin] = [.udp, .zmq]
 

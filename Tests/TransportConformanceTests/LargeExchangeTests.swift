@@ -20,8 +20,8 @@ struct LargeExchangeTests {
 
     @Test(
         "100 MB pass in order, unchanged and in bounded memory to a reader that is slow at first",
-        .timeLimit(.minutes(2)), arguments: Conformance.chosen(allPlugins).map(\.name), [false, true])
-    func slowReader(plugin: String, hasKey: Bool) async {
+        .timeLimit(.minutes(5)), arguments: Conformance.chosen(allPlugins).map(\.name), [false, true])
+    func measuredSlowReader(plugin: String, hasKey: Bool) async {
         let result = await #expect(processExitsWith: .success, observing: [\.standardOutputContent]) {
             [plugin = plugin as String, hasKey = hasKey as Bool] in
             let tested = try #require(allPlugins.first { $0.name == plugin })

@@ -4,7 +4,7 @@ import Testing
 import Transport
 import TransportKit
 
-@Suite("The exchange pipe", .timeLimit(.minutes(1)))
+@Suite("The exchange pipe", .timeLimit(.minutes(5)))
 struct ExchangePipeTests {
     /// Records the signals to the owner.
     private final class Heard: ExchangePipeOwner, @unchecked Sendable {

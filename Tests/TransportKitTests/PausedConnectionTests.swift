@@ -3,7 +3,7 @@ import Testing
 import Transport
 import TransportKit
 
-@Suite("A connection whose user does not read", .timeLimit(.minutes(1)))
+@Suite("A connection whose user does not read", .timeLimit(.minutes(5)))
 struct PausedConnectionTests {
     @Test("A reset does not keep its thread busy, and is told when the user reads on")
     func reset() async throws {

@@ -5,7 +5,7 @@ import Testing
 import Transport
 import TransportKit
 
-@Suite("Connections of a stream plugin", .timeLimit(.minutes(1)))
+@Suite("Connections of a stream plugin", .timeLimit(.minutes(5)))
 struct StreamConnectionTests {
     /// A small plugin: one thread that owns a listener, its accepted connections and its dialled ones.
     ///

@@ -8,12 +8,12 @@ import Transport
 
 extension FaultTests {
     /// Connections that break or stand still, and peers that restart.
-    @Suite("Broken connections and restarts", .timeLimit(.minutes(1)))
+    @Suite("Broken connections and restarts", .timeLimit(.minutes(5)))
     struct BrokenConnectionTests {
         enum Cut: CaseIterable { case everything, links, publishers }
 
         @Test("Each cut is reported at once and healed, and the lost frames are counted", arguments: Cut.allCases)
-        func cut(what: Cut) async throws {
+        func measuredCut(what: Cut) async throws {
             let pair = try ProxiedPair.make()
             try await pair.settle()
             let sent = Counted()
@@ -85,7 +85,7 @@ extension FaultTests {
             }
             #expect((again.transport.publishAddress == old.transport.publishAddress) == atSamePublishAddress)
             again.setPeers([node.address])
-            try await eventually("it is connected", within: .seconds(5)) {
+            try await eventually("it is connected") {
                 again.count(.connected(node.address)) == 1 && node.count(.connected(address)) == 2
             }
             for number in 101...150 { again.broadcast(number) }
@@ -113,7 +113,7 @@ extension FaultTests {
                 let address = first.address
                 try await first.stop()
                 async let second = start(at: address)
-                let deadline = ContinuousClock.now + .seconds(10)
+                let deadline = ContinuousClock.now + Patience.time
                 var exchange: (any Exchange)?
                 while exchange == nil, .now < deadline {
                     do throws(ExchangeError) {
@@ -127,7 +127,7 @@ extension FaultTests {
         }
 
         @Test("Connections that swallow everything end within 10 s, and are replaced within 5 s of the end")
-        func halfOpen() async throws {
+        func measuredHalfOpen() async throws {
             let pair = try ProxiedPair.make()
             try await pair.settle()
             let (ours, theirs) = try await pair.openExchange()

@@ -9,10 +9,10 @@ import Transport
 
 extension FaultTests {
     /// How much a node sends to a peer that confirms neither arrival nor reading, and how much it accepts.
-    @Suite("Credit of exchanges on the wire", .timeLimit(.minutes(1)))
+    @Suite("Credit of exchanges on the wire", .timeLimit(.minutes(5)))
     struct CreditTests {
         @Test("A peer that gives no credit gets one window; after its end everything is freed")
-        func noCredit() async throws {
+        func measuredNoCredit() async throws {
             let (node, context) = (try RunningNode(), try RawContext())
             let fake = try FakeAcceptor(context)
             let (sender, sent) = Self.sendForEver(from: node, to: fake.address, bytes: 65_536)
@@ -31,7 +31,7 @@ extension FaultTests {
         }
 
         @Test("A peer that gives credit but confirms no arrival gets 1 MiB over all exchanges")
-        func nothingArrived() async throws {
+        func measuredNothingArrived() async throws {
             let (node, context) = (try RunningNode(), try RawContext())
             let fake = try FakeAcceptor(context)
             let senders = (0..<8).map { _ in Self.sendForEver(from: node, to: fake.address, bytes: 20_000) }
@@ -55,7 +55,7 @@ extension FaultTests {
         }
 
         @Test("A full window of unconfirmed data costs no processor time")
-        func fullWindowIsIdle() async {
+        func measuredFullWindowIsIdle() async {
             await #expect(processExitsWith: .success) {
                 let (node, context) = (try RunningNode(), try RawContext())
                 let fake = try FakeAcceptor(context)
@@ -129,7 +129,7 @@ extension FaultTests {
         }
 
         @Test("When a dialling peer is gone, the node frees what that peer had not read")
-        func deadDialler() async throws {
+        func measuredDeadDialler() async throws {
             let (node, context) = (try RunningNode(), try RawContext())
             let fake = try FakeDialler(context, to: node.address)
             try await fake.greet()

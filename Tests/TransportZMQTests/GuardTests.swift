@@ -11,7 +11,7 @@ import Transport
 
 extension FaultTests {
     /// What `zmq_guard.c` keeps from libzmq.
-    @Suite("The guard of libzmq", .timeLimit(.minutes(1)))
+    @Suite("The guard of libzmq", .timeLimit(.minutes(5)))
     struct GuardTests {
         private static let kinds: [SocketKind] = [.router, .dealer, .publisher, .subscriber]
 
@@ -77,7 +77,7 @@ extension FaultTests {
         @Test(
             "A peer that speaks ZMTP 1 or 2 is disconnected",
             arguments: [[1, 0], [0xff, 0, 0, 0, 0, 0, 0, 0, 1, 0x7f, 1, 5]])
-        func oldVersions(greeting: [UInt8]) async throws {
+        func measuredOldVersions(greeting: [UInt8]) async throws {
             let node = try RunningNode()
             let connection = cs_connect_stream(node.address.hostBytes, 4, node.address.port, [], 0)
             defer { close(connection) }

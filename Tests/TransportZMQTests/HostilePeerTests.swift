@@ -9,7 +9,7 @@ import Transport
 
 extension FaultTests {
     /// Peers that break the protocol: every violation is counted, and honest peers are not affected.
-    @Suite("Hostile peers", .timeLimit(.minutes(1)))
+    @Suite("Hostile peers", .timeLimit(.minutes(5)))
     struct HostilePeerTests {
         private static let inputCount = 20_000
 
@@ -175,11 +175,11 @@ extension FaultTests {
             for _ in 0..<40 {
                 let fake = try FakeDialler(context, to: node.address)
                 // Beyond the limit a peer may have to wait, but not for ever.
-                guard (try? await fake.greet()) != nil else { break }
+                guard (try? await fake.greet(within: .seconds(5))) != nil else { break }
                 fake.socket.close()
             }
             let honest = try RunningNode()
-            try await eventually("an honest peer comes in", within: .seconds(10)) {
+            try await eventually("an honest peer comes in") {
                 await exchangeError(honest, with: node.address) == nil
             }
         }

@@ -81,7 +81,7 @@ struct OverlayTests {
 }
 
 extension FaultTests {
-    @Suite("A node with many peers", .timeLimit(.minutes(1)))
+    @Suite("A node with many peers", .timeLimit(.minutes(5)))
     struct LargeClusterTests {
         /// Peers at which no node listens.
         private func absent(_ count: Int) -> [PeerAddress] {

@@ -6,7 +6,7 @@ import Testing
 
 extension FaultTests {
     /// The owner thread may be slower than libzmq's own thread, and find a frame and the end of its connection at once.
-    @Suite("The last frame of a connection", .timeLimit(.minutes(1)))
+    @Suite("The last frame of a connection", .timeLimit(.minutes(5)))
     struct LastFrameTests {
         @Test("A frame can be read after its connection has ended", arguments: [SocketKind.dealer, .subscriber])
         func afterEnd(kind: SocketKind) async throws {

@@ -10,7 +10,7 @@ extension FaultTests {
     @Suite("Leaks and idleness")
     struct LeakTests {
         @Test("Peers that come and go leave no descriptors, threads, memory or open exchanges behind")
-        func comingAndGoing() async {
+        func measuredComingAndGoing() async {
             let result = await #expect(processExitsWith: .success, observing: [\.standardErrorContent]) {
                 let variable = ProcessInfo.processInfo.environment["AUTO_CLUSTER_SYNC_LEAK_ROUNDS"]
                 let rounds = variable.flatMap { Int($0) } ?? 150
@@ -33,7 +33,7 @@ extension FaultTests {
         }
 
         @Test("Thousands of dead addresses leave nothing behind")
-        func deadAddresses() async {
+        func measuredDeadAddresses() async {
             let result = await #expect(processExitsWith: .success, observing: [\.standardErrorContent]) {
                 let hub = try RunningNode()
                 func dial(_ rounds: Range<Int>) async throws {
@@ -62,7 +62,7 @@ extension FaultTests {
         }
 
         @Test("A settled cluster of three is idle, even with a dead and a silent peer")
-        func idleness() async {
+        func measuredIdleness() async {
             let result = await #expect(processExitsWith: .success, observing: [\.standardErrorContent]) {
                 let nodes = [try RunningNode(), try RunningNode(), try RunningNode()]
                 try await settle(nodes)
@@ -93,7 +93,7 @@ extension FaultTests {
         private static func joinLeaveAndClose(_ hub: RunningNode, _ round: Int) async throws {
             let before = OwnFigures.now.descriptors
             try await joinAndLeave(hub, round)
-            try await eventually("nothing is left", within: .seconds(5)) {
+            try await eventually("nothing is left") {
                 hub.transport.stats.openExchanges == 0 && OwnFigures.now.descriptors <= before
             }
         }

@@ -8,7 +8,7 @@ import TransportKit
 
 extension FaultTests {
     /// Where a node tells its peers that it publishes.
-    @Suite("Addresses of publishers", .timeLimit(.minutes(1)))
+    @Suite("Addresses of publishers", .timeLimit(.minutes(5)))
     struct PublishAddressTests {
         /// Two nodes that reach each other at other addresses and ports than those they are bound to.
         private struct MappedPair {

@@ -8,7 +8,7 @@ import Transport
 
 extension FaultTests {
     /// Silent losses of PUB/SUB, and how the plugin handles them.
-    @Suite("Slow joiners and slow subscribers", .timeLimit(.minutes(1)))
+    @Suite("Slow joiners and slow subscribers", .timeLimit(.minutes(5)))
     struct PublishingTests {
         @Test("Once the publisher reports a joiner as connected, every lost frame is counted")
         func slowJoiner() async throws {
@@ -52,7 +52,7 @@ extension FaultTests {
         }
 
         @Test("A subscriber that never reads costs the others nothing, and the publisher no more than its mark")
-        func deafSubscriber() async {
+        func measuredDeafSubscriber() async {
             await #expect(processExitsWith: .success) {
                 let nodes = [try RunningNode(), try RunningNode(), try RunningNode()]
                 try await settle(nodes)

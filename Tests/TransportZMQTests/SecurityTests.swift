@@ -10,7 +10,7 @@ import Transport
 
 extension FaultTests {
     /// Which clients may connect to a node with a key, and which versions work together.
-    @Suite("Keys and versions on the wire", .timeLimit(.minutes(1)))
+    @Suite("Keys and versions on the wire", .timeLimit(.minutes(5)))
     struct SecurityTests {
         /// The keys that a foreign socket has.
         enum Knowledge: CaseIterable {

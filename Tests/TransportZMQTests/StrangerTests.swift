@@ -11,7 +11,7 @@ import Transport
 
 extension FaultTests {
     /// Peers that are not members, or do not behave like one: they neither end a node nor keep others out.
-    @Suite("Strangers", .timeLimit(.minutes(1)))
+    @Suite("Strangers", .timeLimit(.minutes(5)))
     struct StrangerTests {
         @Test("The numbers that a ROUTER gives to connections are unpredictable")
         func numbers() throws {

@@ -7,7 +7,7 @@ import Transport
 
 extension FaultTests {
     /// Unicasts over links: several in one frame, and the limit of those on their way.
-    @Suite("Unicasts over links", .timeLimit(.minutes(1)))
+    @Suite("Unicasts over links", .timeLimit(.minutes(5)))
     struct UnicastTests {
         /// The messages of a frame with unicasts, and the frame's cost.
         private static func contents(of message: LinkMessage?) -> (channel: Channel, messages: [[UInt8]], cost: Int)? {

@@ -1,10 +1,8 @@
 """A headless Chromium, driven by the DevTools protocol over a pipe."""
 import base64, fcntl, json, os, select, shutil, subprocess, time
 
-from .nodes import Failure
+from .nodes import PATIENCE_SECONDS, Failure
 
-# A machine that runs other tests can be this slow. Only a fault waits that long.
-PATIENCE_SECONDS = 30
 KEY_CODES = {"Tab": 9, "Enter": 13, "Escape": 27, " ": 32, "ArrowUp": 38, "ArrowRight": 39, "ArrowDown": 40,
              "Delete": 46, "n": 78, "/": 191}
 
@@ -83,7 +81,7 @@ class Browser:
 
     def read(self):
         while b"\0" not in self.buffer:
-            if not select.select([self.answers], [], [], 3 * PATIENCE_SECONDS)[0]:
+            if not select.select([self.answers], [], [], PATIENCE_SECONDS)[0]:
                 raise Failure("chromium does not answer")
             if not (data := os.read(self.answers, 1 << 16)):
                 raise Failure("chromium ended")

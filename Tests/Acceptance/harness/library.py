@@ -7,7 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from .nodes import ROOT, TETHERED, Failure, keep_logs, require
+from .nodes import PATIENCE_SECONDS, ROOT, TETHERED, Failure, keep_logs, require
 
 
 def block(page: str, beginning: str) -> str:
@@ -45,7 +45,7 @@ def run_cluster(folder: Path, executable: Path) -> None:
             command = [*TETHERED, "stdbuf", "-oL", str(executable), *arguments]
             process = stack.enter_context(subprocess.Popen(command, cwd=folder, stdout=output, stderr=output))
             stack.callback(process.kill)
-        end = time.monotonic() + 60
+        end = time.monotonic() + PATIENCE_SECONDS
         while not all(text in log.read_text() for log in logs for text in wanted):
             require(time.monotonic() < end, "a node lacks a product")
             time.sleep(0.05)

@@ -5,7 +5,7 @@ from typing import Any, Callable, Iterator, TextIO
 from .ports import free_port
 
 ROOT: pathlib.Path = pathlib.Path(__file__).resolve().parents[3]
-# An unoptimised build of a release on a busy machine needs a part of this.
+# The one deadline for all that a test waits for. A test of promptness has the marker `measured`, and runs alone.
 PATIENCE_SECONDS: float = 90
 # A request may have been carried out or not.
 NO_ANSWER: tuple[type[Exception], ...] = (OSError, http.client.HTTPException)
@@ -206,15 +206,39 @@ class Node(Endpoint):
 
 
 def start_cluster(nodes: list[Node], executable: str) -> None:
-    """Starts empty nodes that are each other's seeds, and waits until they are synced."""
+    """Starts empty nodes that are each other's seeds, and waits until they are settled."""
     for node in nodes:
         node.settings["cluster"]["seeds"] = [seed.address for seed in nodes]
         node.start(executable)
-    await_whole(nodes)
+    await_settled(nodes)
+
+
+def await_settled(nodes: list[Node]) -> None:
+    """The barrier after a start or a heal. The nodes are synced, see each other, have each other in their stored
+    rosters, and have equal data. Their writers are idle, and have reported all changes."""
+    infos: list[Any] = []
+
+    def is_settled(info: Any) -> bool:
+        names = {each["node_name"] for each in infos}
+        alive = {member["name"] for member in info["members"] if member["status"] == "alive"}
+        # Release 0.1.0 and a node that stands alone store no roster. Releases up to 0.5.0 do not tell `settled`.
+        roster = info["collection"]["roster"] if info["cluster_mode"] and "collection" in info else names
+        return bool(info["ready"] and info["synced"] and info.get("settled", True) and names <= alive & set(roster))
+
+    def holds() -> bool:
+        infos[:] = [node.info() for node in nodes]
+        return all(map(is_settled, infos)) and len({info["fingerprint"] for info in infos}) == 1
+
+    for node in nodes:
+        node.await_synced()
+    try:
+        eventually("the nodes are settled", holds)
+    except Failure as failure:
+        raise Failure(f"{failure}: {infos}") from None
 
 
 def await_whole(nodes: list[Node]) -> None:
-    """Waits until the nodes are synced, and each sees the others alive."""
+    """Waits until the nodes are synced, and each sees the others alive. For nodes that clients keep writing to."""
     def alive(node: Node) -> set[str]:
         return {member["name"] for member in node.info()["members"] if member["status"] == "alive"}
 

@@ -1,9 +1,9 @@
 """The nodes of the tests that walk through pages with a browser."""
 import functools, pathlib, tempfile
 
-from .checks import MARKUP, expect
+from .checks import MARKUP
 from .live_page import LivePage
-from .nodes import Node, await_equal
+from .nodes import Node, await_settled
 
 
 def new_node(stage, name, seeds=None, token=None):
@@ -37,8 +37,7 @@ class Walk:
         node = self.nodes[0]
         for text in ["Water the plants", MARKUP, "Call the plumber"]:
             node.add(text)
-        expect("the node knows all members", lambda: node.ask("GET", "/health/info")["member_count"], 3)
-        await_equal(self.nodes)
+        await_settled(self.nodes)
 
     @functools.cached_property
     def first(self):

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from harness.clients import Answer, Record, same
-from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_whole
+from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled
 
 from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, WORK, Host
@@ -167,8 +167,9 @@ class World:
         """Waits until the nodes that are not cut off agree, and judges what they agree on."""
         hosts = [host for host in self.running if not host.is_cut]
         if hosts == self.hosts:
-            await_whole(hosts)
-        await_equal(hosts)
+            await_settled(hosts)
+        else:
+            await_equal(hosts)
         self.tell(f"-- {', '.join(host.name for host in hosts)} agree")
         for host in hosts:
             for key, line in rescued(host).items():

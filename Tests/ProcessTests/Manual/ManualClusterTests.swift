@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("The manual's procedures for clusters", .serialized, .timeLimit(.minutes(2)))
+@Suite("The manual's procedures for clusters", .serialized, .timeLimit(.minutes(5)))
 struct ManualClusterTests {
     @Test("a test follows each section that has commands")
     func sections() throws {
@@ -30,7 +30,7 @@ struct ManualClusterTests {
 
         try await cluster[2].create("last", "x")
         try removing.run("leave", on: 2)
-        #expect(node.waitForExit(seconds: 10) == NodeProcess.Exit(status: 0, wasSignal: false))
+        #expect(node.waitForExit() == NodeProcess.Exit(status: 0, wasSignal: false))
         try await cluster.have(["a", "last"])
         try await cluster.deleteAndCollect(["a"])
         for page in [adding, removing] { page.finish() }

@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("The manual's procedures for data", .serialized, .timeLimit(.minutes(2)))
+@Suite("The manual's procedures for data", .serialized, .timeLimit(.minutes(5)))
 struct ManualDataTests {
     @Test("backup and export warn and end with 3 on a node that reaches no other replica, or is not synced")
     func warnings() async throws {

@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("The manual's procedures for keys", .serialized, .timeLimit(.minutes(2)))
+@Suite("The manual's procedures for keys", .serialized, .timeLimit(.minutes(5)))
 struct ManualKeysTests {
     private static let old = Data(1...32).base64EncodedString()
     private static let new = Data(101...132).base64EncodedString()
@@ -15,7 +15,7 @@ struct ManualKeysTests {
         func keys(_ words: String, on index: Int) throws {
             let line = "keys \(words) \(cluster[index].client.urlOption)".split(separator: " ").map(String.init)
             let command = try NodeProcess(line, in: cluster.directory, log: "\(UUID()).log")
-            try #require([0, 3].contains(command.waitForExit(seconds: 30)?.status), "\(command.output)")
+            try #require([0, 3].contains(command.waitForExit()?.status), "\(command.output)")
         }
         try cluster.stop(1)
         for words in ["add new.key", "use \(Self.newName)"] { try keys(words, on: 0) }

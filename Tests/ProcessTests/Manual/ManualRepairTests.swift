@@ -2,7 +2,7 @@ import ACSTestSupport
 import Foundation
 import Testing
 
-@Suite("The manual's repairs", .serialized, .timeLimit(.minutes(2)))
+@Suite("The manual's repairs", .serialized, .timeLimit(.minutes(5)))
 struct ManualRepairTests {
     /// node-1 runs on a snapshot, and has collected a delete apart from node-2, which keeps the forgotten todo.
     private func disputing() async throws -> TestCluster {
@@ -20,7 +20,7 @@ struct ManualRepairTests {
         for key in ["new", "short"] { try await cluster[0].create(key, "x") }
         try await cluster.deleteAndCollect(["short"])
         try await cluster.start([1])
-        try await cluster.eventually("node-2 keeps its todo, and says so", within: .seconds(30)) {
+        try await cluster.eventually("node-2 keeps its todo, and says so") {
             try await cluster.keys(of: 1) == ["forgotten", "new", "old"]
                 && cluster.process(1).hasLogged("A peer takes living todos of this node for deleted")
         }

@@ -79,7 +79,7 @@ final class Procedure {
         let line = edit(try command(words, on: index))
         let process = try shell(line, launcher: [])
         try #require(
-            process.waitForExit(seconds: 60) == NodeProcess.Exit(status: status, wasSignal: false),
+            process.waitForExit() == NodeProcess.Exit(status: status, wasSignal: false),
             "\(line): \(process.output)\n\(cluster.output)", sourceLocation: sourceLocation)
         return process.output
     }

@@ -17,6 +17,7 @@ extension TestCluster {
         for index in first { try cluster.configure(index, replacing: "bootstrap: false", with: "bootstrap: true") }
         try await cluster.start(first)
         try await cluster.founded(first)
+        try await cluster.settled()
         for index in first { try cluster.configure(index, replacing: "bootstrap: true", with: "bootstrap: false") }
         for key in todos { try await cluster[0].create(key, "first") }
         try await cluster.have(todos)
@@ -40,7 +41,7 @@ extension TestCluster {
         async throws
     {
         let indices = indices ?? running
-        try await eventually("\(indices) have \(keys)", within: .seconds(30), sourceLocation: sourceLocation) {
+        try await eventually("\(indices) have \(keys)", sourceLocation: sourceLocation) {
             let infos = try await indices.asyncMap { try await self[$0].info() }
             let lists = try await indices.asyncMap { try await self.keys(of: $0) }
             return infos.allSatisfy { $0.synced && $0.fingerprint == infos[0].fingerprint }
@@ -67,7 +68,7 @@ extension TestCluster {
     func startApart(_ index: Int, cause: String, remedy: String) async throws {
         try? FileManager.default.removeItem(at: directory.appendingPathComponent("\(members[index].name).log"))
         try start(index)
-        try await eventually("\(members[index].name) stays apart", within: .seconds(20)) {
+        try await eventually("\(members[index].name) stays apart") {
             try process(index).hasLogged("another cluster of this name", cause, remedy)
         }
     }

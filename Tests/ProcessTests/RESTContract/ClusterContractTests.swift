@@ -122,11 +122,11 @@ extension RESTContract {
             let cluster = try TestCluster(3, transport: Transports.all[0])
             try await cluster.startAll()
             try cluster.stop(2)
-            try await cluster.eventually("node-3 has left", within: .seconds(20)) {
+            try await cluster.eventually("node-3 has left") {
                 [nil, "left"].contains(try await cluster[0].info().status(of: "node-3"))
             }
             cluster.crash(1)
-            try await cluster.eventually("node-2 has failed", within: .seconds(20)) {
+            try await cluster.eventually("node-2 has failed") {
                 try await cluster[0].info().status(of: "node-2") == "failed"
             }
             let info = try #require(try await cluster[0].client.get("/health/info").json)

@@ -46,7 +46,7 @@ extension RESTContract {
             let cluster = try TestCluster(2, transport: Transports.all[0], seeds: { _ in [1] }, joinTimeout: 60)
             let client = cluster[0].client
             try cluster.start(0)
-            try await cluster.eventually("the node answers", within: .seconds(20)) {
+            try await cluster.eventually("the node answers") {
                 try await client.get("/health/ready").status == 503
             }
             #expect(try await client.get("/docs").status == 200)

@@ -20,7 +20,7 @@ extension RESTContract {
             let cluster = try TestCluster(2, transport: Transports.all[0], seeds: { _ in [1] }, joinTimeout: 60)
             let client = cluster[0].client
             try cluster.start(0)
-            try await cluster.eventually("health answers", within: .seconds(20)) {
+            try await cluster.eventually("health answers") {
                 try await client.get("/health/info").status == 200
             }
             #expect(try await client.get("/health/ready").isProblem(503))

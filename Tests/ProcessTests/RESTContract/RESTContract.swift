@@ -4,5 +4,5 @@ import Testing
 ///
 /// The test client shares no code with the product and sees exact bytes. The nodes are processes. One node serves all
 /// tests that need no state of their own; each of them uses `extern_id`s of its own.
-@Suite("REST contract", SharedNode(), .timeLimit(.minutes(2)))
+@Suite("REST contract", SharedNode(), .timeLimit(.minutes(5)))
 enum RESTContract {}

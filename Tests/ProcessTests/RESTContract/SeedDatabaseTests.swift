@@ -88,7 +88,7 @@ extension RESTContract {
                 """)
             let before = try Data(contentsOf: file)
             let process = try NodeProcess(["-port", "0", "-db", "todos.db"], in: directory, log: "out.log")
-            #expect(process.waitForExit(seconds: 20) == NodeProcess.Exit(status: 1, wasSignal: false))
+            #expect(process.waitForExit() == NodeProcess.Exit(status: 1, wasSignal: false))
             #expect(try Data(contentsOf: file) == before)
             #expect(
                 try FileManager.default.contentsOfDirectory(atPath: directory.path).sorted() == ["out.log", "todos.db"])

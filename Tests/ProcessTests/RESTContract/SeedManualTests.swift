@@ -85,7 +85,7 @@ extension RESTContract {
                 """
             if hasKey {
                 let printed = try scene.start(["-keygen"])
-                #expect(printed.waitForExit(seconds: 20)?.status == 0)
+                #expect(printed.waitForExit()?.status == 0)
                 let key = try #require(printed.output.split(whereSeparator: \.isWhitespace).first)
                 yaml += "  encrypt_key: \"\(key)\"\n"
             }
@@ -120,7 +120,7 @@ extension RESTContract {
         func help() throws {
             let scene = try Scene()
             let process = try scene.start(["-h"])
-            #expect(process.waitForExit(seconds: 20)?.status == 0)
+            #expect(process.waitForExit()?.status == 0)
             for flag in ["-config", "-port", "-db", "-node-name", "-serf-addr", "-keygen"] {
                 #expect(process.output.contains(flag))
             }

@@ -39,7 +39,8 @@ final class MixedCluster: Logged {
     /// The nodes join through the first agent. The other agents join through the first node.
     func start() async throws {
         try await agents[0].start()
-        try await nodes.startAll()
+        for index in nodes.members.indices { try nodes.start(index) }
+        try await nodes.settled(isSynced: false)
         for agent in agents.dropFirst() { try await agent.start(joining: nodes.members[0].address) }
         for name in names { try await allSee(name, as: "alive") }
     }
@@ -57,12 +58,12 @@ final class MixedCluster: Logged {
     }
 
     /// Stops a member gracefully. An agent leaves only at SIGINT.
-    func stop(_ name: String, within time: Duration = .seconds(30)) async throws {
+    func stop(_ name: String) async throws {
         let others = agents.filter { $0.name != name && $0.process?.isRunning == true }
         func counts() -> [Int] { others.map { $0.count(of: "Leave", name) } }
         let before = counts()
         try process(name).signal(SIGINT)
-        try await eventually("the agents log that \(name) has left", within: time) {
+        try await eventually("the agents log that \(name) has left") {
             zip(counts(), before).allSatisfy(>)
         }
         try await allSee(name, as: "left")
@@ -80,12 +81,12 @@ final class MixedCluster: Logged {
             try await nodes.ready(index)
         }
         try await agents.first { $0.name == name }?.start(joining: nodes.members[nodes.running[0]].address)
-        try await allSee(name, as: "alive", within: .seconds(5))
+        try await allSee(name, as: "alive")
     }
 
     /// Waits until all other running members show this status; `nil`: until they do not list the member.
-    func allSee(_ name: String, as status: String?, within time: Duration = .seconds(30)) async throws {
-        try await eventually("all see \(name) as \(status ?? "gone")", within: time) {
+    func allSee(_ name: String, as status: String?) async throws {
+        try await eventually("all see \(name) as \(status ?? "gone")") {
             let ofAgents = try await agents.filter { $0.name != name && $0.process?.isRunning == true }
                 .asyncMap { try await $0.tool.members()[name]?.status }
             let ofNodes = try await nodes.running.filter { nodes.members[$0].name != name }

@@ -19,9 +19,9 @@ struct SerfMemberTests {
             #expect(listed.tags["role"] == "todo" && listed.tags["transport"] == "udp" && listed.tags["version"] != nil)
             #expect(listed.tags["http"] == "http://127.0.0.1:\(nodes.members[0].httpPort)")
             for index in 0..<3 { try await nodes[index].create("todo \(index)", "x") }
-            try await nodes.converged(count: 3, within: .seconds(10))
+            try await nodes.converged(count: 3)
 
-            try await cluster.stop("node-2", within: .seconds(1))
+            try await cluster.stop("node-2")
             let other = "127.0.0.1:\(try FreePorts.take(1)[0])"
             try nodes.configure(1, replacing: nodes.members[1].address, with: other)
             try await cluster.restart("node-2")
@@ -38,7 +38,7 @@ struct SerfMemberTests {
             for name in ["node-3", "agent-2"] { try await cluster.allSee(name, as: "failed") }
             try await nodes[0].create("meanwhile", "x")
             for name in ["node-3", "agent-2"] { try await cluster.restart(name) }
-            try await nodes.converged(count: 4, within: .seconds(10))
+            try await nodes.converged(count: 4)
 
             for name in ["node-2", "node-3"] { try cluster.kill(name) }
             for name in ["node-2", "node-3"] { try await cluster.allSee(name, as: "failed") }
@@ -109,7 +109,7 @@ struct SerfMemberTests {
                 try await cluster.nodes[cluster.nodes.running[0]].create("todo \(count)", "x")
                 try await cluster.restart(name)
                 for name in cluster.names { try await cluster.allSee(name, as: "alive") }
-                try await cluster.nodes.converged(count: count, within: .seconds(10))
+                try await cluster.nodes.converged(count: count)
             }
             cluster.checkLogs()
             let errors = cluster.agents.flatMap { $0.complaints(killed: []) }

@@ -3,7 +3,7 @@ import Foundation
 import Testing
 
 /// The commands of the `serf` program, against agents and against a node. Each scene runs in clear and encrypted.
-@Suite("Serf's commands", .serialized, .timeLimit(.minutes(2)))
+@Suite("Serf's commands", .serialized, .timeLimit(.minutes(5)))
 struct SerfToolTests {
     @Test("nodes answer an agent's reachability, rtt, queries and name conflicts, and log its events")
     func throughAgent() async throws {
@@ -53,7 +53,7 @@ struct SerfToolTests {
         let listed = try await serf.run("keys -list")
         #expect(listed.contains("\(new)  [5/5]") && !listed.contains(old))
         try await nodes[1].create("todo", "x")
-        try await nodes.converged(count: 1, within: .seconds(10))
+        try await nodes.converged(count: 1)
         cluster.checkLogs()
         #expect(try await serf.run("keys -remove=\(new)", status: 1).contains("this node still seals with the key"))
         #expect(try await serf.run("keys -install=\(old)", status: 1).contains("this node has removed this key"))

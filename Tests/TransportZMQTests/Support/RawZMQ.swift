@@ -88,7 +88,7 @@ final class RawZMQSocket: @unchecked Sendable {
     }
 
     /// Waits for the next message.
-    func next(within time: Duration = .seconds(5)) async -> [[UInt8]]? {
+    func next(within time: Duration = Patience.time) async -> [[UInt8]]? {
         let deadline = ContinuousClock.now + time
         while true {
             if let frames = receiveNow() { return frames }
@@ -109,10 +109,12 @@ final class FakeDialler: Sendable {
 
     /// Sends a hello and waits for the welcome.
     @discardableResult
-    func greet(versions: ClosedRange<UInt8> = ZMQTransport.versions, port: UInt16 = 9) async throws -> Hello {
+    func greet(
+        versions: ClosedRange<UInt8> = ZMQTransport.versions, port: UInt16 = 9, within time: Duration = Patience.time
+    ) async throws -> Hello {
         let hello = Hello(versions: versions, stream: .random(in: 1 ... .max), port: port, publishPort: 9)
         try await say(.hello(hello))
-        guard case .welcome(let welcome)? = await next() else { throw NoWelcome() }
+        guard case .welcome(let welcome)? = await next(within: time) else { throw NoWelcome() }
         return welcome
     }
 
@@ -122,16 +124,16 @@ final class FakeDialler: Sendable {
 
     /// Waits until the socket has room.
     func say(_ frame: [UInt8]) async throws {
-        try await eventually("the node reads", within: .seconds(10)) { socket.sendNow(frame) }
+        try await eventually("the node reads") { socket.sendNow(frame) }
     }
 
-    func next(within time: Duration = .seconds(5)) async -> LinkMessage? {
+    func next(within time: Duration = Patience.time) async -> LinkMessage? {
         guard let frames = await socket.next(within: time), let frame = frames.first else { return nil }
         return try? LinkMessage.decode(frame)
     }
 
     /// Whether the node sends `expected` in time. Other messages before it are dropped.
-    func hears(_ expected: LinkMessage, within time: Duration = .seconds(5)) async -> Bool {
+    func hears(_ expected: LinkMessage, within time: Duration = Patience.time) async -> Bool {
         let deadline = ContinuousClock.now + time
         while ContinuousClock.now < deadline {
             if await next(within: .milliseconds(200)) == expected { return true }
@@ -172,10 +174,10 @@ final class FakeAcceptor: Sendable {
     func say(_ message: LinkMessage, to id: [UInt8]) async throws { try await say(message.encoded(), to: id) }
 
     func say(_ frame: [UInt8], to id: [UInt8]) async throws {
-        try await eventually("the node reads", within: .seconds(10)) { router.sendNow(id, frame) }
+        try await eventually("the node reads") { router.sendNow(id, frame) }
     }
 
-    func next(within time: Duration = .seconds(5)) async -> LinkMessage? {
+    func next(within time: Duration = Patience.time) async -> LinkMessage? {
         guard let frames = await router.next(within: time), frames.count == 2 else { return nil }
         return try? LinkMessage.decode(frames[1])
     }

@@ -101,7 +101,7 @@ final class RunningNode: @unchecked Sendable {
     /// Waits for the next exchange that a peer opens.
     func accept(on channel: Channel = .replication) async throws -> any Exchange {
         var exchange: (any Exchange)?
-        try await eventually("an exchange is opened", within: .seconds(5)) {
+        try await eventually("an exchange is opened") {
             exchange = transport.exchanges(on: channel).takeNow(limit: 1).first
             return exchange != nil
         }

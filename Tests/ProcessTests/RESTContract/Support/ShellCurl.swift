@@ -1,3 +1,4 @@
+import ACSTestSupport
 import Foundation
 
 /// Runs `curl` commands in a shell exactly as a manual has them. A configuration file of curl leads ports 8080 and up
@@ -17,7 +18,8 @@ final class ShellCurl: Sendable {
         directory = FileManager.default.temporaryDirectory.appendingPathComponent("acs-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
         let nodes = ports.enumerated().map { "connect-to = \"localhost:\(8080 + $0):127.0.0.1:\($1)\"\n" }.joined()
-        let configuration = "silent\nnoproxy = \"*\"\nmax-time = 20\nwrite-out = \"\\n%{http_code}\"\n" + nodes
+        let configuration =
+            "silent\nnoproxy = \"*\"\nmax-time = \(Patience.seconds)\nwrite-out = \"\\n%{http_code}\"\n" + nodes
         try configuration.write(to: directory.appendingPathComponent(".curlrc"), atomically: true, encoding: .utf8)
     }
 
