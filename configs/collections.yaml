@@ -1,4 +1,5 @@
-# The collections of the local clusters. After a change, send the nodes SIGHUP. docs/collections.md has all types and rules.
+# The collections of the local clusters. docs/collections.md has all types and rules.
+# `make run` reads its own copy, run/collections.yaml. After a change there: kill -HUP $(cat run/*.pid)
 
 collections:
   products:

@@ -49,12 +49,12 @@ def put(node, *names):
 
 @pytest.fixture
 def new_node(tmp_path):
-    shutil.copytree(ROOT / "configs", tmp_path / "configs")
+    shutil.copytree(ROOT / "configs", tmp_path / "run")
     with contextlib.ExitStack() as stack:
 
         def make(name):
             node = stack.enter_context(Node(tmp_path, name))
-            node.settings["collections_file"] = "configs/collections.yaml"
+            node.settings["collections_file"] = "run/collections.yaml"
             return node
 
         yield make

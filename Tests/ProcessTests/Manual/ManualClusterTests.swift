@@ -20,7 +20,7 @@ struct ManualClusterTests {
         try yaml.write(to: cluster.directory.appendingPathComponent("node-4.yaml"), atomically: true, encoding: .utf8)
         try FileManager.default.copyItem(
             at: Procedure.repository.appendingPathComponent("configs"),
-            to: cluster.directory.appendingPathComponent("configs"))
+            to: cluster.directory.appendingPathComponent("run"))
         let node = try adding.start("-config")
         try await cluster.have(["a"], on: [0, 1, 2])
         let info = try adding.run("curl", on: 2)
