@@ -29,6 +29,24 @@ final class ReleaseTests: SingleNode {
             var pending: [View]
         }
 
+        /// A request, and the release's answer to it.
+        struct Exchange: Decodable {
+            var user: String?
+            var token: String?
+            var method: String
+            var path: String
+            var body: String?
+            var status: Int
+            var ids: [String]?
+        }
+
+        struct Teams: Decodable {
+            /// Has signed the users' JWTs.
+            var secret: String
+            var exchanges: [Exchange]
+        }
+
+        var teams: Teams?
         var records: Records?
         var todos: [Todo]
         var rows: Int
@@ -44,6 +62,7 @@ final class ReleaseTests: SingleNode {
     static let laterVersions = versions.filter { $0 != "0.1.0" }
     static let versionsWithRecords = laterVersions.filter { $0 != "0.2.0" }
     static let versionsWithCounters = versionsWithRecords.filter { $0 != "0.3.0" }
+    static let versionsWithTeams = versionsWithCounters.filter { $0 != "0.4.0" }
 
     private static func lines(of file: URL) -> [String] {
         ((try? String(contentsOf: file, encoding: .utf8)) ?? "").split(separator: "\n").map(String.init)
@@ -61,18 +80,25 @@ final class ReleaseTests: SingleNode {
     }
 
     /// The node has the name of the one that wrote the files, since histories show it.
-    private func configuration(_ collections: String) -> String {
-        """
-        node: { name: first, http: { host: 127.0.0.1, port: \(port) }, database: { path: node.db } }
-        collections: \(collections)
-        """
+    private func configuration(_ collections: String, of version: String) throws -> String {
+        var jwt = ""
+        if let teams = try expected(of: version).teams {
+            let file = directory.appending(path: "jwt.secret")
+            try teams.secret.write(to: file, atomically: true, encoding: .utf8)
+            try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: file.path)
+            jwt = ", jwt: { secret_file: jwt.secret }"
+        }
+        return """
+            node: { name: first, http: { host: 127.0.0.1, port: \(port)\(jwt) }, database: { path: node.db } }
+            collections: \(collections)
+            """
     }
 
     /// Starts a node that stands alone on `node.db`, and compares it with the node of the release.
     private func openWhole(_ version: String) async throws {
         let (expected, rest) = (try expected(of: version), REST(client: client))
-        if let records = expected.records { try await compare(records.stopped) }
-        let node = try await run(configuration(expected.records?.stopped.first?.collections ?? "{}"))
+        if let records = expected.records { try await compare(records.stopped, of: version) }
+        let node = try await run(configuration(expected.records?.stopped.first?.collections ?? "{}", of: version))
         // Strings are equal in Swift even if their Unicode forms differ.
         func bytes(_ todos: [Todo]) -> [[UInt8]] {
             todos.map { Array("\($0.id) \($0.extern_id) \($0.todo) \($0.completed) \($0.created_at)".utf8) }
@@ -94,8 +120,30 @@ final class ReleaseTests: SingleNode {
             #expect(edited.json?["text"]?.text == "Third draft" && edited.json?["whole"]?.integer == 2)
         }
         if Self.versionsWithCounters.contains(version) { try await incrementAndUndo() }
+        if Self.versionsWithTeams.contains(version) { try await checkSearchTeamsAndKeys(of: version, on: node) }
         node.stop()
         try directory.command("check node.db")
+    }
+
+    /// Repeats the requests of `scripts/releases/teams.py`.
+    private func checkSearchTeamsAndKeys(of version: String, on node: NodeProcess) async throws {
+        let exchanges: [Expected.Exchange] = try expected(of: version).teams?.exchanges ?? []
+        #expect(!exchanges.isEmpty)
+        for exchange in exchanges {
+            let fields: [String] = exchange.token.map { ["Authorization: Bearer \($0)"] } ?? []
+            let answer = try await client.send(exchange.method, exchange.path, exchange.body, fields: fields)
+            let request = "\(exchange.method) \(exchange.path) by \(exchange.user ?? "a visitor")"
+            #expect(answer.status == exchange.status, "\(request) gives \(answer.text)")
+            guard let ids = exchange.ids else { continue }
+            let records: [AnyJSON] = answer.json?.elements ?? []
+            let shown: [String] = records.compactMap { $0["id"]?.text }
+            #expect(shown == ids, "\(request)")
+        }
+        // A scan would give the same answers. One of these two articles is from the release, and one was just edited.
+        let file: SQLiteFile = database
+        try await node.eventually("the index has both articles about coffee") {
+            try file.rows(#"SELECT count(*) FROM "acs_search:articles:index"('cof')"#) == ["2"]
+        }
     }
 
     /// Goes on from the writes of `scripts/releases/counters.py`.
@@ -123,10 +171,10 @@ final class ReleaseTests: SingleNode {
     }
 
     /// Starts a node on `node.db` for each view, and compares its records byte by byte, and its entries by field.
-    private func compare(_ views: [Expected.View]) async throws {
+    private func compare(_ views: [Expected.View], of version: String) async throws {
         #expect(views.count == 2)
         for view in views {
-            let node = try await run(configuration(view.collections))
+            let node = try await run(configuration(view.collections, of: version))
             for (path, text) in view.answers {
                 let answer = try await client.get(path)
                 let isEqual = answer.body == Array(text.utf8)
@@ -151,7 +199,7 @@ final class ReleaseTests: SingleNode {
         let script = try NodeProcess(command: command, in: directory, log: "interface.txt")
         try #require(script.waitForExit(seconds: 300)?.status == 0, "\(script.output)")
         let present = Set(Self.lines(of: script.logFile))
-        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0"]))
+        #expect(Self.versions.starts(with: ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]))
         for version in Self.versions {
             let released = Self.lines(of: Self.releases.appending(path: "\(version)/interface.txt"))
             #expect(Set(released.map { $0.prefix { $0 != " " } }) == ["command", "flag", "metric", "route", "setting"])
@@ -177,7 +225,7 @@ final class ReleaseTests: SingleNode {
     )
     func pendingWrites(version: String) async throws {
         try copy("pending.db", of: version, to: "node.db")
-        try await compare(try #require(try expected(of: version).records).pending)
+        try await compare(try #require(try expected(of: version).records).pending, of: version)
         try directory.command("check node.db")
     }
 
@@ -185,7 +233,7 @@ final class ReleaseTests: SingleNode {
     func token(version: String) async throws {
         let records = try #require(try expected(of: version).records)
         try copy("stopped.db", of: version, to: "node.db")
-        let node = try await run(configuration(records.stopped[0].collections))
+        let node = try await run(configuration(records.stopped[0].collections, of: version))
         let answer = try await client.get("/api/things/plain", ["Sync-Token: \(records.token)"])
         #expect(answer.status == 200, "\(answer.text)")
         node.stop()

@@ -9,11 +9,12 @@ import sqlite3
 import tempfile
 import urllib.parse
 from collections.abc import Iterator
+from types import ModuleType
 from typing import Any
 
 from harness.nodes import Node, await_equal, eventually, require
 
-from . import counters
+from . import counters, teams
 
 FIELDS: dict[str, Any] = {
     "text": "string",
@@ -64,9 +65,16 @@ PENDING: str = """
 """
 
 
-def declarations(has_counters: bool) -> list[dict[str, Any]]:
-    """Those of the first node, and those of the second."""
-    return [collections | (counters.COLLECTIONS if has_counters else {}) for collections in [NARROW, WIDE]]
+def declarations(parts: list[ModuleType]) -> list[dict[str, Any]]:
+    """Those of the first node, and those of the second. `parts` has `counters` and `teams` if the release has them."""
+    further = {name: declaration for part in parts for name, declaration in part.COLLECTIONS.items()}
+    return [NARROW | further, WIDE | further]
+
+
+def declare(node: Node, collections: dict[str, Any]) -> None:
+    node.settings["collections"] = collections
+    if "cards" in collections:
+        teams.accept_tokens(node)
 
 
 def path(key: str) -> str:
@@ -110,31 +118,32 @@ def standalone(executable: str, file: pathlib.Path, collections: dict[str, Any])
     with tempfile.TemporaryDirectory(prefix="acs-records-") as name, Node(pathlib.Path(name), "first") as node:
         shutil.copyfile(file, node.database)
         del node.settings["cluster"], node.settings["node"]["transport"]
-        node.settings["collections"] = collections
+        declare(node, collections)
         node.start(executable)
         node.await_state("ready")
         yield node
 
 
-def make_pending(executable: str, stopped: pathlib.Path, pending: pathlib.Path, has_counters: bool) -> None:
-    with standalone(executable, stopped, declarations(has_counters)[0]) as node:
+def make_pending(executable: str, stopped: pathlib.Path, pending: pathlib.Path, parts: list[ModuleType]) -> None:
+    with standalone(executable, stopped, declarations(parts)[0]) as node:
         node.ask("PUT", "/api/sessions/expired?ttl=1ms", {"user": "c"})
         node.stop()
         with contextlib.closing(sqlite3.connect(node.database)) as connection:
-            connection.executescript(PENDING + (counters.PENDING if has_counters else ""))
+            connection.executescript(PENDING + "".join(part.PENDING for part in parts))
             require(connection.execute("SELECT 1 FROM sessions WHERE id = 'expired'").fetchone(), "the row has gone")
         shutil.copyfile(node.database, pending)
 
 
-def views(executable: str, file: pathlib.Path, has_counters: bool) -> list[dict[str, Any]]:
+def views(executable: str, file: pathlib.Path, parts: list[ModuleType]) -> list[dict[str, Any]]:
     """For both declarations, the answers of a node that opens the file. They are texts, which keep each digit."""
     result = []
     opened = datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")
-    for collections in declarations(has_counters):
+    for collections in declarations(parts):
         with standalone(executable, file, collections) as node:
-            paths = ["/todos", "/api/things?flag=false&sort=whole", *(f"/api/{name}" for name in collections)]
-            paths += counters.QUERIES if has_counters else []
-            entries = {"entries": counters.entries(node, opened)} if has_counters else {}
+            paths = ["/todos", "/api/things?flag=false&sort=whole"]
+            paths += [f"/api/{name}" for name, declaration in collections.items() if "team" not in declaration]
+            paths += [query for part in parts for query in part.QUERIES]
+            entries = {"entries": counters.entries(node, opened)} if counters in parts else {}
             answers = {path: node.request("GET", path) for path in paths}
         require(all(status == 200 for status, _ in answers.values()), f"a list of {file.name} has failed: {answers}")
         texts = {path: content.decode() for path, (_, content) in answers.items()}
