@@ -9,13 +9,14 @@ import random
 import re
 import shlex
 import sqlite3
+import subprocess
 import threading
 from collections.abc import Iterator
 
 import pytest
 from harness.clients import Client, same
 from harness.importing import command, has, node_with, values
-from harness.nodes import PATIENCE_SECONDS, require, run
+from harness.nodes import PATIENCE_SECONDS, eventually, executable, require, run
 
 BANK = """
     PRAGMA journal_mode = WAL;
@@ -149,16 +150,60 @@ def test_the_balances_add_up_beside_a_writer(tmp_path: pathlib.Path) -> None:
     check_balances(tmp_path / "bank.db", tmp_path / "bank.db", runs=20)
 
 
-@pytest.mark.isolated()
-def test_the_balances_add_up_in_a_read_only_directory(tmp_path: pathlib.Path) -> None:
-    own, shown = tmp_path / "own", tmp_path / "shown"
+@contextlib.contextmanager
+def read_only_view(folder: pathlib.Path) -> Iterator[tuple[pathlib.Path, pathlib.Path]]:
+    """Two paths of one new file. The second one is in a read-only directory."""
+    own, shown = folder / "own", folder / "shown"
     own.mkdir()
     shown.mkdir()
     run("mount", "--bind", "-o", "ro", own, shown)
     try:
-        check_balances(own / "bank.db", shown / "bank.db", runs=10)
+        yield own / "bank.db", shown / "bank.db"
     finally:
         run("umount", shown)
+
+
+@pytest.mark.isolated()
+@pytest.mark.parametrize("runs", [10, pytest.param(300, marks=pytest.mark.exhaustive)])
+def test_the_balances_add_up_in_a_read_only_directory(tmp_path: pathlib.Path, runs: int) -> None:
+    with read_only_view(tmp_path) as (written, read):
+        check_balances(written, read, runs)
+
+
+def is_waiting_for_lock(pid: int, file: pathlib.Path) -> bool:
+    """Whether the process has the file open, and sleeps between two attempts."""
+    with contextlib.suppress(OSError):
+        has_file = any(link.readlink() == file for link in pathlib.Path(f"/proc/{pid}/fd").iterdir())
+        waits = pathlib.Path(f"/proc/{pid}/task").glob("*/wchan")
+        return has_file and any("nanosleep" in wait.read_text() for wait in waits)
+    return False
+
+
+@pytest.mark.isolated()
+def test_a_file_that_grows_before_its_lock_is_read_whole(tmp_path: pathlib.Path) -> None:
+    with read_only_view(tmp_path) as (written, read):
+        writer = sqlite3.connect(execute(written, BANK))
+        writer.executescript("PRAGMA locking_mode = EXCLUSIVE; CREATE TABLE late AS SELECT * FROM bank_savings")
+        with subprocess.Popen([executable(), "declare", read], stdout=subprocess.PIPE, text=True) as reader:
+            # The close moves the new table from the log into the file.
+            with contextlib.closing(writer):
+                eventually("the reader waits for the lock", lambda: is_waiting_for_lock(reader.pid, read))
+            declarations = reader.communicate(timeout=PATIENCE_SECONDS)[0]
+    same(collections(declarations), ["bank_checking", "bank_savings", "late"], "the tables")
+
+
+def test_an_export_fails_if_the_file_of_a_stopped_node_changes() -> None:
+    with node_with("collections: {notes: {fields: {text: string}}}") as (node, _):
+        lines = "".join(json.dumps({"id": f"n{number}", "text": "x" * 1_000}) + "\n" for number in range(1_000))
+        command(node, "import", "--collection", "notes", text=lines)
+        node.stop()
+        words = [executable(), "export", "--from", node.database, "--collection", "notes"]
+        with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as export:
+            # The full pipe holds the export up.
+            export.stdout.readline()
+            execute(node.database, "UPDATE notes SET text = 'y'")
+            has(export.communicate(timeout=PATIENCE_SECONDS)[1], "changed while it was read")
+        same(export.returncode, 1, "the status")
 
 
 def test_foreign_keys_become_references(tmp_path: pathlib.Path) -> None:

@@ -13,8 +13,9 @@ extension Connection {
     /// the program cannot write any more. `isOwn`: a new log would belong to the owner of the file.
     static func snapshot(ofWAL path: String, isOwn: Bool) throws(StoreError) -> Connection {
         // Under this lock no program removes a log, and without a log no program changes the file.
-        let file: Connection = try Connection(path: path, mode: .inspection(isImmutable: true))
-        try file.takeSharedLock(path: path)
+        let lock = try Connection(path: path, mode: .inspection(isImmutable: true))
+        defer { extendLifetime(lock) }
+        try lock.takeSharedLock(path: path)
         let (log, directory): (String, String) = (path + "-wal", String(path.reversed().drop { $0 != "/" }.reversed()))
         if access(log, F_OK) != 0 {
             if isOwn, access(path, W_OK) == 0, access(directory, W_OK) == 0 {
@@ -22,7 +23,7 @@ extension Connection {
                 return try snapshot(of: path, mode: .readWrite)
             }
             do throws(StoreError) {
-                let copied: Connection = try file.temporaryCopy(path: path)
+                let copied: Connection = try temporaryCopy(of: path)
                 if access(log, F_OK) != 0 { return copied }
             } catch {
                 if access(log, F_OK) != 0 { throw error }
@@ -67,13 +68,20 @@ extension Connection {
     }
 
     /// A copy in a file without a name, or in memory where no directory takes temporary files.
-    private func temporaryCopy(path: String) throws(StoreError) -> Connection {
+    ///
+    /// Call it under the lock. An immutable connection keeps the size that the file had when it was opened, so the one
+    /// that has waited for the lock cannot read the file.
+    private static func temporaryCopy(of path: String) throws(StoreError) -> Connection {
+        let revision = FileRevision(of: path)
+        let source = try Connection(path: path, mode: .inspection(isImmutable: true))
         let target: Connection = try Connection(path: ScratchSet.temporaryPath, mode: .readWrite)
-        guard let backup = sqlite3_backup_init(target.handle, "main", handle, "main") else {
+        guard let backup = sqlite3_backup_init(target.handle, "main", source.handle, "main") else {
             throw StoreError(code: sqlite3_extended_errcode(target.handle), connection: target.handle)
         }
         let code: Int32 = sqlite3_backup_step(backup, -1)
         sqlite3_backup_finish(backup)
+        // On a shared folder, the lock may not reach the other program.
+        try revision.confirm(readBy: source)
         guard code == SQLITE_DONE else {
             let advice: String = code == SQLITE_FULL ? ". Set TMPDIR to a directory with room for it" : ""
             let cause: String = String(cString: sqlite3_errstr(code))

@@ -48,6 +48,7 @@ package struct FileCheck: Sendable {
     package init(_ name: String) throws(StoreError) {
         guard let path = SystemFiles.resolved(name) else { throw .cannotOpen(path: name, reason: systemMessage(errno)) }
         self.path = path
+        let revision = FileRevision(of: path)
         let connection = try Self.open(path)
         schema = (Int(try Schema.version(of: connection, path: path) ?? 0), [])
         isBulkLoading = try BulkLoad.isUnderWay(connection)
@@ -64,6 +65,7 @@ package struct FileCheck: Sendable {
         } catch .corrupt(_, let reason), .failed(_, _, let reason) {
             integrityFaults.append(reason)
         }
+        try revision.confirm(readBy: connection)
     }
 
     /// Everything that is wrong, one clause each; empty for a sound file.
@@ -79,27 +81,32 @@ package struct FileCheck: Sendable {
 
     /// Hands over the todos of the file, some at a time, in the order of their keys' bytes.
     package func todos(_ take: ([Item]) throws -> Void) throws {
+        let revision = FileRevision(of: path)
         let connection = try Self.open(path)
         let select = try Statement(RowTable.valuesInKeyOrder, on: connection)
         var todos: [Item] = []
         while try select.step() {
             if let todo = select.todo() { todos.append(.todo(todo)) }
             guard todos.count == Self.todosAtOnce else { continue }
+            try revision.confirm(readBy: connection)
             try take(todos)
             todos = []
         }
+        try revision.confirm(readBy: connection)
         try take(todos)
     }
 
     /// Hands over the records of a collection, expired ones too, in the order of their ids. The layout is that of the
     /// collection's table, if the file has one; an empty table comes as one empty piece. Returns `false` if the file has neither a table nor a record.
     package func records(in collection: String, _ take: ([Item], CollectionLayout?) throws -> Void) throws -> Bool {
+        let revision = FileRevision(of: path)
         let connection = try Self.open(path)
         guard try connection.integer("SELECT 1 FROM sqlite_schema WHERE name = 'acs_tables'") == 1 else { return false }
         let layout = try connection.layout(of: collection)
         var last: RowKey?
         while true {
             let rows = try connection.items(of: .collection(collection), after: last, maxBytes: 64 << 10)
+            try revision.confirm(readBy: connection)
             if !rows.isEmpty || last == nil && layout != nil { try take(rows, layout) }
             guard let next = rows.last else { return last != nil || layout != nil }
             last = next.key

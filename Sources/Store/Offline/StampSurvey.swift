@@ -45,11 +45,14 @@ package struct StampSurvey: Sendable {
     /// (`-shm`) behind. Throws `foreign` for a file that no node has opened yet.
     package static func read(_ name: String, laterThan limit: HybridTime) throws(StoreError) -> StampSurvey {
         let file = try existing(name)
+        let revision = FileRevision(of: file.path)
         let connection = try Connection(
             path: file.path, mode: .inspection(isImmutable: !file.hasCompanion("-wal")))
-        return try connection.transaction("BEGIN") { () throws(StoreError) in
+        let survey: StampSurvey = try connection.transaction("BEGIN") { () throws(StoreError) in
             try StampSurvey(connection, file.path, limit)
         }
+        try revision.confirm(readBy: connection)
+        return survey
     }
 
     /// Finds the file of a node. Throws for any other file.

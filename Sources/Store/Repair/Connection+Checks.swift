@@ -44,7 +44,6 @@ extension Connection {
     /// collation will do. It gets a connection of its own, since a write with that collation would spoil an index.
     private borrowing func pageFault() throws(StoreError) -> String? {
         let name = sqlite3_db_filename(handle, "main")
-        let isImmutable: Bool = sqlite3_uri_boolean(name, "immutable", 0) != 0
         let other = try Connection(
             path: name.map { String(cString: $0) } ?? "", mode: .inspection(isImmutable: isImmutable))
         sqlite3_collation_needed(other.handle, nil) { _, connection, _, name in
