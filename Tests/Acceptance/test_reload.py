@@ -101,8 +101,7 @@ def test_access_and_roles_change() -> None:
             reload(node)
             second.expect(201, "PUT /api/notes/b", {})
             stream.await_end()
-            # A new stream may begin with an event from just before it.
-            same([each for each in stream.summary if each != "created a"], ["ready"], "the events of a withdrawn token")
+            same(stream.summary, ["ready"], "the events of a withdrawn token")
         first.expect(401, "GET /api/notes")
         notes["access"] = {"read": ["public"]}
         del http["roles"]
@@ -123,9 +122,6 @@ def test_live_queries_of_changed_collections_end() -> None:
             same(changed.summary, ["ready"], "the events of the changed collection")
             other.await_event("created a")
             same(other.summary[:2], ["ready", "reset"], "the events of the other collection")
-            # That note may be from the snapshot. An event that still waits would also reach the next stream.
-            client.expect(204, "DELETE /api/notes/a")
-            other.await_event("deleted a")
         with Stream(client, "/events/products?stock=2&snapshot=true") as stream:
             same(stream.summary, ["reset", "created tea", "ready"], "the events by the new field")
 

@@ -92,6 +92,21 @@ struct EventStreamTests {
         }
     }
 
+    @Test("A new reader gets no event that was sent before it came")
+    func earlierEvents() async throws {
+        try await serve { server in
+            let first = try await server.reader()
+            server.stream.send([Note(text: "pause")])
+            try await first.gets("pause")
+            // The stream pauses after a round, so this event waits.
+            server.stream.send([Note(text: "earlier")])
+            let second = try await server.reader()
+            server.stream.send([Note(text: "later")])
+            for reader in [first, second] { try await reader.gets("later") }
+            #expect(first.text.contains("earlier") && !second.text.contains("earlier"))
+        }
+    }
+
     @Test("A reader that stands still is cut off, and another one misses nothing")
     func slowReader() async throws {
         try await serve { server in

@@ -52,6 +52,8 @@ package actor EventStream<Event: ServerEvent>: Service {
     private var ring: EventRing<Event>
     private var readers: EventReaders = EventReaders()
     private let round: Round = Round()
+    /// The events since the last round that woke all readers with news.
+    private var backlogBytes: Int = 0
     private var lastLeft = ContinuousClock.now
     /// The current counts.
     package private(set) var figures = EventFigures()
@@ -175,7 +177,9 @@ package actor EventStream<Event: ServerEvent>: Service {
         case .idle:
             enter(.recording)
             firstReader.ring()
-        case .recording: break
+        case .recording:
+            // Earlier events enter the ring first, so that a new reader begins behind them.
+            if let batch = inbox.take(), batch.hasGap || !batch.events.isEmpty { _ = runRound(batch) }
         }
         let lastID = arguments.text(Operation.Parameter.lastEventID.name) ?? ""
         let position = lastID.isEmpty ? ring.head : ring.position(of: lastID)
@@ -231,32 +235,36 @@ package actor EventStream<Event: ServerEvent>: Service {
     // MARK: Tasks
 
     private func publish() async {
-        // The events since the last round that woke all readers with news.
-        var backlogBytes: Int = 0
         for await _ in inbox.bell.rings {
             guard let batch = inbox.take() else { continue }
-            let start: Int = ring.head
-            if batch.hasGap { ring.appendReset() }
-            ring.append(batch.events)
-            figures.events += batch.events.count
-            round.events = batch.events
-            // The ring must not overtake readers that only rest.
-            backlogBytes += batch.events.reduce(0) { $0 + $1.byteCount }
-            if backlogBytes > limits.ringBytes / 8 { readers.endRests() }
-            let outcome: EventReaders.Round = readers.wake(
-                for: start...ring.head, isForAll: batch.hasGap, tail: ring.tail, at: .now)
-            round.events = []
-            figures.wakes += outcome.wokenCount
-            for id in outcome.overtaken {
-                let client: Client? = readers.all[id]?.arguments.client
-                figures.cutReaders += 1
-                remove(id)
-                client?.cut()
-            }
-            if outcome.hasNewsLeft { inbox.bell.ring() } else { backlogBytes = 0 }
+            let outcome: EventReaders.Round = runRound(batch)
             // While all readers rest, a round would only cut the ring into small pieces.
             try? await Task.sleep(for: max(outcome.rest, EventLimits.pause(after: outcome.wokenCount)))
         }
+    }
+
+    /// Moves events into the ring, and wakes their readers.
+    private func runRound(_ batch: EventInbox<Event>.Batch) -> EventReaders.Round {
+        let start: Int = ring.head
+        if batch.hasGap { ring.appendReset() }
+        ring.append(batch.events)
+        figures.events += batch.events.count
+        round.events = batch.events
+        // The ring must not overtake readers that only rest.
+        backlogBytes += batch.events.reduce(0) { $0 + $1.byteCount }
+        if backlogBytes > limits.ringBytes / 8 { readers.endRests() }
+        let outcome: EventReaders.Round = readers.wake(
+            for: start...ring.head, isForAll: batch.hasGap, tail: ring.tail, at: .now)
+        round.events = []
+        figures.wakes += outcome.wokenCount
+        for id in outcome.overtaken {
+            let client: Client? = readers.all[id]?.arguments.client
+            figures.cutReaders += 1
+            remove(id)
+            client?.cut()
+        }
+        if outcome.hasNewsLeft { inbox.bell.ring() } else { backlogBytes = 0 }
+        return outcome
     }
 
     private func keepTime() async {
