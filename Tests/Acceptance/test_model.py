@@ -15,7 +15,7 @@ from model.hosts import DECLARATIONS, make_network, protect
 from model.machine import Run
 
 
-@pytest.mark.extended
+@pytest.mark.exhaustive
 @pytest.mark.isolated("net")
 def test_a_cluster_equals_one_ideal_node(transport: str, pytestconfig: pytest.Config) -> None:
     if cause := hosts_denial():

@@ -157,6 +157,8 @@ struct RecordWritingTests {
         let merged = lost.merged(with: winner)
         #expect(lost.conflicts(with: winner, in: merged, floor).map(\.lost) == [lost[Product.name]])
         #expect(winner.conflicts(with: lost, in: merged, floor) == [], "an arriving copy may be of a collected record")
+        let rejoining = lost.conflicts(with: winner, in: merged, Floor(), missed: floor)
+        #expect(rejoining.map(\.lost) == [lost[Product.name]], "a rejoining node does not rescue this record")
     }
 
     @Test("an element conflicts with its removal, and not with another add of it")

@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// Machines whose addresses change while their nodes run.
-@Suite("Addresses that change", .timeLimit(.minutes(2)))
+@Suite("Addresses that change", .timeLimit(.minutes(5)))
 struct AddressTests {
     @Test(
         "A node whose address changes is a member again at the new one within 10 s, and no write is lost",

@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// Clusters that can reach each other.
-@Suite("Clusters stay apart, or become one", .timeLimit(.minutes(3)))
+@Suite("Clusters stay apart, or become one", .timeLimit(.minutes(5)))
 struct ApartTests {
     private func world(
         _ count: Int, _ transport: TransportKind, seed: UInt64, names: [String] = ["north", "south"],

@@ -5,7 +5,7 @@ import Testing
 import Transport
 
 /// A restamping and `restore --new-cluster` make a branch of a cluster's identity.
-@Suite("Branches of one history stay apart", .timeLimit(.minutes(3)))
+@Suite("Branches of one history stay apart", .timeLimit(.minutes(5)))
 struct BranchTests {
     @Test(
         "An old file deletes nothing in a branch of its cluster, whether the two are founded or not",

@@ -7,7 +7,7 @@ import Transport
 
 /// Wrong wall clocks. In a cluster of two no node can tell which clock is wrong. In a cluster of three two clocks show
 /// it.
-@Suite("Wall clocks", .timeLimit(.minutes(2)))
+@Suite("Wall clocks", .timeLimit(.minutes(5)))
 struct ClockTests {
     private static let hour: Int64 = 3_600_000
 

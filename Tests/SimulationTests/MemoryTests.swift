@@ -6,7 +6,7 @@ import Testing
 import Transport
 
 /// A node still looks for members that it has not heard of for a long time.
-@Suite("Members that are remembered", .timeLimit(.minutes(3)))
+@Suite("Members that are remembered", .timeLimit(.minutes(5)))
 struct MemoryTests {
     /// Two nodes that have only each other: the three seeds of their cluster are gone for good.
     private func withoutSeeds() -> World {

@@ -3,6 +3,7 @@
 import collections
 import dataclasses
 import enum
+import math
 import re
 import subprocess
 import sys
@@ -16,6 +17,8 @@ ACCEPTANCE: str = "Tests/Acceptance"
 class Kind(enum.Enum):
     # Tests that may use sockets and have deadlines. The command takes the path of a JUnit report as its last argument.
     SUITE = enum.auto()
+    # A suite that bounds time or memory. It runs after all other jobs, with nothing beside it.
+    MEASUREMENT = enum.auto()
     # Only computes, so it gets the processor time that the others leave.
     BACKGROUND = enum.auto()
     # Builds or downloads something for the suites, which wait for it.
@@ -29,6 +32,7 @@ class Job:
     command: list[str]
     # The number of tests that the report must have, if it is known.
     test_count: int | None = None
+    expected_status: int = 0
 
 
 def lines_of(*command: str) -> list[str]:
@@ -45,26 +49,27 @@ def swift_testing(build: Path, package: str) -> list[str]:
     return [f"{build}/{package}PackageTests.xctest", "--testing-library", "swift-testing", "--no-parallel"]
 
 
-def swift(build: Path) -> Iterator[Job]:
+def swift(build: Path, kind: Kind = Kind.SUITE) -> Iterator[Job]:
     program = swift_testing(build, "auto-cluster-sync")
     # A line is Module.Suite/Nested/test(label:), or Module.test() outside of a suite.
     tests = lines_of(*program, "--list-tests")
-    suites = collections.Counter(re.sub(r"[^/.]*\(.*", "", test) for test in tests)
+    function = ("measured" if kind == Kind.MEASUREMENT else "(?!measured)") + r"[^/.]*\("
+    suites = collections.Counter(match[1] for test in tests if (match := re.match(rf"([^(]*[/.]){function}", test)))
     # Suites with real nodes take longest. The short ones fill the gaps at the end.
     for suite in sorted(suites, key=lambda name: (not name.startswith("ProcessTests."), name)):
-        options = ["--filter", rf"^{re.escape(suite)}[^/]*\(", "--xunit-output"]
-        yield Job(suite[:-1], Kind.SUITE, program + options, suites[suite])
+        options = ["--filter", f"^{re.escape(suite)}{function}", "--xunit-output"]
+        yield Job(suite[:-1], kind, program + options, suites[suite])
 
 
-def pytest_files(marks: str) -> Iterator[Job]:
+def pytest_files(marks: str, kind: Kind = Kind.SUITE) -> Iterator[Job]:
     lines = lines_of(PYTEST, ACCEPTANCE, "--collect-only", "--verbosity=-1", "-m", marks)
     for file, count in collections.Counter(line.split("::")[0] for line in lines if ".py::" in line).items():
         path = f"{ACCEPTANCE}/{file}"
-        yield Job(path, Kind.SUITE, [PYTEST, path, "-m", marks, "--junit-xml"], count)
+        yield Job(path, kind, [PYTEST, path, "-m", marks, "--junit-xml"], count)
 
 
 def acceptance(_: Path) -> Iterator[Job]:
-    return pytest_files("not extended and not on_demand")
+    return pytest_files("not (extended or measured or exhaustive or on_demand)")
 
 
 def lint(_: Path) -> Iterator[Job]:
@@ -73,31 +78,62 @@ def lint(_: Path) -> Iterator[Job]:
     yield Job("scripts/check-scripts", Kind.BACKGROUND, ["scripts/check-scripts"])
 
 
-def simulations(build: Path, file: str) -> Iterator[Job]:
+def simulation(build: Path, arguments: str, expected_status: int = 0) -> Job:
     # Each build of an example removes the link `build` for a moment.
-    simulator = f"{build.resolve()}/simulator"
-    transports = " ".join(lines_of(simulator, "transports")).split()
+    command = [f"{build.resolve()}/simulator", *arguments.split()]
+    return Job(f"simulate {arguments}", Kind.BACKGROUND, command, expected_status=expected_status)
+
+
+def simulator_lines(build: Path, file: str) -> Iterator[str]:
+    transports = " ".join(lines_of(f"{build}/simulator", "transports")).split()
     for line in Path("Tests/SimulationTests", file).read_text().splitlines():
         if line and not line.startswith("#"):
-            for arguments in dict.fromkeys(line.replace("EACH", transport) for transport in transports):
-                yield Job(f"simulate {arguments}", Kind.BACKGROUND, [simulator, *arguments.split()])
+            yield from dict.fromkeys(line.replace("EACH", transport) for transport in transports)
+
+
+def regressions(build: Path) -> Iterator[Job]:
+    for line in simulator_lines(build, "regressions.txt"):
+        if not (match := re.fullmatch(r"(.*) --without \w+", line)):
+            sys.exit(f"regressions.txt: expected --without MECHANISM at the end of: {line}")
+        yield simulation(build, match[1])
+        yield simulation(build, line, expected_status=1)
+
+
+def campaigns(build: Path) -> Iterator[Job]:
+    return (simulation(build, line) for line in simulator_lines(build, "campaigns.txt"))
+
+
+def quarter(build: Path) -> Iterator[Job]:
+    for line in simulator_lines(build, "campaigns.txt"):
+        if line.startswith("mutations"):
+            # A scene may need all of its seeds to miss its mechanism.
+            yield simulation(build, f"{line} --stride 4")
+        else:
+            fewer = re.sub(r"(?<=--seeds 1\.\.)\d+", lambda last: str(math.ceil(int(last[0]) / 4)), line)
+            yield simulation(build, fewer)
 
 
 def extended(build: Path) -> Iterator[Job]:
     yield Job("scripts/make-test-root", Kind.PREPARATION, ["scripts/make-test-root"])
-    yield Job("scripts/check-traces", Kind.BACKGROUND, ["scripts/check-traces"])
     # These share SwiftPM's directory, so they run in turn.
-    steps = [f"scripts/{name}" for name in ["check-documentation", "check-symbols", "build-examples"]]
+    steps = ["scripts/check-symbols", "scripts/build-examples"]
     yield Job(", ".join(steps), Kind.PREPARATION, ["sh", "-exc", "\n".join(steps)])
     yield Job("Examples/tcp-transport", Kind.SUITE, [*swift_testing(build, "tcp-transport"), "--xunit-output"])
-    yield from pytest_files("extended")
+    yield from pytest_files("extended and not measured")
+
+
+def measured(build: Path) -> Iterator[Job]:
+    yield from swift(build, Kind.MEASUREMENT)
+    yield from pytest_files("measured", Kind.MEASUREMENT)
+
+
+def exhaustive(_: Path) -> Iterator[Job]:
+    for script in ["scripts/check-traces", "scripts/check-documentation"]:
+        yield Job(script, Kind.BACKGROUND, [script])
+    yield from pytest_files("exhaustive")
 
 
 GROUPS: dict[str, Callable[[Path], Iterator[Job]]] = {
-    "lint": lint,
-    "acceptance": acceptance,
-    "swift": swift,
-    "regressions": lambda build: simulations(build, "regressions.txt"),
-    "extended": extended,
-    "campaigns": lambda build: simulations(build, "campaigns.txt"),
+    group.__name__: group
+    for group in [lint, acceptance, swift, regressions, extended, quarter, measured, exhaustive, campaigns]
 }

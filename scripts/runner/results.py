@@ -22,10 +22,10 @@ class Results:
 
     def add(self, run: Run) -> None:
         self.ended_count += 1
-        faults = self.read_report(run) if run.job.kind == Kind.SUITE else []
+        faults = self.read_report(run) if run.job.kind in (Kind.SUITE, Kind.MEASUREMENT) else []
         lines = [line[:400] for line in run.log.read_text(errors="replace").splitlines()]
-        if run.process.returncode != 0 and not faults:
-            faults = [f"ended with status {run.process.returncode}", *lines[-8:]]
+        if run.process.returncode != run.job.expected_status and not faults:
+            faults = [f"ended with status {run.process.returncode}, not {run.job.expected_status}", *lines[-8:]]
         place = f"[{self.ended_count:3}/{self.job_count}, {self.elapsed()}]"
         print(f"{place} {'FAILED' if faults else 'ok'} {run.job.name} ({run.seconds:.0f} s)", flush=True)
         if faults:

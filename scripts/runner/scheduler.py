@@ -15,7 +15,9 @@ CORES: list[int] = sorted(os.sched_getaffinity(0))
 # Most suites wait for timers of the protocol, so several share a core.
 SUITES_PER_CORE: int = 4
 # A job that takes longer hangs.
-LIMIT_SECONDS: dict[Kind, int] = {Kind.SUITE: 1200, Kind.BACKGROUND: 3600, Kind.PREPARATION: 3600}
+LIMIT_SECONDS: dict[Kind, int] = {
+    Kind.SUITE: 1200, Kind.MEASUREMENT: 1200, Kind.BACKGROUND: 3600, Kind.PREPARATION: 3600,
+}
 
 
 def namespace_launcher() -> tuple[list[str], str]:
@@ -51,6 +53,7 @@ class Run:
         self.began = time.monotonic()
         command = {
             Kind.SUITE: [*launcher, *job.command, str(self.report)],
+            Kind.MEASUREMENT: [*launcher, *job.command, str(self.report)],
             Kind.BACKGROUND: ["nice", "-n", "19", "chrt", "--idle", "0", *job.command],
             Kind.PREPARATION: job.command,
         }[job.kind]
@@ -106,6 +109,8 @@ def run_all(jobs: list[Job], folder: Path, launcher: list[str], width: int) -> G
     headroom = Headroom()
 
     def has_room(kind: Kind) -> bool:
+        if kind == Kind.MEASUREMENT:
+            return not running and all(job.kind == kind for job in waiting)
         count = sum(run.job.kind == kind for run in running)
         if kind != Kind.SUITE:
             return count < len(CORES)

@@ -12,10 +12,15 @@ struct SimulateMutationsCommand: AsyncParsableCommand {
         helpNames: CommandLineNames.help)
 
     @Option(help: "Seeds for each mechanism, such as 1..10.") var seeds = "1..10"
+    @Option(help: ArgumentHelp("Runs only every nth scene.", visibility: .private)) var stride: Int = 1
+
+    func validate() throws {
+        guard stride >= 1 else { throw ValidationError("--stride must be at least 1") }
+    }
 
     func run() async throws {
         let range = try SimulateRunCommand.range(seeds)
-        let scenes = MutationCheck.scenes
+        let scenes = MutationCheck.scenes.enumerated().filter { $0.offset.isMultiple(of: stride) }.map(\.element)
         let findings = try await Blocking.run {
             let progress = TerminalProgress()
             defer { progress.clear() }
