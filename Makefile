@@ -1,7 +1,8 @@
 # make run      starts a cluster of three nodes on this machine; with TRANSPORT=zmq over ZeroMQ
 # make bench    tells which transport is faster on this machine
 # make test     runs lint, the Swift tests, the acceptance suite and the simulator's regression seeds
-# make test-extended  runs the rest: packages, browser, DocC, examples, counts of work, the model test and all other seeds
+# make test-extended  adds packages, browser, examples, budgets and a quarter of each campaign; .ci/run runs both
+# make test-exhaustive  adds all seeds, the random model test, DocC and the comparison of traces
 # make quick    runs the fast Swift tests in a debug build, which compiles an edit sooner
 # make test-upgrade   upgrades real nodes from the last release, or from FROM=0.2.0, which it builds once
 # make test-install   builds a package that depends on a clone, and runs it as a cluster
@@ -13,12 +14,12 @@
 # make deb      writes the Debian package into dist/
 # make release  writes the archive and the package into dist/, with checksums and licences, and tests them
 # make format   formats the Swift code
-# make clean    removes everything that was built, and the databases of make run
+# make clean    removes everything that was built, and run/ with the databases and configuration of make run
 #
 # All but clean first install what is missing.
 
-.PHONY: run bench test test-extended quick test-upgrade test-install soak fuzz docs build build-tests dist deb release
-.PHONY: format clean install install-for-packages install-for-tests install-for-extended
+.PHONY: run bench test test-extended test-exhaustive quick test-upgrade test-install soak fuzz docs build build-tests
+.PHONY: dist deb release format clean install install-for-packages install-for-tests install-for-extended
 
 run: build
 	scripts/run-cluster $(TRANSPORT)
@@ -30,10 +31,13 @@ test: build-tests
 	scripts/run-tests lint acceptance swift regressions
 
 test-extended: build-tests install-for-extended
-	scripts/run-tests extended campaigns
+	scripts/run-tests extended quarter measured
+
+test-exhaustive: build-tests
+	scripts/run-tests exhaustive campaigns
 
 quick: install-for-tests
-	swift build --build-tests
+	scripts/swift-build --debug --build-tests
 	scripts/run-tests swift --debug --skip '^(Fuzz|Process|Simulation|TransportConformance|TransportZMQ)Tests'
 
 test-upgrade: build install-for-tests
@@ -52,7 +56,8 @@ docs: build-tests
 	AUTO_CLUSTER_SYNC_WRITE_DOCS=1 scripts/run-tests swift --width 1 --only 'AppTests.*(Document|ShippedConfiguration)'
 
 build: install
-	swift build -c release --product auto-cluster-sync
+	@test -x .build/release/auto-cluster-sync || echo "The first build takes 15 to 30 minutes on two cores."
+	scripts/swift-build --product auto-cluster-sync
 
 build-tests: install-for-tests
 	scripts/build-tests

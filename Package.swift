@@ -47,14 +47,10 @@ let fast: [SwiftSetting] = inlined + [.unsafeFlags(["-O"], .when(configuration: 
 /// The tests link the modules of the release build, so that they and their dependencies compile once.
 let testable: [SwiftSetting] = [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
 
-/// The checks of exclusive access at run time take a twentieth of a write's instructions. `make quick` keeps them.
-let unchecked: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
-
-/// Optimising the tests would take longer than running them. Nothing imports them, so they need no early interface.
+/// For commands, settings, reports and tests. Such code compiles in a quarter of the time, and its loops run ten times
+/// slower. So work for each row or byte belongs in another module.
 let unoptimized: [SwiftSetting] = [
-    .unsafeFlags(
-        ["-Onone", "-no-emit-module-separately-wmo", "-Xfrontend", "-gline-tables-only"], .when(configuration: .release)
-    )
+    .unsafeFlags(["-Onone", "-no-emit-module-separately-wmo"], .when(configuration: .release))
 ]
 
 /// The release executable has Swift's libraries inside, so its machine needs no Swift. The static Foundation needs the
@@ -76,7 +72,7 @@ func module(
 ) -> Target {
     .target(
         name: name, dependencies: dependencies, path: "Sources/\(folder)", exclude: ["DESIGN.md"] + exclude,
-        swiftSettings: strict + testable + unchecked + settings)
+        swiftSettings: strict + testable + settings)
 }
 
 /// Tests may also import all that their dependencies import. None may depend on `ACSExecutable`, whose static linking
@@ -173,7 +169,7 @@ let package = Package(
                 "ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "ACSStore", "CACSSodium", "Keys",
                 "Transport",
                 "TransportKit", logging, nioCore, yams,
-            ]),
+            ], settings: unoptimized),
         module(
             "AutoClusterSyncNode", in: "Node",
             [
@@ -184,13 +180,13 @@ let package = Package(
         module(
             "ACSOperations", in: "Operations",
             [
-                "ACSAPIValues", "ACSRuntime", "CACSPages", "CACSSodium", httpTypes, hummingbird, lifecycle, nioCore,
+                "ACSAPIValues", "ACSRuntime", "CACSPages", "CACSSodium", httpTypes, hummingbirdCore, lifecycle, nioCore,
                 tracing, yams,
             ], exclude: ["README.md"], settings: inlined),
         module(
             "ACSServer", in: "Server",
             [
-                "ACSAPIValues", "ACSOperations", "ACSRuntime", httpTypes, hummingbird, hummingbirdCore, lifecycle,
+                "ACSAPIValues", "ACSOperations", "ACSRuntime", httpTypes, hummingbirdCore, lifecycle,
                 logging, nioCore, nioHPACK, nioHTTP1, nioHTTP2, nioPosix, nioSSL, nioTLS, nioTypes, nioTypesHTTP1,
                 nioTypesHTTP2,
             ], settings: inlined),
@@ -199,7 +195,7 @@ let package = Package(
             [
                 "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSOperations",
                 "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "Keys", "Transport", "TransportKit",
-                deques, httpTypes, hummingbird, jwtKit, lifecycle, logging, nioCore,
+                deques, httpTypes, hummingbirdCore, jwtKit, lifecycle, logging, nioCore,
             ]),
         module(
             "AutoClusterSyncHummingbird", in: "HummingbirdSupport",
@@ -210,11 +206,18 @@ let package = Package(
         // What measures or simulates.
         module("ACSReports", in: "Harness/Reports", ["ACSRuntime"]),
         module(
+            "ACSWorkloads", in: "Harness/Workloads",
+            [
+                "ACSReplication", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSRawLimits", "CACSSQLite",
+                "CACSSockets", "CACSSodium", "Transport", httpTypes, hummingbirdCore, lifecycle, logging, nioCore,
+                nioPosix,
+            ]),
+        module(
             "ACSBenchmarks", in: "Harness/Benchmarks",
             [
-                "ACSReplication", "ACSReports", "ACSRuntime", "ACSStore", "AutoClusterSyncNode", "CACSRawLimits",
-                "CACSSQLite", "CACSSockets", "CACSSodium", "Transport", logging,
-            ]),
+                "ACSReplication", "ACSReports", "ACSRuntime", "ACSStore", "ACSWorkloads", "AutoClusterSyncNode",
+                "CACSRawLimits", "CACSSQLite", "Transport", logging,
+            ], settings: unoptimized),
         module(
             "ACSSimulation", in: "Harness/Simulation",
             [
@@ -223,19 +226,26 @@ let package = Package(
             ], settings: fast),
         module(
             "ACSCommands", in: "Harness/Commands",
-            ["ACSReports", "ACSRuntime", "ACSSimulation", "Transport", argumentParser]),
+            ["ACSReports", "ACSRuntime", "ACSSimulation", "Transport", argumentParser], settings: unoptimized),
         .executableTarget(
             name: "ACSSimulator", dependencies: ["ACSCommands", argumentParser], path: "Sources/Harness/Simulator",
             swiftSettings: strict),
         // The program.
         module(
+            "ACSImport", in: "Import",
+            [
+                "ACSAPIValues", "ACSCommands", "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplication",
+                "ACSRuntime", "ACSStore", "AutoClusterSyncNode", nioCore,
+            ]),
+        module(
             "AutoClusterSync", in: "App",
             [
-                "ACSAPIValues", "ACSBenchmarks", "ACSCluster", "ACSCommands", "ACSMembership", "ACSNodeConfiguration",
-                "ACSOperations", "ACSREST", "ACSReplication", "ACSRuntime", "ACSServer", "ACSStore",
-                "AutoClusterSyncNode", "CACSPages", "Keys", "Transport", "TransportKit", argumentParser, deques,
-                httpTypes, hummingbird, lifecycle, logging, nioCore, nioHTTP1, nioPosix, nioSSL, unixSignals,
-            ], exclude: ["RecordFiles/DESIGN.md", "Serf/DESIGN.md"]),
+                "ACSAPIValues", "ACSBenchmarks", "ACSCluster", "ACSCommands", "ACSImport", "ACSMembership",
+                "ACSNodeConfiguration", "ACSOperations", "ACSREST", "ACSReplication", "ACSRuntime", "ACSServer",
+                "ACSStore", "ACSWorkloads", "AutoClusterSyncNode", "CACSPages", "Keys", "Transport", "TransportKit",
+                argumentParser, deques, httpTypes, hummingbirdCore, lifecycle, logging, nioCore, nioHTTP1, nioPosix,
+                nioSSL, unixSignals,
+            ], exclude: ["Serf/DESIGN.md"], settings: unoptimized),
         .executableTarget(
             name: "ACSExecutable",
             dependencies: ["AutoClusterSync", "CACSDispatchGuard", "TransportKit", "TransportUDP", "TransportZMQ"],
@@ -260,6 +270,7 @@ let package = Package(
         tests("ClusterTests", ["ACSSimulationSupport"]),
         tests("FuzzTests", ["ACSSimulationSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"]),
         tests("HummingbirdSupportTests", ["ACSTestSupport", "AutoClusterSyncHummingbird", nioHTTP1, nioPosix]),
+        tests("ImportTests", ["ACSImport"]),
         tests("MembershipTests", ["ACSMembership", "ACSTestSupport"], resources: [.copy("Fixtures")]),
         tests("NodeTests", ["ACSTestSupport", "AutoClusterSyncNode", "TransportInMemory", "TransportUDP"]),
         tests("OperationsTests", ["ACSServer", inMemoryTracing]),
@@ -267,7 +278,6 @@ let package = Package(
             "ProcessTests", ["ACSTestSupport", "AutoClusterSync", "TransportUDP", "TransportZMQ"],
             exclude: ["Shims", "delay.py", "orm.py", "schemathesis.toml"]),
         tests("PrometheusTests", ["ACSREST"]),
-        tests("RecordFilesTests", ["AutoClusterSync"]),
         tests("ReplicationTests", ["ACSSimulationSupport"]),
         tests("SerfRPCTests", ["AutoClusterSync"]),
         tests("SimulationTests", ["ACSSimulationSupport"], exclude: ["campaigns.txt", "regressions.txt"]),

@@ -8,13 +8,13 @@ RUN apt-get update \
     && apt-get install -y --no-install-recommends binutils libsodium-dev libsqlite3-dev libzmq3-dev python3 zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /source
-COPY Package.swift Package.resolve[d] ./
+COPY .swift-version Package.swift Package.resolve[d] ./
 COPY Sources Sources
 # Package.swift names the tests, so they have to be here. They are not built.
 COPY Tests Tests
-COPY scripts/make-dist scripts/make-notices scripts/
+COPY scripts/make-dist scripts/make-notices scripts/swift-build scripts/
 COPY deploy/licenses deploy/licenses
-RUN swift build -c release --product auto-cluster-sync \
+RUN scripts/swift-build --product auto-cluster-sync \
     && scripts/make-dist /dist \
     && scripts/make-notices >/dist/NOTICES
 

@@ -16,8 +16,8 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     container:
-      # Ubuntu 22.04 has the oldest libraries of the supported systems (glibc 2.35), so its build also suits Debian 12.
-      image: swift:6.3-jammy
+      # Debian 12 is the oldest system on which the tests pass.
+      image: swift:6.3-bookworm
       # Tests make namespaces and mount disks, and a skipped test fails here. The init process reaps their nodes.
       options: --privileged --init
     env:
@@ -25,10 +25,6 @@ jobs:
       DEBEMAIL: ${{ vars.DEBEMAIL }}
     steps:
       - uses: actions/checkout@v5
-      # The Node.js of Ubuntu 22.04 is too old for the tests of the JavaScript client.
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 20
       - run: apt-get update && apt-get install -y --no-install-recommends make python3
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: make build

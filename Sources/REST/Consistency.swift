@@ -6,7 +6,7 @@ internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import Logging
 
 /// `Sync-Token` and write concern, around the operations on todos and records. See docs/consistency.md.

@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSStore
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 
 /// Makes the JSON arrays and tables of all lists while they are sent. The node holds one part of each, and counts it for its client.

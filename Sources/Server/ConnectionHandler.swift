@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSOperations
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 internal import NIOHTTP1
 internal import NIOHTTP2

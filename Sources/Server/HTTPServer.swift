@@ -2,7 +2,6 @@ package import ACSAPIValues
 package import ACSOperations
 package import ACSRuntime
 internal import Glibc
-internal import Hummingbird
 internal import HummingbirdCore
 package import Logging
 internal import NIOCore

@@ -1,6 +1,6 @@
 internal import ACSOperations
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 
 /// The requests of one connection or stream whose answers have not ended, the oldest first. They take memory from

@@ -2,7 +2,6 @@ internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSRuntime
 internal import HTTPTypes
-internal import Hummingbird
 internal import HummingbirdCore
 internal import Logging
 internal import NIOCore

@@ -1,6 +1,6 @@
 internal import ACSOperations
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 extension Problem {
     /// The head of an answer with this problem, after which the connection ends.

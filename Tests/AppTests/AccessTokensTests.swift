@@ -1,7 +1,7 @@
 import AutoClusterSyncNode
 import Foundation
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import Keys
 import NIOConcurrencyHelpers
 import NIOCore

@@ -1,6 +1,6 @@
 import ACSStore
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import NIOCore
 import Testing
 

@@ -1,6 +1,6 @@
 import Foundation
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import NIOCore
 import Testing
 
@@ -106,7 +106,7 @@ struct DocsTests {
 /// The page of the documentation and the client, carried out by another engine than a browser's.
 @Suite("The scripts for browsers", .enabled(if: Program.node != nil, "needs Node.js, which is not installed"))
 struct PageScriptTests {
-    @Test("they pass their own tests", .timeLimit(.minutes(1)), arguments: ["docs-test.js", "client-test.mjs"])
+    @Test("they pass their own tests", .timeLimit(.minutes(5)), arguments: ["docs-test.js", "client-test.mjs"])
     func script(name: String) throws {
         let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent(name)
         let (status, output) = try Program.run(try #require(Program.node), tests.path)

@@ -1,7 +1,6 @@
 import ACSRuntime
 import ACSTestSupport
 import HTTPTypes
-import Hummingbird
 import HummingbirdCore
 import NIOConcurrencyHelpers
 import NIOCore

@@ -50,8 +50,8 @@ struct KeyringFileTests {
         }
         file = file.replacing(Keyring(key: new), configured: configured)
         try file.write(to: path)
-        var status = stat()
-        #expect(stat(path, &status) == 0 && status.st_mode & 0o777 == 0o600)
+        let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? NSNumber
+        #expect(mode?.intValue == 0o600)
         for key in [old, new] { #expect(try KeyringFile.read(path, configured: Keyring(key: key))?.ring.keys == [new]) }
         for key in [try ClusterKey.random(), nil] {
             #expect(throws: UnusableFile.self) { try KeyringFile.read(path, configured: Keyring(key: key)) }

@@ -3,7 +3,7 @@ import ACSReplication
 import AutoClusterSyncNode
 import Foundation
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore

@@ -1,6 +1,8 @@
+import NIOCore
+import HTTPTypes
 import ACSTestSupport
 import Foundation
-import Hummingbird
+import HummingbirdCore
 import Testing
 import Transport
 

@@ -1,6 +1,7 @@
+import HTTPTypes
 import ACSStore
 import Foundation
-import Hummingbird
+import HummingbirdCore
 import NIOConcurrencyHelpers
 import Testing
 

@@ -1,7 +1,7 @@
 import ACSStore
 import Foundation
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import NIOCore
 import Testing
 

@@ -50,8 +50,10 @@ struct DependencyTests {
         let needed = try Self.closure(of: ["AutoClusterSyncNode"])
         #expect(needed.isSuperset(of: ["ACSCluster", "ACSStore", "CACSSQLite"]))
         let program = [
-            "AutoClusterSync", "ACSOperations", "Hummingbird", "ACSREST", "ArgumentParser", "ACSCommands",
-            "ACSSimulation", "ACSBenchmarks", "TransportUDP", "TransportZMQ", "ACSZMQWire", "TransportInMemory",
+            "AutoClusterSync", "ACSOperations", "Hummingbird", "HummingbirdCore", "ACSREST", "ArgumentParser",
+            "ACSCommands",
+            "ACSSimulation", "ACSBenchmarks", "ACSWorkloads", "TransportUDP", "TransportZMQ", "ACSZMQWire",
+            "TransportInMemory",
             "NIOSSL",
             "NIOHTTP1", "NIOPosix", "JWTKit",
         ]
@@ -67,6 +69,20 @@ struct DependencyTests {
             "ACSSimulation", "TransportUDP", "TransportZMQ",
         ]
         #expect(needed.intersection(program) == [])
+    }
+
+    @Test("The program compiles only the core of Hummingbird")
+    func program() throws {
+        let needed = try Self.closure(of: ["ACSExecutable"])
+        #expect(needed.contains("HummingbirdCore") && !needed.contains("Hummingbird"))
+    }
+
+    @Test(
+        "Images and the README name the pinned version of Swift",
+        arguments: ["deploy/Dockerfile", ".github/workflows/release.yml", "README.md"])
+    func pinnedVersion(file: String) throws {
+        let named = try Self.text(of: file).matches(of: /[sS]wift[: ](\d+\.\d+)/).map { "\($0.1)\n" }
+        #expect(try Set(named) == [Self.text(of: ".swift-version")])
     }
 
     @Test("The support of tests brings along neither store nor simulator")

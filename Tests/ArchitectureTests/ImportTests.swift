@@ -14,11 +14,16 @@ struct ImportTests {
             "ArgumentParser", "AutoClusterSyncNode", "Benchmarks", "Cluster", "Commands", "DequeModule", "Dispatch",
             "Synchronization",
             "Foundation", "Glibc",
-            "HTTPTypes", "Hummingbird", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL", "Operations",
+            "HTTPTypes", "HummingbirdCore", "Import", "Workloads", "Keys", "Logging", "Membership", "NIOCore", "NIOSSL",
+            "Operations",
             "CPages", "NIOHTTP1", "NIOPosix",
             "Replication", "Runtime", "ServiceLifecycle", "Store", "Transport", "TransportKit",
             "UnixSignals",
             "APIValues", "NodeConfiguration", "REST", "Server", "Yams",
+        ],
+        "Import": [
+            "APIValues", "AutoClusterSyncNode", "Commands", "Foundation", "Glibc", "NIOCore", "NodeConfiguration",
+            "Operations", "REST", "Replication", "Runtime", "Store",
         ],
         "HummingbirdSupport": [
             "APIValues", "AutoClusterSyncNode", "Foundation", "HTTPTypes", "Hummingbird", "Logging", "NIOCore",
@@ -27,7 +32,7 @@ struct ImportTests {
         // The API of a node, without a server.
         "REST": [
             "APIValues", "AutoClusterSyncNode", "Cluster", "DequeModule", "Foundation", "Glibc", "HTTPTypes",
-            "Hummingbird", "JWTKit", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
+            "HummingbirdCore", "JWTKit", "Keys", "Logging", "Membership", "NIOCore", "NodeConfiguration", "Operations",
             "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
             "TransportKit",
         ],
@@ -45,12 +50,12 @@ struct ImportTests {
         // APIs and their server: neither todos nor clusters.
         "APIValues": ["NIOCore"],
         "Operations": [
-            "APIValues", "CPages", "CSodium", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore",
+            "APIValues", "CPages", "CSodium", "Foundation", "Glibc", "HTTPTypes", "HummingbirdCore",
             "NIOCore",
             "Runtime", "ServiceLifecycle", "Synchronization", "Tracing", "Yams",
         ],
         "Server": [
-            "APIValues", "Foundation", "Glibc", "HTTPTypes", "Hummingbird", "HummingbirdCore", "Logging", "NIOCore",
+            "APIValues", "Foundation", "Glibc", "HTTPTypes", "HummingbirdCore", "Logging", "NIOCore",
             "NIOHPACK", "NIOHTTP1", "NIOHTTP2", "NIOHTTPTypes", "NIOHTTPTypesHTTP1", "NIOHTTPTypesHTTP2", "NIOPosix",
             "NIOSSL", "NIOTLS", "Operations", "Runtime", "ServiceLifecycle", "Synchronization",
         ],
@@ -93,9 +98,13 @@ struct ImportTests {
             "Runtime", "Store", "Transport", "TransportKit", "TransportUDP", "ZMQWire",
         ],
         "Benchmarks": [
-            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "CSodium", "Foundation", "Glibc", "Logging",
-            "Replication",
-            "Reports", "Runtime", "Store", "Transport",
+            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "Foundation", "Glibc", "Logging", "Replication", "Reports",
+            "Runtime", "Store", "Transport", "Workloads",
+        ],
+        "Workloads": [
+            "AutoClusterSyncNode", "CRawLimits", "CSQLite", "CSockets", "CSodium", "Foundation", "Glibc", "HTTPTypes",
+            "HummingbirdCore", "Logging", "NIOCore", "NIOPosix", "Replication", "Runtime", "ServiceLifecycle", "Store",
+            "Transport",
         ],
         // Uses the C library's logarithm.
         "Reports": ["Glibc", "Runtime"],
@@ -181,7 +190,7 @@ struct ImportTests {
         "Only the program, the plugins, and the modules that model or measure plugins name one",
         arguments: Sources.modules)
     func pluginNames(module: String) throws {
-        let named = ["Executable", "TransportUDP", "TransportZMQ", "ZMQWire", "Simulation", "Benchmarks"]
+        let named = ["Executable", "TransportUDP", "TransportZMQ", "ZMQWire", "Simulation", "Benchmarks", "Workloads"]
         guard !named.contains(module) else { return }
         for line in try Sources.lines(of: module) {
             let code = line.code.lowercased()

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import ACSBenchmarks
+@testable import ACSWorkloads
 
 @Suite("An emulated network")
 struct LineTests {

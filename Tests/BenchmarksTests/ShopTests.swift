@@ -1,6 +1,6 @@
 import Testing
 
-@testable import ACSBenchmarks
+@testable import ACSWorkloads
 
 @Suite("The shop")
 struct ShopTests {

@@ -1,7 +1,7 @@
 import Foundation
 import FoundationNetworking
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import Logging
 import NIOCore
 import ServiceLifecycle

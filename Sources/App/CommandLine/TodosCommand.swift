@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSOperations
@@ -142,7 +143,7 @@ struct TodosCommand: ParsableCommand {
                 do {
                     let todo = try await client.call(operation, body)
                     try result.show("\(verb) \(id)", body == nil ? ["extern_id": .string(id)] : .object(todo))
-                } catch let refusal as NodeClient.Refusal where refusal.status == 404 { missing.append(id) }
+                } catch let refusal as NodeRefusal where refusal.status == 404 { missing.append(id) }
             }
         }
         guard missing.isEmpty else { throw CommandFailure("no such todo: \(missing.joined(separator: ", "))") }

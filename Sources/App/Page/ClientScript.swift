@@ -1,7 +1,7 @@
 internal import ACSOperations
 internal import CACSPages
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 
 /// Serves the JavaScript client. The module is the same on all nodes, so any page may import it, without a token.

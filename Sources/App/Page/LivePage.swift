@@ -1,7 +1,7 @@
 internal import ACSOperations
 internal import CACSPages
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 
 extension Operation {

@@ -89,7 +89,7 @@ package struct FieldDeclaration: Sendable, Equatable {
     var minimum: String?
     var maximum: String?
     /// For a string.
-    var format: TextFormat?
+    var format: StringFormat?
     /// For a timestamp: each write sets it to the present time.
     package var isAutomatic: Bool = false
     /// Who may change it over the REST API; `nil`: each caller that may write the record.
@@ -149,6 +149,6 @@ extension FieldDeclaration {
             minimumLength: number("min_length").flatMap { Int($0) },
             maximumLength: number("max_length").flatMap { Int($0) },
             choices: shown.strings("enum"), minimum: number("minimum"), maximum: number("maximum"),
-            format: shown.string("format").flatMap(TextFormat.init), references: shown.string("references"))
+            format: shown.string("format").flatMap(StringFormat.init), references: shown.string("references"))
     }
 }

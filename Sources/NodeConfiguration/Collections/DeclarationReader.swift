@@ -202,7 +202,7 @@ struct DeclarationReader {
             if case .list(let all) = entry.node.content, all.isEmpty { fault(entry, "expected at least one value") }
         case ("minimum", .integer), ("minimum", .number): field.minimum = number(entry, field.type)
         case ("maximum", .integer), ("maximum", .number): field.maximum = number(entry, field.type)
-        case ("format", .string): field.format = parsed(entry, "email or uri", FieldDeclaration.TextFormat.init)
+        case ("format", .string): field.format = parsed(entry, "email or uri", StringFormat.init)
         case ("auto", .timestamp):
             field.isAutomatic = parsed(entry, "updated") { $0 == "updated" ? true : nil } ?? false
         case ("references", .string): field.references = text(entry)

@@ -66,12 +66,6 @@ extension FieldDeclaration {
 }
 
 extension CollectionLayout.Column {
-    /// See `FieldDeclaration.value(of:)`.
-    package func value(of json: JSONValue) -> FieldValue? {
-        let value: FieldValue? = type.content(of: json).map(FieldValue.init)
-        return kind == .set && json != .null ? value.flatMap { StringSet($0) }?.value : value
-    }
-
     /// What a read can show.
     package var schema: Schema {
         !isTyped ? .any : kind == .plain ? type.schema.orNull : kind == .set ? .array(of: .string()) : type.schema

@@ -1,3 +1,4 @@
+internal import ACSStore
 internal import ACSAPIValues
 internal import ACSReplication
 

@@ -1,3 +1,5 @@
+internal import ACSAPIValues
+
 /// A value of the file in which `${NAME}` and `${NAME:-default}` are replaced from the environment.
 ///
 /// `$${` stands for `${`, and any other dollar stays. A default counts for a variable that is unset or empty, and may

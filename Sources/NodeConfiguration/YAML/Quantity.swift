@@ -1,3 +1,5 @@
+internal import ACSAPIValues
+
 /// Reads numbers, durations and sizes as people write them.
 package enum Quantity {
     /// A whole number: `4096`, `4_096`, `+80`, `1e3`, `80.0`, `0x10` or `0o17`. `010` is ten, as in YAML 1.2.

@@ -1,6 +1,6 @@
 internal import ACSAPIValues
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// Protects the server from web pages. A page of any site can send requests from the browser of its reader, even to
 /// addresses that only the reader can reach: this machine, or a network behind a firewall.

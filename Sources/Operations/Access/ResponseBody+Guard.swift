@@ -1,4 +1,4 @@
-package import Hummingbird
+package import HummingbirdCore
 internal import NIOCore
 
 /// The token or the right of a request was withdrawn while its answer was sent.

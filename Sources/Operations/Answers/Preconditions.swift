@@ -1,6 +1,6 @@
 package import ACSAPIValues
 package import HTTPTypes
-package import Hummingbird
+package import HummingbirdCore
 
 /// The conditions that a request sets for the state of the resource (RFC 9110 §13).
 package struct Preconditions: Sendable {

@@ -1,7 +1,7 @@
 package import ACSAPIValues
 package import HTTPTypes
-package import Hummingbird
-internal import NIOCore
+package import HummingbirdCore
+package import NIOCore
 
 /// Problem details (RFC 9457), the only form in which an API reports that a request failed.
 package struct Problem: Error, Equatable, Sendable {

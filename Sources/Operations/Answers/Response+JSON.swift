@@ -1,6 +1,6 @@
 package import ACSAPIValues
 package import HTTPTypes
-package import Hummingbird
+package import HummingbirdCore
 package import NIOCore
 
 extension Response {

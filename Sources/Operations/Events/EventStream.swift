@@ -1,5 +1,5 @@
 internal import HTTPTypes
-package import Hummingbird
+package import HummingbirdCore
 internal import NIOCore
 internal import ServiceLifecycle
 

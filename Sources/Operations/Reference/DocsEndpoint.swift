@@ -1,6 +1,6 @@
 internal import CACSPages
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 
 extension Operation {

@@ -1,6 +1,6 @@
 package import ACSAPIValues
 package import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// The values of a request, checked against the description of its operation.
 package struct Arguments: Sendable {

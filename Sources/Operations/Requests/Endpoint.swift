@@ -1,4 +1,4 @@
-package import Hummingbird
+package import HummingbirdCore
 
 /// An operation and the function that carries it out. A class, because the responder passes an endpoint on for every
 /// request, and copying a description costs more than finding it.

@@ -1,5 +1,5 @@
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import Tracing
 
 /// Gives each request a span of swift-distributed-tracing. Names follow OpenTelemetry's conventions for HTTP servers.

@@ -1,6 +1,6 @@
 package import ACSAPIValues
 package import HTTPTypes
-package import Hummingbird
+package import HummingbirdCore
 package import NIOCore
 
 /// Answers requests: finds the endpoint, checks the request against the description, and runs the endpoint. A class,

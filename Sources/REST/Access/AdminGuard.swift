@@ -1,7 +1,7 @@
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// Makes admin operations obey the `access` of the collections that they reach. An admin token has every right.
 struct AdminGuard: Sendable {

@@ -7,7 +7,7 @@ internal import ACSStore
 internal import AutoClusterSyncNode
 internal import Foundation
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import Logging
 internal import NIOCore
 

@@ -5,7 +5,7 @@ internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// What `import` and `export` have to know about collections.
 struct CollectionEndpoints: Sendable {

@@ -3,7 +3,7 @@ internal import ACSNodeConfiguration
 package import ACSOperations
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// Removes a collection from the cluster.
 struct DropEndpoint: Sendable {

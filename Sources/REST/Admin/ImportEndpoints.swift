@@ -7,7 +7,7 @@ internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// Takes the requests of the command `import`, and tells it how large the next one may be.
 final class ImportEndpoints: Sendable {

@@ -2,7 +2,7 @@ internal import ACSAPIValues
 internal import ACSOperations
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// Carries out the operations below `/admin/keys`.
 struct KeyEndpoints: Sendable {

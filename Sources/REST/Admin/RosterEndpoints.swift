@@ -4,7 +4,7 @@ internal import ACSReplication
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// Takes members out of the roster, and decides about rescued todos and records. The server has checked that an operator asks.
 struct RosterEndpoints: Sendable {

@@ -6,7 +6,7 @@ internal import ACSRuntime
 internal import ACSStore
 internal import AutoClusterSyncNode
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 
 /// History, undo, conflicts and compaction. Each needs the rights to read, and to update or delete.

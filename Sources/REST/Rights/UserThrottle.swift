@@ -3,7 +3,7 @@ internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSRuntime
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// Slows down a user who would keep the processors busy. Fair queues cannot do that: they share the readers, while refused
 /// writes, parsing and streams take their time on the event loops.

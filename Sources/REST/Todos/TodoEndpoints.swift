@@ -2,7 +2,7 @@ internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSStore
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 internal import NIOCore
 internal import Transport
 

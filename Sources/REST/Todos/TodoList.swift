@@ -2,7 +2,7 @@ internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSStore
 internal import HTTPTypes
-internal import Hummingbird
+internal import HummingbirdCore
 
 /// The todos that a client asks for.
 package struct TodoList: Sendable {

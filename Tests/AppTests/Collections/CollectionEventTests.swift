@@ -1,7 +1,7 @@
 import ACSRuntime
 import ACSTestSupport
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import NIOCore
 import Testing
 

@@ -1,7 +1,7 @@
 import ACSAPIValues
 import ACSRuntime
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import NIOCore
 import Testing
 

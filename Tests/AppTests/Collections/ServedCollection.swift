@@ -3,7 +3,7 @@ import ACSNodeConfiguration
 import AutoClusterSyncNode
 import Foundation
 import HTTPTypes
-import Hummingbird
+import HummingbirdCore
 import Logging
 import NIOCore
 import ServiceLifecycle

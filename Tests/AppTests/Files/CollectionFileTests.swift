@@ -1,3 +1,4 @@
+@testable import ACSImport
 import ACSOperations
 import ACSReplication
 import Testing

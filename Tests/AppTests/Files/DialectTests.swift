@@ -1,3 +1,4 @@
+@testable import ACSImport
 import Testing
 import Transport
 

@@ -1,3 +1,4 @@
+@testable import ACSImport
 import ACSReplication
 import ACSStore
 import ArgumentParser

@@ -1,7 +1,6 @@
 import ACSStore
 import Foundation
 import HTTPTypes
-import Hummingbird
 import HummingbirdCore
 import NIOCore
 import Transport

@@ -1,3 +1,5 @@
+import ACSAPIValues
+@testable import ACSImport
 @testable import ACSNodeConfiguration
 @testable import AutoClusterSync
 

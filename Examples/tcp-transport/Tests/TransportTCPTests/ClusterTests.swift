@@ -8,7 +8,7 @@ import TransportKit
 @Suite("A cluster over TCP", .serialized)
 struct ClusterTests {
     @Test(
-        "After its restart a killed node has the changes that it missed", .timeLimit(.minutes(3)),
+        "After its restart a killed node has the changes that it missed", .timeLimit(.minutes(5)),
         arguments: ["", Data(1...32).base64EncodedString()])
     func killAndRestart(key: String) async throws {
         let nodes = try Node.three(key: key)

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSBenchmarks
 internal import ACSCommands
 internal import ACSMembership

@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSOperations
@@ -61,7 +62,7 @@ struct CompactCommand: AsyncParsableCommand {
         var notAsked: NotAsked = NotAsked()
         do {
             notAsked.note(try await page(after: nil, isDryRun: true, client))
-        } catch let refusal as NodeClient.Refusal where refusal.status == 422 {
+        } catch let refusal as NodeRefusal where refusal.status == 422 {
             // A node of 0.4.0 has no dry run.
             return
         }

@@ -1,3 +1,5 @@
+internal import ACSImport
+internal import ACSCommands
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
@@ -15,7 +17,7 @@ extension NodeClient {
         let all: [JSONObject]
         do {
             all = try await declarations()
-        } catch let refusal as Refusal where refusal.status == 404 {
+        } catch let refusal as NodeRefusal where refusal.status == 404 {
             throw CommandFailure(
                 "\(refusal)\nCollections need a node of version 0.3.0 or later. Is the URL that of one?")
         }
@@ -43,7 +45,7 @@ extension NodeClient {
     func declarations() async throws -> [JSONObject] {
         do {
             return try await page(.declarations, query: "").items
-        } catch let refusal as Refusal where refusal.status == 404 {
+        } catch let refusal as NodeRefusal where refusal.status == 404 {
             // Release 0.3.0 has only this list.
             return try await page(.listCollections, query: "").items
         }
@@ -55,7 +57,7 @@ extension NodeClient {
         var current: (items: [JSONObject], next: String?)
         do {
             current = try await page(list, query: "")
-        } catch let refusal as Refusal where refusal.status == 404 {
+        } catch let refusal as NodeRefusal where refusal.status == 404 {
             // Release 0.3.0 has only this list.
             list.path = "\(Operation.listCollections.path)/\(collection)"
             current = try await page(list, query: "limit=\(Operation.maximumIDCount)&fields=id")

@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSNodeConfiguration
@@ -132,7 +133,7 @@ struct RecordsCommand: ParsableCommand {
                     do {
                         _ = try await client.call(target.operation(.delete, id: id), nil)
                         try target.result.show("Removed \(id)", ["id": .string(id)])
-                    } catch let refusal as NodeClient.Refusal where refusal.status == 404 { missing.append(id) }
+                    } catch let refusal as NodeRefusal where refusal.status == 404 { missing.append(id) }
                 }
             }
             guard missing.isEmpty else {

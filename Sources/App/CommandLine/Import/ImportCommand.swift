@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSNodeConfiguration
@@ -99,33 +100,17 @@ struct ImportCommand: AsyncParsableCommand {
 
     private func importTodos(from input: InputFile, _ client: NodeClient) async throws {
         let importer: Importer = Importer(client, into: nil, updates: false, isDryRun: isDryRun)
-        var isEmpty: Bool { importer.tally.created + importer.tally.skipped == 0 }
         do {
-            var todos = try TodoFile(
-                encoding: options.encoding ?? .utf8, dateOrder: options.dateOrder, dialect: options.reading.dialect
-            ) {
-                try input.nextPiece().map { Array($0.readableBytesView) }
-            }
-            defer { todos.notes.forEach(TerminalProgress.warn) }
-            // In a dry run, the node does not know the todos of earlier requests.
-            let seen: ScratchSet? = isDryRun ? try ScratchSet() : nil
-            try await importer.run {
-                while let next = try todos.next() {
-                    guard let seen, case .object(let todo) = next.json, try !seen.insert(todo.string("extern_id") ?? "")
-                    else { return next }
-                    importer.countSkipped()
-                }
-                return nil
-            }
+            try await importer.sendTodos(of: input, reading: options.reading)
         } catch {
             await importer.finish(after: error)
             let advice: String = error is RecordFault ? "Correct this, and run" : "It is safe to run"
             throw CommandFailure(
                 "\(error)\n\(importer.failureSummary) \(advice) it again: it skips the todos that exist."
-                    + (error is RecordFault && isEmpty ? "\nA file of records needs --collection." : ""))
+                    + (error is RecordFault && importer.isEmpty ? "\nA file of records needs --collection." : ""))
         }
         await importer.finish()
-        if isEmpty { TerminalProgress.warn("The input has no todos.") }
+        if importer.isEmpty { TerminalProgress.warn("The input has no todos.") }
         try show(importer)
     }
 
@@ -136,37 +121,13 @@ struct ImportCommand: AsyncParsableCommand {
             client, into: declaration.name, updates: mode != .skip, isDryRun: isDryRun, isForced: isForced)
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: true)
-            var missing: MissingTimes = MissingTimes()
-            defer {
-                let notes: [String] = (source.table?.notes ?? []) + records.notes + missing.notes
-                notes.map(source.locate).forEach(TerminalProgress.warn)
-            }
-            try await importer.run {
-                guard let next = try records.next() else { return nil }
-                missing.note(next.json, from: next.source)
-                return next
-            }
-            if replaces {
-                // A failed command leaves an empty file, but no empty table.
-                guard records.ids.count > 0 || source.table != nil else {
-                    throw RecordFault("the input has no records, and --replace would delete all")
-                }
-                try await client.eachPageOfIDs(of: declaration.name) { stored in
-                    var lacking: ArraySlice<String> = try stored.filter { try !records.ids.contains($0) }[...]
-                    try await importer.run(deletes: true) {
-                        lacking.popFirst().map { (.string($0), Record(fields: [], line: 0)) }
-                    }
-                }
-                if importer.tally.created > 0, importer.tally.deleted > 0 {
-                    records.keyNotes.map(source.locate).forEach(TerminalProgress.warn)
-                }
-            }
+            try await importer.send(&records, of: source, deletesOthers: replaces)
         } catch {
             await importer.finish(after: error)
             throw CommandFailure("\(source.locate("\(error)"))\n\(importer.failureSummary)")
         }
         await importer.finish()
-        importer.tally.notAsked.warn("Increments that only they have count on top of the imported counters.")
+        importer.notAsked.warn("Increments that only they have count on top of the imported counters.")
         try show(importer, naming: collection == nil ? declaration.name : nil)
     }
 
@@ -191,8 +152,7 @@ struct ImportCommand: AsyncParsableCommand {
         let ids: ScratchSet
         do {
             var records: CollectionFile = try await collectionFile(source, into: declaration, client, isLast: false)
-            while try records.next() != nil {}
-            ids = records.ids
+            ids = try records.readIDs()
         } catch is RecordFault {
             // The import will stop at the same fault, and delete nothing.
             return

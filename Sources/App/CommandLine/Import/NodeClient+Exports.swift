@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSNodeConfiguration
@@ -17,7 +18,7 @@ extension NodeClient {
         while true {
             do {
                 return try await download(operation) { piece, _ in try take(piece) }
-            } catch let refusal as Refusal where refusal.status == 409 && ContinuousClock.now < deadline {
+            } catch let refusal as NodeRefusal where refusal.status == 409 && ContinuousClock.now < deadline {
                 if isFirst { TerminalProgress.warn("Waiting for another export of the node to end.") }
                 isFirst = false
                 try await Task.sleep(for: .seconds(1))
@@ -34,21 +35,12 @@ extension NodeClient {
         guard file.needsStoredRecords else { return nil }
         do {
             if try await page(.recordIDs(of: declaration.name), query: "").items.isEmpty { return nil }
-        } catch let refusal as Refusal where [401, 403, 404].contains(refusal.status) {
+        } catch let refusal as NodeRefusal where [401, 403, 404].contains(refusal.status) {
             return nil
         }
         // The table is read first: it may come through a pipe from an export, which has the node's turn until its end.
-        let stored: StoredRecords = try StoredRecords()
-        do {
-            while let id = try file.nextIDCell() { try stored.expect(id, inRow: file.count) }
-        } catch is RecordFault {
-            // The import will stop at the same fault.
-        }
-        guard file.count > 0 else { return nil }
-        var lines: LineSplitter = LineSplitter()
-        try await export(.exportRecords(of: declaration.name)) { piece in
-            for line in lines.lines(endingIn: piece) { try stored.add(line) }
-        }
+        guard var stored = try StoredRecords(forRowsOf: &file) else { return nil }
+        try await export(.exportRecords(of: declaration.name)) { try stored.add($0) }
         return stored
     }
 }

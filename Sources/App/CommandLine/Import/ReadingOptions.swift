@@ -1,3 +1,6 @@
+internal import ACSImport
+internal import ACSAPIValues
+internal import ACSRuntime
 internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import ArgumentParser
@@ -51,11 +54,14 @@ struct ReadingOptions: ParsableArguments {
     }
 
     var reading: FileReading {
-        FileReading(
-            encoding: encoding ?? .utf8,
-            dialect: Dialect(
-                separator: separator, headerLine: headerLine, nulls: Set(nulls), hasQuotes: !hasNoQuotes,
-                keepsApostrophes: keepsApostrophes),
+        var dialect = Dialect()
+        dialect.separator = separator
+        dialect.headerLine = headerLine
+        dialect.nulls = Set(nulls)
+        dialect.hasQuotes = !hasNoQuotes
+        dialect.keepsApostrophes = keepsApostrophes
+        return FileReading(
+            encoding: encoding ?? .utf8, dialect: dialect,
             idColumn: id, makesNewIDs: makesNewIDs, dateOrder: dateOrder, decimalMark: decimalMark)
     }
 

@@ -1,3 +1,5 @@
+internal import ACSImport
+internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import ACSRuntime
 internal import Foundation

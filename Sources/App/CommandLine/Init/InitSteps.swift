@@ -1,3 +1,4 @@
+internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import Foundation
 internal import TransportKit

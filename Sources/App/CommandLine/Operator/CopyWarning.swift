@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSAPIValues
 internal import ACSOperations
 internal import ArgumentParser

@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
 internal import ACSNodeConfiguration
@@ -72,7 +73,7 @@ struct ExportCommand: AsyncParsableCommand {
             try table.map { try write($0.header) }
         } _: { piece in
             try write(table?.rows(of: piece) ?? piece)
-            count += piece.withUnsafeReadableBytes { $0.count { $0 == UInt8(ascii: "\n") } }
+            count += piece.lineCount
         }
         let warning = CopyWarning("export", doubt: doubt)
         if let target {

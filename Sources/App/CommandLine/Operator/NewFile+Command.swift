@@ -12,10 +12,3 @@ extension NewFile {
 
     func append(_ bytes: ByteBuffer) throws { try bytes.withUnsafeReadableBytes(append) }
 }
-
-extension ByteBuffer {
-    /// Writes all readable bytes. Blocks. `name` is for the error.
-    func write(to descriptor: Int32, named name: String) throws {
-        try withUnsafeReadableBytes { try $0.write(to: descriptor, named: name) }
-    }
-}

@@ -1,3 +1,5 @@
+internal import ACSImport
+internal import ACSCommands
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
@@ -11,13 +13,7 @@ internal import NIOPosix
 internal import NIOSSL
 
 /// Calls the operations of a running node. The description of each error is a sentence for the operator.
-struct NodeClient {
-    /// The node has answered with a problem.
-    struct Refusal: Error, CustomStringConvertible {
-        let status: UInt
-        let description: String
-    }
-
+struct NodeClient: ImportDestination {
     private static let maxAnswerBytes = 64 << 20
 
     private let client: HTTPClient
@@ -120,7 +116,7 @@ struct NodeClient {
         guard status == operation.answer.status.code || status == 201 && operation.method == .put else {
             let detail = await Self.problem(in: &response) ?? response.head.status.reasonPhrase
             let hint = status == 401 ? "; see --token-file" : ""
-            throw Refusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
+            throw NodeRefusal(status: status, description: "\(url) answered \(status): \(detail)\(hint)")
         }
         let type = operation.answer.mediaType ?? "application/json"
         guard status == 204 || response.head.headers.first(name: "Content-Type")?.hasPrefix(type) == true else {

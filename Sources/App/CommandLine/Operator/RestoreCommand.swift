@@ -1,3 +1,4 @@
+internal import ACSImport
 internal import ACSStore
 internal import ArgumentParser
 

@@ -1,3 +1,4 @@
+internal import ACSCommands
 internal import ACSAPIValues
 internal import ACSOperations
 internal import ACSReplication

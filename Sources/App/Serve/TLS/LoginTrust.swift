@@ -1,3 +1,4 @@
+internal import ACSCommands
 internal import ACSREST
 internal import ACSRuntime
 internal import Logging

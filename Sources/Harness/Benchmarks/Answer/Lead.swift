@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 internal import Glibc
@@ -15,7 +16,7 @@ struct Measured: Sendable {
     /// A percentile of the samples in each round. The figure covers the samples of all rounds.
     init(percentile share: Double, of samples: [[Double]]) {
         rounds = samples.map { Percentiles($0).at(share) ?? 0 }
-        figure = Percentiles(samples.joined()).at(share)
+        figure = Percentiles(joining: samples).at(share)
     }
 }
 

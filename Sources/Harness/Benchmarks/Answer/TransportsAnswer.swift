@@ -1,3 +1,5 @@
+internal import ACSWorkloads
+
 /// The few measures that decide between transports, the best transport in each, and the advice that follows.
 package struct TransportsAnswer: Encodable, Sendable {
     /// The measures in the order of the table. The raw values are in the JSON form.

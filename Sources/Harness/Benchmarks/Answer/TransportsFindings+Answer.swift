@@ -1,3 +1,5 @@
+internal import ACSWorkloads
+
 extension TransportsFindings {
     /// The rows of the answer that measure the transports alone.
     func section(of candidates: [TransportCandidate], _ plan: TransportsPlan) -> TransportsAnswer.Section {

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import Foundation
 
 /// A process with the HTTP library alone, which answers every request with the same bytes.

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 
 /// One cluster of three, the scenes that it goes through, and the figures of these scenes.
@@ -93,7 +94,7 @@ final class ClusterLife {
     /// Creates a todo that the killed node lacks, starts that node again, and waits until the cluster is whole.
     func restart() throws(BenchmarkError) {
         victim.crash()
-        try cluster.nodes[0].create("while one is dead: \(todoCount)")
+        try cluster.nodes[0].client.create("while one is dead: \(todoCount)")
         todoCount += 1
         note(.restarted, try victim.start(within: 60, "\(victim.name) ready", pause: 1_000))
         _ = try cluster.untilEqual(count: todoCount, within: 30)

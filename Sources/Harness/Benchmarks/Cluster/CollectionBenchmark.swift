@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReplication
 internal import ACSReports
 internal import ACSRuntime
@@ -36,21 +37,20 @@ struct CollectionBenchmark: Sendable {
         return table
     }
 
-    /// Two nodes answer requests in turn. `request` gets the index of the node, the round, and a number.
+    /// Two nodes answer requests in turn. `requests` gets the index of the node, and the round.
     private func compare(
-        _ nodes: [MeasuredNode], connections: Int, status: Int = 200, _ request: (Int, Int, Int) -> [UInt8]
+        _ nodes: [MeasuredNode], connections: Int, status: Int = 200, _ requests: (Int, Int) -> RequestSeries
     ) throws(BenchmarkError) -> PairedSamples {
         let clients = try nodes.map { (node) throws(BenchmarkError) in
             try HTTPLoad(port: node.httpPort, connections: connections, expectedStatus: status)
         }
         return try PairedSamples(rounds: rounds, isTime: false) { (side, round) throws(BenchmarkError) in
-            try clients[side].run(until: .after(.seconds(Self.burstSeconds))) { request(side, round, $0) }.perSecond
+            try clients[side].run(until: .after(.seconds(Self.burstSeconds)), requests(side, round)).perSecond
         }
     }
 
-    private static func create(_ id: String, on side: Int) -> [UInt8] {
-        let body = #"{"id":"\#(id)","todo":"Buy groceries and cook dinner","completed":false}"#
-        return side == 0 ? HTTPRequestText.write("POST", "/api/notes", body) : HTTPRequestText.create(id)
+    private static func creates(_ prefix: String, on side: Int) -> RequestSeries {
+        side == 0 ? .notes(prefix) : .todos(prefix)
     }
 
     private func requests(_ progress: (String) -> Void) throws(BenchmarkError) -> [(String, PairedSamples)] {
@@ -60,32 +60,27 @@ struct CollectionBenchmark: Sendable {
         ]
         defer { for node in nodes { node.stop() } }
         for (side, node) in nodes.enumerated() {
-            for number in 0..<HTTPRequestText.longestList
-            where try node.ask(Self.create("todo-\(number)", on: side)).status != 201 {
-                throw .node("\(node.name) refuses a create", log: node.logEnd)
-            }
+            let load = try HTTPLoad(port: node.httpPort, connections: 1, expectedStatus: 201)
+            _ = try load.run(until: .requests(HTTPRequestText.longestList), Self.creates("todo-", on: side))
         }
-        let reads: [(String, Int, (Int, Int) -> [UInt8])] = [
-            (
-                "read by id, 64 connections", 64,
-                { side, _ in HTTPRequestText.get(["/api/notes/todo-1", "/todos/by-extern-id/todo-1"][side]) }
-            ),
-            ("list of 100, 16 connections", 16, { HTTPRequestText.list(["/api/notes?", "/todos?"][$0], $1) }),
+        let reads: [(String, Int, [RequestSeries])] = [
+            ("read by id, 64 connections", 64, [.reads("/api/notes/todo-1"), .reads("/todos/by-extern-id/todo-1")]),
+            ("list of 100, 16 connections", 16, [.lists("/api/notes?"), .lists("/todos?")]),
             (
                 "filtered list of 100, 16 connections", 16,
-                { HTTPRequestText.list(["/api/notes", "/todos"][$0] + "?completed=false&", $1) }
+                [.lists("/api/notes?completed=false&"), .lists("/todos?completed=false&")]
             ),
         ]
         var rows: [(String, PairedSamples)] = []
-        for (name, connections, request) in reads {
+        for (name, connections, requests) in reads {
             progress("records: \(name)")
-            rows.append((name, try compare(nodes, connections: connections) { request($0, $2) }))
+            rows.append((name, try compare(nodes, connections: connections) { side, _ in requests[side] }))
         }
         for connections in [1, 64] {
             let name = "create, \(connections) connection\(connections == 1 ? "" : "s")"
             progress("records: \(name)")
             let samples = try compare(nodes, connections: connections, status: 201) {
-                Self.create("\(connections)-\($1)-\($2)", on: $0)
+                Self.creates("\(connections)-\($1)-", on: $0)
             }
             rows.append((name, samples))
         }
@@ -104,10 +99,7 @@ struct CollectionBenchmark: Sendable {
         for (index, declaration) in declarations.enumerated() {
             nodes.append(try MeasuredNode.alone("updates-\(index)", in: fleet, collections: declaration.text))
             _ = try HTTPLoad(port: nodes[index].httpPort, connections: 16, expectedStatus: 201).run(
-                until: .requests(Self.smallCount)
-            ) {
-                HTTPRequestText.write("POST", "/api/pages", #"{"id":"page-\#($0)","title":"About our teas","views":0}"#)
-            }
+                until: .requests(Self.smallCount), .pages)
         }
         var rows: [(String, PairedSamples)] = []
         for (index, connections) in [(0, 1), (0, 64), (1, 1), (1, 64)] {
@@ -115,12 +107,8 @@ struct CollectionBenchmark: Sendable {
                 "\(declarations[index].name), \(connections) connection\(connections == 1 ? "" : "s"), against a plain update"
             progress("records: \(name)")
             let samples: PairedSamples = try compare([nodes[index], nodes[2]], connections: connections) {
-                side, round, number in
-                let (id, value): (Int, String) = (
-                    (round * 104_729 + number * 7_919) % Self.smallCount,
-                    index + side == 0 ? #"{"$add":1}"# : "\(number)"
-                )
-                return HTTPRequestText.write("PATCH", "/api/pages/page-\(id)", #"{"views":\#(value)}"#)
+                side, round in
+                .pageViews(count: Self.smallCount, round: round, isIncrement: index + side == 0)
             }
             rows.append((name, samples))
         }
@@ -132,14 +120,8 @@ struct CollectionBenchmark: Sendable {
         progress("records: import")
         let types = (0..<Self.wideFieldCount).map { ["integer", "string", "number"][$0 % 3] }
         let fields = types.enumerated().map { "f\($0): \($1)" }.joined(separator: ", ")
-        var (wide, rows): (String, String) = ("id" + types.indices.map { ",f\($0)" }.joined() + "\n", "")
-        for number in 0..<options.todos {
-            let cells = types.indices.map {
-                [",\(number * $0 % 9_973)", ",K\(number % 977)X", ",\(number % 360).25"][$0 % 3]
-            }
-            wide += SampleRows.key(number) + cells.joined() + "\n"
-            rows += "\(SampleRows.key(number)),\"\(SampleRows.text(number))\"\n"
-        }
+        let wide: String = SampleCSV.wide(count: options.todos, fieldCount: Self.wideFieldCount)
+        let rows: String = SampleCSV.keysAndTexts(count: options.todos)
         for (name, text) in [("wide", wide), ("notes", "id,todo\n" + rows), ("todos", "extern_id,todo\n" + rows)] {
             try text.write(toFile: "\(fleet.directory)/\(name).csv", atomically: false, encoding: .utf8)
         }
@@ -164,27 +146,24 @@ struct CollectionBenchmark: Sendable {
         let columns = [CollectionLayout.Column("todo", .string), .init("completed", .boolean)].compactMap { $0 }
         let layout = CollectionLayout("notes", fields: columns, indexes: [["created_at"]])
         progress("making \(counts[0]) records and todos")
-        _ = try await SampleRows.makeFile("many-records.db", count: counts[0], layout: layout, in: fleet)
-        _ = try await SampleRows.makeFile("few-records.db", count: counts[1], layout: layout, in: fleet)
-        _ = try await SampleRows.makeFile("many-todos.db", count: counts[0], in: fleet)
+        _ = try await SampleRows.makeFile("many-records.db", count: counts[0], layout: layout, in: fleet.directory)
+        _ = try await SampleRows.makeFile("few-records.db", count: counts[1], layout: layout, in: fleet.directory)
+        _ = try await SampleRows.makeFile("many-todos.db", count: counts[0], in: fleet.directory)
         return try await Blocking.run {
             progress("records: pages by an index")
             let nodes = try ["many-records", "few-records", "many-todos"].map {
                 try MeasuredNode.alone($0, in: fleet, collections: $0 == "many-todos" ? "" : Self.declaration)
             }
             defer { for node in nodes { node.stop() } }
-            func page(from first: Int) -> [UInt8] {
-                let time = Timestamp.format(SampleRows.row(first).presence.stamp.time.milliseconds)
-                return HTTPRequestText.get(
-                    "/api/notes?created_at:gte=\(time)&sort=created_at&limit=\(Self.listCount)")
+            let onePage = try compare(Array(nodes[..<2]), connections: 1) { side, round in
+                let middle: Int = counts[side] / 2
+                return .samplePages(starts: middle..<middle + 1, limit: Self.listCount, round: round)
             }
-            let onePage = try compare(Array(nodes[..<2]), connections: 1) { side, _, _ in page(from: counts[side] / 2) }
-            let pages = try compare(Array(nodes[..<2]), connections: 1) { side, round, number in
-                page(from: (round * 104_729 + number * 7_919) % (counts[side] - Self.listCount))
+            let pages = try compare(Array(nodes[..<2]), connections: 1) { side, round in
+                .samplePages(starts: 0..<max(1, counts[side] - Self.listCount), limit: Self.listCount, round: round)
             }
-            _ = try compare([nodes[0], nodes[2]], connections: 16) { side, round, number in
-                let key = SampleRows.key((round * 104_729 + number) % counts[0])
-                return HTTPRequestText.get((side == 0 ? "/api/notes/" : "/todos/by-extern-id/") + key)
+            _ = try compare([nodes[0], nodes[2]], connections: 16) { side, round in
+                .sampleReads(side == 0 ? "/api/notes/" : "/todos/by-extern-id/", count: counts[0], round: round)
             }
             let memory = try PairedSamples(rounds: 1, isTime: true) { side, _ in
                 nodes[2 * side].figures.residentMegabytes

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 
@@ -98,7 +99,7 @@ package struct CompareBenchmark: Sendable {
         let nodes = try fleets.map { (fleet) throws(BenchmarkError) in try MeasuredNode.alone("alone", in: fleet) }
         defer { for node in nodes { node.stop() } }
         for node in nodes {
-            for index in 0..<HTTPRequestText.longestList { try node.create("todo-\(index)") }
+            for index in 0..<HTTPRequestText.longestList { try node.client.create("todo-\(index)") }
         }
         for load in Self.loads {
             let name = "\(load.name), \(load.connections) connection\(load.connections == 1 ? "" : "s")"
@@ -108,7 +109,7 @@ package struct CompareBenchmark: Sendable {
             }
             let samples = try PairedSamples(rounds: rounds, isTime: false) { (program, round) throws(BenchmarkError) in
                 let end = HTTPLoad.End.after(.seconds(Self.burstSeconds))
-                return try clients[program].run(until: end) { load.request(round, $0) }.perSecond
+                return try clients[program].run(until: end, load.requests(round)).perSecond
             }
             table.add(name, samples.figures)
         }
@@ -138,26 +139,19 @@ package struct CompareBenchmark: Sendable {
         var name: String
         var connections: Int
         var status = 200
-        /// Makes the request with the given number in a burst.
-        var request: (_ round: Int, _ number: Int) -> [UInt8]
+        var requests: (_ round: Int) -> RequestSeries
     }
 
     private static var loads: [Load] {
-        let (one, cursor) = (HTTPRequestText.get("/todos/1"), "cursor=00007fffffffffff7fffffffffffffff")
+        let cursor: String = "cursor=00007fffffffffff7fffffffffffffff"
         let others = [
-            Load(name: "read one todo", connections: 64) { _, _ in one },
-            Load(name: "list of \(listCount)", connections: 16) { HTTPRequestText.list("/todos?", $1) },
-            Load(name: "list of \(listCount) after a cursor", connections: 16) {
-                HTTPRequestText.list("/todos?\(cursor)&", $1)
-            },
-            Load(name: "complete or reopen", connections: 16) { _, number in
-                HTTPRequestText.complete("todo-\(number % listCount)", (number / listCount).isMultiple(of: 2))
-            },
+            Load(name: "read one todo", connections: 64) { _ in .reads("/todos/1") },
+            Load(name: "list of \(listCount)", connections: 16) { _ in .lists("/todos?") },
+            Load(name: "list of \(listCount) after a cursor", connections: 16) { _ in .lists("/todos?\(cursor)&") },
+            Load(name: "complete or reopen", connections: 16) { _ in .completions(count: listCount) },
         ]
         let creates = [1, 16, 64].map { connections in
-            Load(name: "create", connections: connections, status: 201) { round, number in
-                HTTPRequestText.create("\(connections)-\(round)-\(number)")
-            }
+            Load(name: "create", connections: connections, status: 201) { .todos("\(connections)-\($0)-") }
         }
         // Creates come last, since they make the list longer.
         return others + creates

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 
@@ -90,7 +91,7 @@ struct ConsistencyBenchmark: Sendable {
     private func compare(_ requests: [[UInt8]], on node: MeasuredNode) throws(BenchmarkError) -> PairedSamples {
         let load = try HTTPLoad(port: node.httpPort, connections: Self.connections)
         return try PairedSamples(rounds: readRounds, isTime: false) { (side, _) throws(BenchmarkError) in
-            try load.run(until: .after(.seconds(Self.readSeconds))) { _ in requests[side] }.perSecond
+            try load.run(until: .after(.seconds(Self.readSeconds)), .repeating(requests[side])).perSecond
         }
     }
 
@@ -99,11 +100,8 @@ struct ConsistencyBenchmark: Sendable {
         let paths = ["/api/notes?w=majority", "/api/notes"]
         return try PairedSamples(rounds: createRounds, isTime: false) { (side, round) throws(BenchmarkError) in
             _ = try cluster.untilEqual(count: 0, within: 60)
-            return try load.run(until: .after(.seconds(Self.createSeconds))) {
-                let body =
-                    #"{"id":"\#(round)-\#(side)-\#($0)","todo":"Buy groceries and cook dinner","completed":false}"#
-                return HTTPRequestText.write("POST", paths[side], body)
-            }.perSecond
+            let requests: RequestSeries = .notes("\(round)-\(side)-", at: paths[side])
+            return try load.run(until: .after(.seconds(Self.createSeconds)), requests).perSecond
         }
     }
 }

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 internal import Glibc
 
@@ -98,7 +99,7 @@ struct CrowdBenchmark: Sendable {
         func sweep(_ key: String, since stopwatch: Stopwatch) throws(BenchmarkError) -> Double {
             for node in nodes {
                 try waitUntil(30, "\(key) on \(node.name)", pause: 1_000) { () throws(BenchmarkError) in
-                    try node.has(key)
+                    try node.client.has(key)
                 }
             }
             return stopwatch.seconds * 1_000
@@ -106,7 +107,7 @@ struct CrowdBenchmark: Sendable {
         var (delays, sweeps) = ([Double](), [Double]())
         for round in 0..<Self.writeCount {
             let (key, stopwatch) = ("round-\(round)", Stopwatch())
-            try nodes[round % nodes.count].create(key)
+            try nodes[round % nodes.count].client.create(key)
             let written = try sweep(key, since: stopwatch)
             usleep(500_000)
             sweeps.append(try sweep(key, since: Stopwatch()))

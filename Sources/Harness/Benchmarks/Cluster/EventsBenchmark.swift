@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 internal import Glibc
@@ -65,9 +66,7 @@ package struct EventsBenchmark: Sendable {
         let rates = try PairedSamples(rounds: seconds, isTime: false) { (side, round) throws(BenchmarkError) in
             let load = try HTTPLoad(port: nodes[side].httpPort, connections: Self.connections, expectedStatus: 201)
             let stopwatch = Stopwatch()
-            let result = try load.run(until: .after(.seconds(1))) {
-                HTTPRequestText.create("\(round)-\($0)", "Buy milk")
-            }
+            let result = try load.run(until: .after(.seconds(1)), .todos("\(round)-", text: "Buy milk"))
             if side == 0 { try deliver(result.count) }
             return Double(result.count) / stopwatch.seconds
         }.figures
@@ -77,9 +76,9 @@ package struct EventsBenchmark: Sendable {
     /// Returns the number of acknowledged creates.
     private func writeSteadily(to node: MeasuredNode) throws(BenchmarkError) -> Int {
         let writers = (0..<Self.steadyWriters).map { writer in
-            SteadyWriter(port: node.httpPort, perSecond: Self.changesPerSecond / Self.steadyWriters) {
-                HTTPRequestText.create("steady-\(writer)-\($0)", "Buy milk")
-            }
+            SteadyWriter(
+                port: node.httpPort, perSecond: Self.changesPerSecond / Self.steadyWriters,
+                .todos("steady-\(writer)-", text: "Buy milk"))
         }
         for writer in writers { try writer.start() }
         sleep(UInt32(seconds))

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import CACSSQLite
 internal import Glibc
@@ -19,9 +20,9 @@ struct ExpiryBenchmark {
         progress("expiry: writing \(recordCount) records")
         let (clock, expiry) = try fill(cluster)
         let writers = cluster.nodes.map { node in
-            SteadyWriter(port: node.httpPort, perSecond: Self.writesPerSecond) { _ in
-                HTTPRequestText.write("POST", "/api/notes", #"{"todo":"Buy milk"}"#)
-            }
+            SteadyWriter(
+                port: node.httpPort, perSecond: Self.writesPerSecond,
+                .repeating(HTTPRequestText.write("POST", "/api/notes", #"{"todo":"Buy milk"}"#)))
         }
         defer { for writer in writers { _ = writer.stop() } }
         for writer in writers { try writer.start() }
@@ -49,7 +50,7 @@ struct ExpiryBenchmark {
         func add(_ name: String, _ during: Double?, _ before: Double?) {
             table.add(name, [during.flatMap { during in before.map { $0 / during } }, during, before])
         }
-        let (allDuring, allBefore) = (Percentiles(during.joined()), Percentiles(before.joined()))
+        let (allDuring, allBefore) = (Percentiles(joining: during), Percentiles(joining: before))
         add("longest write: ms", allDuring.max, allBefore.max)
         for index in writers.indices {
             add("longest write on node \(index + 1): ms", during[index].max(), before[index].max())

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 internal import Foundation
 
@@ -44,9 +45,7 @@ final class FirstSyncScene {
         var found: Figures = Figures()
         let donorMegabytes: Double = donor.figures.residentMegabytes
         donor.figures.resetPeak()
-        let writer: SteadyWriter = SteadyWriter(port: donor.httpPort, perSecond: Self.writesPerSecond) { [todoCount] in
-            HTTPRequestText.create(SampleRows.key(todoCount + $0))
-        }
+        let writer = SteadyWriter(port: donor.httpPort, perSecond: Self.writesPerSecond, .sampleTodos(from: todoCount))
         try writer.start()
         do {
             defer { found.liveWrites = writer.stop() }

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 internal import Foundation
@@ -26,8 +27,9 @@ struct LargeBenchmark: Sendable {
         _ progress: @escaping @Sendable (String) -> Void
     ) async throws -> (table: BenchmarkReport.Table, chart: Chart) {
         progress("making \(options.largeTodos) todos")
-        let source = try await SampleRows.makeRealFile("large.db", count: options.largeTodos, in: fleet)
-        let tenth: String = try await SampleRows.makeRealFile("tenth.db", count: options.largeTodos / 10, in: fleet)
+        let source = try await SampleRows.makeRealFile("large.db", count: options.largeTodos, in: fleet.directory)
+        let tenth: String = try await SampleRows.makeRealFile(
+            "tenth.db", count: options.largeTodos / 10, in: fleet.directory)
         var table = BenchmarkReport.Table(
             "\(options.largeTodos) todos", subject: "figure", columns: options.transports,
             note: """
@@ -49,7 +51,7 @@ struct LargeBenchmark: Sendable {
             found.append(one)
         }
         progress("\(options.largeTodos) todos: outside writes")
-        let small = try await SampleRows.makeFile("small.db", count: smallTodos, in: fleet)
+        let small = try await SampleRows.makeFile("small.db", count: smallTodos, in: fleet.directory)
         let files = [(small, smallTodos), (source, options.largeTodos)]
         let waits = try await Blocking.run { try StoreLimits.waitsAfterOutsideUpdates(files) }.figures
         let rows = Double(options.largeTodos)

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 
 /// Measures how soon a write on one node is visible on the others. The clusters of all transports run at the same time,

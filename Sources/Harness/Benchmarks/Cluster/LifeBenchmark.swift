@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import Glibc
 
 /// Runs clusters of three from their start to the failure of a node, and measures every `Scene`.

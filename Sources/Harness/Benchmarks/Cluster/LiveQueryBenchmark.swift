@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 internal import Glibc
@@ -105,11 +106,9 @@ struct LiveQueryBenchmark {
         -> (count: Int, seconds: Double)
     {
         let writers = (0..<Self.writerCount).map { index in
-            SteadyWriter(port: node.httpPort, perSecond: Self.changesPerSecond / Self.writerCount) { number in
-                let sensor = sensors.lowerBound + (number * Self.writerCount + index) % sensors.count
-                let body = #"{"sensor":\#(sensor),"sent":\#(Int(clock.seconds * 1e6))}"#
-                return HTTPRequestText.write("POST", "/api/readings", body)
-            }
+            SteadyWriter(
+                port: node.httpPort, perSecond: Self.changesPerSecond / Self.writerCount,
+                .readings(of: sensors, writer: index, writerCount: Self.writerCount, clock: clock))
         }
         defer { for writer in writers { _ = writer.stop() } }
         let stopwatch = Stopwatch()

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReplication
 internal import ACSReports
 internal import ACSRuntime
@@ -22,7 +23,7 @@ struct LoadBenchmark: Sendable {
         let syncs: [Column] = [try await sync(nil, progress), try await sync(layout, progress)]
         let imports: [Column] = try await Blocking.run {
             progress("import of \(count) todos")
-            return [try importTodos(inOrder: SampleRows.inKeyOrder(count)), try importTodos(inOrder: Array(0..<count))]
+            return [try importTodos(isInKeyOrder: true), try importTodos(isInKeyOrder: false)]
         }
         return [
             Self.table(
@@ -61,7 +62,8 @@ struct LoadBenchmark: Sendable {
     {
         let name: String = layout == nil ? "todos" : "records"
         progress("making \(count) \(name)")
-        let source: String = try await SampleRows.makeRealFile("\(name).db", count: count, layout: layout, in: fleet)
+        let source: String = try await SampleRows.makeRealFile(
+            "\(name).db", count: count, layout: layout, in: fleet.directory)
         defer { unlink(source) }
         return try await Blocking.run {
             progress("first sync of \(count) \(name)")
@@ -80,12 +82,8 @@ struct LoadBenchmark: Sendable {
         }
     }
 
-    private func importTodos(inOrder numbers: [Int]) throws -> Column {
-        var text: String = "extern_id,todo,completed,created_at\n"
-        for number in numbers {
-            let time: String = Timestamp.format(SampleRows.row(number).presence.stamp.time.milliseconds)
-            text += "\(SampleRows.key(number)),\"\(SampleRows.text(number))\",false,\(time)\n"
-        }
+    private func importTodos(isInKeyOrder: Bool) throws -> Column {
+        let text: String = SampleCSV.todos(count: count, isInKeyOrder: isInKeyOrder)
         try text.write(toFile: "\(fleet.directory)/import.csv", atomically: false, encoding: .utf8)
         Glibc.sync()
         let node: MeasuredNode = try MeasuredNode.alone("import", in: fleet)

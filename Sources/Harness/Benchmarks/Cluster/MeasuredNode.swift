@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 internal import Foundation
 internal import Glibc
@@ -45,17 +46,18 @@ final class MeasuredNode {
     let name: String
     let port: UInt16
     let httpPort: UInt16
+    let client: NodeClient
     /// A change takes effect with `start` or `reload`.
     var options: Options
     private(set) var figures: ProcessFigures
     private let fleet: Fleet
     private var process: Process?
-    private var connection: HTTPConnection?
 
     /// Starts no process before `start`. Files go to the fleet's directory.
     init(_ name: String, in fleet: Fleet, port: UInt16, httpPort: UInt16, _ options: Options) {
         (self.name, self.fleet, self.port, self.httpPort, self.options) = (name, fleet, port, httpPort, options)
         figures = ProcessFigures(pid: 0)
+        client = NodeClient(name, port: httpPort, site: options.sites[port], logPath: "\(fleet.directory)/\(name).log")
     }
 
     /// Nodes on free ports, named `name-1`, `name-2` and so on. `options` gets the index of one, and the ports of all.
@@ -82,11 +84,11 @@ final class MeasuredNode {
     var databasePath: String { "\(fleet.directory)/\(name).db" }
     /// Without the log, which a stopped node has moved into the file.
     var databaseBytes: Int { (try? FileManager.default.attributesOfItem(atPath: databasePath)[.size]) as? Int ?? 0 }
-    var logPath: String { "\(fleet.directory)/\(name).log" }
+    var logPath: String { client.logPath }
     private var configurationPath: String { "\(fleet.directory)/\(name).yaml" }
 
     func start() throws(BenchmarkError) {
-        connection = nil
+        client.disconnect()
         try options.sites[port]?.enter()
         do {
             try configuration.write(toFile: configurationPath, atomically: false, encoding: .utf8)
@@ -127,13 +129,13 @@ final class MeasuredNode {
 
     /// Kills the process with SIGKILL. What was not durable is lost.
     func crash() {
-        connection = nil
+        client.disconnect()
         if let process = process.take() { fleet.end(process) }
     }
 
     /// Sends SIGTERM and waits for the end, for `seconds` at most. Then kills the process.
     func stop(within seconds: Double = 10) {
-        connection = nil
+        client.disconnect()
         guard let process = process.take() else { return }
         process.terminate()
         fleet.end(process, after: seconds)
@@ -158,21 +160,7 @@ final class MeasuredNode {
 
     // MARK: Requests
 
-    func ask(_ request: [UInt8]) throws(BenchmarkError) -> HTTPConnection.Answer {
-        if let kept = connection {
-            connection = nil
-            // A node closes connections that were idle for long.
-            if let answer = try? kept.ask(request) {
-                connection = kept
-                return answer
-            }
-        }
-        try options.sites[port]?.enter()
-        let new = try HTTPConnection(port: httpPort, isWaiting: true)
-        let answer = try new.ask(request)
-        connection = new
-        return answer
-    }
+    func ask(_ request: [UInt8]) throws(BenchmarkError) -> HTTPConnection.Answer { try client.ask(request) }
 
     /// Returns `false` also while the node does not listen yet. Throws when the process has ended.
     func isReady() throws(BenchmarkError) -> Bool {
@@ -192,22 +180,13 @@ final class MeasuredNode {
     }
 
     func isFounded() throws(BenchmarkError) -> Bool {
-        try ask(HTTPRequestText.get("/metrics")).body.contains(Array("\nacs_store_cluster_founded 1\n".utf8))
-    }
-
-    func create(_ externID: String, _ text: String = "Buy groceries and cook dinner") throws(BenchmarkError) {
-        let answer = try ask(HTTPRequestText.create(externID, text))
-        guard answer.status == 201 else { throw .node("\(name) answered \(answer.status) to a POST", log: logEnd) }
-    }
-
-    func has(_ externID: String) throws(BenchmarkError) -> Bool {
-        try ask(HTTPRequestText.get("/todos/by-extern-id/\(externID)")).status == 200
+        try client.gauge("acs_store_cluster_founded") == 1
     }
 
     // MARK: Its log
 
     /// The last lines, for the message of an error.
-    var logEnd: String { Self.contents(logPath).split(separator: "\n").suffix(5).joined(separator: "\n") }
+    var logEnd: String { client.logEnd }
 
     var logBytes: Int { Self.contents(logPath).utf8.count }
 

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import CACSSQLite
 internal import Foundation
@@ -5,7 +6,6 @@ internal import Foundation
 /// Measures totals, a view and a search beside SQLite alone, and reads with a JWT beside those with a plain token.
 struct QueryBenchmark: Sendable {
     private static let productCount: Int = 1_000
-    private static let cities: [String] = ["Berlin", "Lisboa", "Nairobi", "Osaka", "Quito", "São Paulo", "Toronto"]
     private static let view: String =
         "SELECT p.id, p.name, s.amount FROM (SELECT product, sum(price) AS amount FROM sales GROUP BY product) s "
         + "JOIN products p ON p.id = CAST(s.product AS TEXT)"
@@ -71,24 +71,17 @@ struct QueryBenchmark: Sendable {
         let clients: HTTPLoad = try HTTPLoad(port: node.httpPort, connections: 64, expectedStatus: 200)
         let reads: PairedSamples = try PairedSamples(rounds: 6 * options.rounds, isTime: false) {
             (side, _) throws(BenchmarkError) in
-            let headers: String =
-                "Host: localhost\r\nAuthorization: Bearer \(side == 0 ? Self.jwt : Self.token)\r\n\r\n"
-            return try clients.run(until: .after(.milliseconds(150))) {
-                Array("GET /api/products/\($0 % Self.productCount) HTTP/1.1\r\n\(headers)".utf8)
-            }.perSecond
+            let requests: RequestSeries = .reads(
+                "/api/products/", count: Self.productCount, token: side == 0 ? Self.jwt : Self.token)
+            return try clients.run(until: .after(.milliseconds(150)), requests).perSecond
         }
         table.add("read with a JWT, 64 connections", reads.figures)
         return table
     }
 
     private func start(count: Int) throws -> MeasuredNode {
-        var (sales, products): (String, String) = ("id,product,city,note,price\n", "id,name,seller\n")
-        for number in 0..<count {
-            let (product, city): (Int, String) = (
-                number * 7_919 % Self.productCount, Self.cities[number % Self.cities.count]
-            )
-            sales += "\(10_000_000 + number),\(product),\(city),\"\(SampleRows.text(number))\",\(number % 4_999)\n"
-        }
+        let sales: String = SampleCSV.sales(count: count, productCount: Self.productCount)
+        var products: String = "id,name,seller\n"
         for number in 0..<Self.productCount { products += "\(number),Tea \(number),customer-1\n" }
         for (name, text) in [("sales.csv", sales), ("products.csv", products), ("jwt-secret", Self.secret)] {
             try text.write(toFile: "\(fleet.directory)/\(name)", atomically: false, encoding: .utf8)

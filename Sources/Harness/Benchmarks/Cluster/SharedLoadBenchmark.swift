@@ -1,3 +1,5 @@
+internal import ACSWorkloads
+
 /// Measures creates that go to all three nodes of a cluster at once.
 struct SharedLoadBenchmark: Sendable {
     private static let connectionsPerNode = 21
@@ -29,7 +31,7 @@ struct SharedLoadBenchmark: Sendable {
         let load = try HTTPLoad(
             ports: cluster.nodes.map(\.httpPort), connections: 3 * Self.connectionsPerNode, expectedStatus: 201)
         let before: Double = cluster.processorSeconds
-        let result = try load.run(until: .requests(3 * options.todos)) { HTTPRequestText.create("shared-\($0)") }
+        let result = try load.run(until: .requests(3 * options.todos), .todos("shared-"))
         let seconds: Double = result.seconds + (try cluster.untilEqual(count: result.count, within: 60))
         return [Double(result.count) / seconds, (cluster.processorSeconds - before) * 1e6 / Double(result.count)]
     }

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 
@@ -28,32 +29,31 @@ struct SingleNodeBenchmark {
         let reader = try MeasuredNode.alone("reader", in: fleet)
         let writer = try MeasuredNode.alone("writer", in: fleet)
         defer { for node in [reader, writer] { node.stop() } }
-        for index in 0..<HTTPRequestText.longestList { try reader.create("todo-\(index)") }
+        for index in 0..<HTTPRequestText.longestList { try reader.client.create("todo-\(index)") }
         let one = try BareHandler(like: reader, "/todos/1", in: fleet)
         let list = try BareHandler(like: reader, "/todos?limit=\(Self.listCount)", in: fleet)
         defer { for handler in [one, list] { handler.stop() } }
         var samples: [String: Samples] = [:]
         var (syncs, commits) = ([Double](), [Double]())
         func measure(
-            _ name: String, _ port: UInt16, _ connections: Int, _ request: (Int) -> [UInt8], status: Int = 200
+            _ name: String, _ port: UInt16, _ connections: Int, _ requests: RequestSeries, status: Int = 200
         ) throws(BenchmarkError) {
             progress(name)
             let load = try HTTPLoad(port: port, connections: connections, expectedStatus: status)
-            samples[name, default: Samples()].note(try load.run(until: .after(.seconds(secondsPerPoint)), request))
+            samples[name, default: Samples()].note(try load.run(until: .after(.seconds(secondsPerPoint)), requests))
         }
         for round in 0..<rounds {
-            let single = HTTPRequestText.get("/todos/1")
-            try measure("read one todo, 64 connections", reader.httpPort, 64, { _ in single })
-            try measure("bare handler, 64 connections", one.port, 64, { _ in single })
-            try measure("list of 100, 16 connections", reader.httpPort, 16, { HTTPRequestText.list("/todos?", $0) })
-            try measure("bare handler, same list", list.port, 16, { _ in HTTPRequestText.get("/todos") })
+            let single: RequestSeries = .reads("/todos/1")
+            try measure("read one todo, 64 connections", reader.httpPort, 64, single)
+            try measure("bare handler, 64 connections", one.port, 64, single)
+            try measure("list of 100, 16 connections", reader.httpPort, 16, .lists("/todos?"))
+            try measure("bare handler, same list", list.port, 16, .reads("/todos"))
             for connections in [1, 16, 64] {
                 try measure(
                     "create, \(connections) connection\(connections == 1 ? "" : "s")", writer.httpPort, connections,
-                    { HTTPRequestText.create("round-\(round)-\(connections)-\($0)") },
-                    status: 201)
+                    .todos("round-\(round)-\(connections)-"), status: 201)
             }
-            try measure("bare handler, 1 connection", one.port, 1, { _ in single })
+            try measure("bare handler, 1 connection", one.port, 1, single)
             progress("commits in C")
             commits.append(try StoreLimits(directory: fleet.directory).commitsPerSecond(seconds: secondsPerPoint))
             progress("fdatasync alone")

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 internal import Glibc
 
@@ -43,21 +44,9 @@ struct TestedCluster {
         }
     }
 
-    /// Creates a todo on one node, and waits until the others have it. The round selects the node. Returns the
-    /// milliseconds from the POST to its answer, and until a GET has found the todo on the last node.
+    /// Times one write: see `NodeClient.replicate`.
     func replicate(round: Int) throws(BenchmarkError) -> (answered: Double, visible: Double) {
-        let key = "round-\(round)"
-        let writer = nodes[round % nodes.count]
-        let stopwatch = Stopwatch()
-        try writer.create(key)
-        let answered = stopwatch.seconds
-        var waiting = (1..<nodes.count).map { nodes[(round + $0) % nodes.count] }
-        try waitUntil(10, "\(key) from \(writer.name)", pause: 0) { () throws(BenchmarkError) in
-            // The node that lacked the todo last time is asked first.
-            while let node = waiting.first, try node.has(key) { waiting.removeFirst() }
-            return waiting.isEmpty
-        }
-        return (answered * 1_000, stopwatch.seconds * 1_000)
+        try NodeClient.replicate(round: round, among: nodes.map(\.client))
     }
 
     /// Creates `count` todos on the first node over 64 connections, and waits until all nodes have them. `existing`: the
@@ -66,7 +55,7 @@ struct TestedCluster {
         answeredSeconds: Double, equalSeconds: Double
     ) {
         let load = try HTTPLoad(port: nodes[0].httpPort, connections: 64, expectedStatus: 201)
-        let result = try load.run(until: .requests(count)) { HTTPRequestText.create("burst-\(existing + $0)") }
+        let result = try load.run(until: .requests(count), .todos("burst-", from: existing))
         return (result.seconds, try untilEqual(count: existing + count, within: 60))
     }
 
@@ -74,18 +63,4 @@ struct TestedCluster {
     var processorSeconds: Double { nodes.reduce(0) { $0 + $1.figures.processorSeconds } }
 
     func stop() { for node in nodes { node.stop() } }
-}
-
-/// Repeats the check until it succeeds, with a pause of `pause` microseconds between.
-/// Returns the seconds that this took.
-@discardableResult
-func waitUntil(
-    _ seconds: Double, _ what: String, pause: UInt32 = 500, _ isSo: () throws(BenchmarkError) -> Bool
-) throws(BenchmarkError) -> Double {
-    let stopwatch = Stopwatch()
-    while try !isSo() {
-        if stopwatch.seconds > seconds { throw .late(what) }
-        if pause > 0 { usleep(pause) }
-    }
-    return stopwatch.seconds
 }

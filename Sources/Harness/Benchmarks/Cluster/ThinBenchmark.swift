@@ -1,3 +1,5 @@
+internal import ACSWorkloads
+
 /// Compares a node with a thin service, which has no application: a `BareHandler` with a `ThinStore`.
 struct ThinBenchmark {
     private static let burstSeconds = 0.15
@@ -23,7 +25,7 @@ struct ThinBenchmark {
                 """)
         let node = try MeasuredNode.alone("beside-thin", in: fleet)
         defer { node.stop() }
-        try node.create("first")
+        try node.client.create("first")
         var handlers: [BareHandler] = []
         defer { for handler in handlers { handler.stop() } }
         for index in 0..<5 { handlers.append(try BareHandler(like: node, "/todos/1", hasStore: index > 0, in: fleet)) }
@@ -46,15 +48,12 @@ struct ThinBenchmark {
 
     /// Requests per second of the two servers at `ports`: of creates, or of reads of one todo.
     private func rates(at ports: [UInt16], connections: Int, isCreate: Bool) throws(BenchmarkError) -> [Double?] {
-        let read = HTTPRequestText.get("/todos/1")
         let loads = try ports.map { (port) throws(BenchmarkError) in
             try HTTPLoad(port: port, connections: connections, expectedStatus: isCreate ? 201 : 200)
         }
         let samples = try PairedSamples(rounds: rounds, isTime: false) { (server, round) throws(BenchmarkError) in
-            let result = try loads[server].run(until: .after(.seconds(Self.burstSeconds))) {
-                isCreate ? HTTPRequestText.create("\(connections)-\(round)-\($0)") : read
-            }
-            return result.perSecond
+            let requests: RequestSeries = isCreate ? .todos("\(connections)-\(round)-") : .reads("/todos/1")
+            return try loads[server].run(until: .after(.seconds(Self.burstSeconds)), requests).perSecond
         }
         return Array(samples.figures.prefix(1) + samples.figures.suffix(2))
     }
@@ -65,46 +64,16 @@ struct ThinBenchmark {
         let cluster = try TestedCluster.start(named: "thin", in: fleet, transport: transport, key: options.key)
             .cluster
         defer { cluster.stop() }
-        let services = try ports.map { (port) throws(BenchmarkError) in
-            (
-                posts: try HTTPConnection(port: port, isWaiting: true),
-                gets: try HTTPConnection(port: port, isWaiting: true)
-            )
-        }
+        let services = try ThinClient(ports: ports)
         var (ours, theirs) = ([Double](), [Double]())
         for first in stride(from: 0, to: options.latencyRounds, by: Self.writesPerTurn) {
             let turn = first..<min(first + Self.writesPerTurn, options.latencyRounds)
             for round in turn { ours.append(try cluster.replicate(round: round).visible) }
-            for round in turn { theirs.append(try write(round: round, to: services)) }
+            for round in turn { theirs.append(try services.write(round: round)) }
         }
         for (name, share) in [("p50", 0.5), ("p99", 0.99)] {
             guard let node = Percentiles(ours).at(share), let thin = Percentiles(theirs).at(share) else { continue }
             table.add("POST until visible on three (\(transport)), \(name) ms", [thin / node, node, thin])
         }
-    }
-
-    /// Returns the milliseconds from the first POST until both other services show the todo.
-    private func write(
-        round: Int, to services: [(posts: HTTPConnection, gets: HTTPConnection)]
-    ) throws(BenchmarkError) -> Double {
-        let (post, get) = (
-            HTTPRequestText.create("round-\(round)"), HTTPRequestText.get("/todos/\(round + 1)")
-        )
-        let others = (1..<services.count).map { services[(round + $0) % services.count] }
-        let stopwatch = Stopwatch()
-        _ = try services[round % services.count].posts.ask(post)
-        for other in others { try other.posts.send(post) }
-        for other in others {
-            try waitUntil(10, "the thin service has the todo", pause: 0) { () throws(BenchmarkError) in
-                try other.gets.ask(get).status == 200
-            }
-        }
-        let milliseconds = stopwatch.seconds * 1_000
-        for other in others {
-            try waitUntil(10, "the thin service answers") { () throws(BenchmarkError) in
-                try other.posts.receive() != nil
-            }
-        }
-        return milliseconds
     }
 }

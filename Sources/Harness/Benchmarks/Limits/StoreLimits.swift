@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSStore
 internal import CACSRawLimits
 internal import CACSSQLite
@@ -34,7 +35,7 @@ struct StoreLimits {
 
     private func insert(_ inserts: rl_inserts) throws -> Double {
         try withDatabase { path in
-            try Self.makeTables(at: path)
+            try SampleRows.makeTables(at: path)
             let rate = path.withCString { path in
                 var inserts = inserts
                 inserts.path = path
@@ -44,9 +45,6 @@ struct StoreLimits {
             return rate
         }
     }
-
-    /// A function of its own, so that the store's connections are closed at the end.
-    static func makeTables(at path: String) throws { try SteppedStore(StoreConfiguration(path: path)).close() }
 
     private func withDatabase(_ body: (String) throws -> Double) throws -> Double {
         let temporary = try TemporaryDirectory(in: directory)

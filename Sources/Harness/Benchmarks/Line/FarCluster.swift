@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 internal import Glibc
 
@@ -20,7 +21,8 @@ struct FarCluster {
     init(_ name: String, _ options: MeasuredNode.Options, joinerCount: Int = 0, _ plan: LinePlan, in fleet: Fleet)
         throws
     {
-        network = try EmulatedNetwork(siteCount: Self.nodeCount + joinerCount, plan)
+        network = try EmulatedNetwork(siteCount: Self.nodeCount + joinerCount, congestion: plan.congestion)
+        network.emulate(roundTripSeconds: plan.roundTripSeconds, loss: plan.loss)
         let ports: [UInt16] = network.sites.indices.map { 7_001 + UInt16($0) }
         var options: MeasuredNode.Options = options
         options.seeds = Array(ports[..<Self.nodeCount])
@@ -77,8 +79,8 @@ struct FarCluster {
 
     /// Replaces the written records by those of a file. The network has neither delay nor loss meanwhile.
     func load(_ file: String, into collection: String, writtenCount: Int, _ plan: LinePlan) throws(BenchmarkError) {
-        network.emulate(LinePlan())
-        defer { network.emulate(plan) }
+        network.emulate(roundTripSeconds: 0, loss: 0)
+        defer { network.emulate(roundTripSeconds: plan.roundTripSeconds, loss: plan.loss) }
         for number in 0..<writtenCount {
             _ = try nodes[number % nodes.count].ask(HTTPRequestText.write("DELETE", "/api/written/\(number)", ""))
         }

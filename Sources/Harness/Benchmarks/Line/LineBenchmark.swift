@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 internal import CACSRawLimits
 internal import Foundation

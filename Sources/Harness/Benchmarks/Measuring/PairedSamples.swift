@@ -1,3 +1,5 @@
+internal import ACSWorkloads
+
 /// One figure of two programs, measured in turn in many rounds. Program 0 is compared with program 1.
 struct PairedSamples {
     private let isTime: Bool

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import Foundation
 
 /// A new directory for this benchmark alone.

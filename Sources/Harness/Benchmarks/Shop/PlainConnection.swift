@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import CACSSQLite
 
 /// A connection to an SQLite file with SQLite's defaults, as another program would open it.

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import Foundation
 
 /// The nodes of the shop, and what an operator does with them. All calls block.

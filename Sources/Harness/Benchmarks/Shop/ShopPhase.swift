@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 
 /// The mixed load on all nodes during one change, and its figures.
@@ -21,9 +22,9 @@ final class ShopPhase {
         (self.name, self.shop) = (name, shop)
         for node in shop.nodes { node.figures.resetPeak() }
         let period: Int = Self.secondsBetweenSums * shop.options.perSecond
-        load = try ShopLoad(ports: shop.nodes.map(\.httpPort), orders: shop.orders, perSecond: shop.options.perSecond) {
-            $0 % period == 0 ? .sum : ShopRequest.mix[$0 % ShopRequest.mix.count]
-        }
+        load = try ShopLoad(
+            ports: shop.nodes.map(\.httpPort), orders: shop.orders, perSecond: shop.options.perSecond,
+            kinds: ShopRequest.mix, sumPeriod: period)
         let requests: [[UInt8]] = (0..<Self.liveListCount).flatMap { seed -> [[UInt8]] in
             let token: String = ShopDeclaration.jwt(shop.orders.customer(shop.orders.pick(seed)))
             return [

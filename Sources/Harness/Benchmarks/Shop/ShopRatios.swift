@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSRuntime
 internal import Glibc
 
@@ -123,10 +124,8 @@ struct ShopRatios {
 
     /// Returns the outcomes of the mixed load, and those of the streams that customers open meanwhile.
     private func everydayLoad(beside flood: ShopFlood?) throws(BenchmarkError) -> [RequestOutcomes] {
-        let mix: ShopLoad = try ShopLoad(ports: [node.httpPort], orders: shop.orders, perSecond: shop.options.perSecond)
-        {
-            ShopRequest.mix[$0 % ShopRequest.mix.count]
-        }
+        let mix: ShopLoad = try ShopLoad(
+            ports: [node.httpPort], orders: shop.orders, perSecond: shop.options.perSecond, kinds: ShopRequest.mix)
         var (requests, streams): (RequestOutcomes, RequestOutcomes) = (RequestOutcomes(), RequestOutcomes())
         let stopwatch: Stopwatch = Stopwatch()
         repeat {
@@ -152,9 +151,8 @@ struct ShopRatios {
 
     private func load(of kind: ShopRequest, perSecond: Int, clientCount: Int? = nil) throws(BenchmarkError) -> ShopLoad
     {
-        try ShopLoad(ports: [node.httpPort], orders: shop.orders, perSecond: perSecond, clientCount: clientCount) { _ in
-            kind
-        }
+        try ShopLoad(
+            ports: [node.httpPort], orders: shop.orders, perSecond: perSecond, clientCount: clientCount, kinds: [kind])
     }
 
     private func plainCopy() throws(BenchmarkError) -> PlainConnection {

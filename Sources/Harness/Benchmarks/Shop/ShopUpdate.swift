@@ -1,6 +1,8 @@
+internal import ACSWorkloads
+
 /// Another program's `UPDATE` of all orders, in the first node's file. All calls block.
 struct ShopUpdate {
-    private static let gauge: String = "acs_store_waiting_edits "
+    private static let gauge: String = "acs_store_waiting_edits"
     /// A node notices another program's commit within this time, once its writer is free.
     private static let noticeSeconds: Double = 2
     private static let sampleCount: Int = 200
@@ -17,7 +19,7 @@ struct ShopUpdate {
         var hasRisen: Bool = false
         var sinceWrite: Stopwatch?
         try shop.wait("taking over the update") {
-            guard let count = waitingEditCount else { return false }
+            guard let count = try? shop.nodes[0].client.gauge(Self.gauge) else { return false }
             hasRisen = hasRisen || count > 0
             if hasRisen { return count == 0 }
             if let sinceWrite { return sinceWrite.seconds > Self.noticeSeconds }
@@ -39,13 +41,5 @@ struct ShopUpdate {
                 return seeds.isEmpty
             }
         }
-    }
-
-    private var waitingEditCount: Double? {
-        let page: [UInt8] = (try? shop.nodes[0].ask(HTTPRequestText.get("/metrics")))?.body ?? []
-        let line: ArraySlice<UInt8>? = page.split(separator: UInt8(ascii: "\n")).first {
-            $0.starts(with: Self.gauge.utf8)
-        }
-        return line.flatMap { Double(String(decoding: $0.dropFirst(Self.gauge.utf8.count), as: UTF8.self)) }
     }
 }

@@ -1,3 +1,4 @@
+package import ACSWorkloads
 internal import ACSRuntime
 internal import Transport
 
@@ -39,9 +40,7 @@ package struct TransportsBenchmark: Sendable {
         for contestant in contestants {
             guard case .transport(let candidate) = contestant.kind else { continue }
             do {
-                findings.messageLimits[contestant.name] = try await Cluster.with(
-                    candidate, hasKey: contestant.hasKey, count: 2
-                ) { $0.sender.maxMessageBytes }
+                findings.messageLimits[contestant.name] = try await candidate.maxMessageBytes(hasKey: contestant.hasKey)
             } catch is TransportError where contestant.hasKey {
                 // A plugin without encryption refuses the key. It has no figures with one.
             }

@@ -1,3 +1,5 @@
+internal import ACSWorkloads
+
 /// The measured figures, by measurement and contestant.
 struct TransportsFindings: Sendable {
     /// Identifies a measurement of a flow.
@@ -46,17 +48,4 @@ struct TransportsFindings: Sendable {
         let losses = flows.map { point, results in (point, results.map(\.lostShare).max() ?? 0) }
         return losses.max { $0.1 < $1.1 }.map { (point: $0.0, share: $0.1) }
     }
-}
-
-extension FlowResult {
-    /// UDP packets per second.
-    var datagramRate: Double { seconds > 0 ? Double(use.datagrams) / seconds : 0 }
-
-    /// Processor time per message and receiver in microseconds, including the sender's.
-    var microsecondsPerMessage: Double { total > 0 ? use.processorSeconds * 1e6 / Double(total) : 0 }
-}
-
-extension StreamResult {
-    var megabytesPerSecond: Double { seconds > 0 ? Double(bytes) / seconds / 1e6 : 0 }
-    var millisecondsPerMegabyte: Double { bytes > 0 ? use.processorSeconds * 1e3 / (Double(bytes) / 1e6) : 0 }
 }

@@ -1,3 +1,4 @@
+internal import ACSWorkloads
 internal import ACSReports
 internal import ACSRuntime
 
@@ -91,7 +92,7 @@ struct TransportsReport: Sendable {
                 note: share == 0.99 ? note : "")
             for contestant in withStream {
                 let figures = plan.payloads.map {
-                    Percentiles((findings.roundTrips[contestant.name]?[$0] ?? []).joined()).at(share)
+                    Percentiles(joining: findings.roundTrips[contestant.name]?[$0] ?? []).at(share)
                 }
                 if figures.contains(where: { $0 != nil }) { table.add(contestant.name, figures, .less) }
             }
@@ -215,7 +216,7 @@ struct TransportsReport: Sendable {
         let roundTrip = LineChart(
             title: "Round trip p50, µs (lower is better)", horizontal: "payload, bytes",
             series: lines(over: plan.payloads) {
-                Percentiles((findings.roundTrips[$0.name]?[$1] ?? []).joined()).p50
+                Percentiles(joining: findings.roundTrips[$0.name]?[$1] ?? []).p50
             })
         let throughput = LineChart(
             title: "Throughput, messages/s", horizontal: "payload, bytes",

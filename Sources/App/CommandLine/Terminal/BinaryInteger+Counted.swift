@@ -1,4 +1,0 @@
-extension BinaryInteger {
-    /// The number with a noun whose plural ends in s: `1 todo`, `2 todos`.
-    func counted(_ noun: String) -> String { "\(self) \(noun)\(self == 1 ? "" : "s")" }
-}

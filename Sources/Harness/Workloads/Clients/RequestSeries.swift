@@ -1,0 +1,82 @@
+/// The requests of a load, each made from its number. Only this module defines a series, so that no unoptimised closure
+/// runs for each request.
+package struct RequestSeries: Sendable {
+    /// Numbers count from 0.
+    let text: @Sendable (_ number: Int) -> [UInt8]
+
+    /// The same bytes for every number.
+    package static func repeating(_ request: [UInt8]) -> Self { Self { _ in request } }
+
+    /// The same GET for every number.
+    package static func reads(_ path: String) -> Self { repeating(HTTPRequestText.get(path)) }
+
+    /// GETs with a bearer token. Each path is `start` and a number below `count`.
+    package static func reads(_ start: String, count: Int, token: String) -> Self {
+        let headers: String = "Host: localhost\r\nAuthorization: Bearer \(token)\r\n\r\n"
+        return Self { Array("GET \(start)\($0 % count) HTTP/1.1\r\n\(headers)".utf8) }
+    }
+
+    /// Lists of 50 to 150 items. `start` ends with `?` or `&`.
+    package static func lists(_ start: String) -> Self { Self { HTTPRequestText.list(start, $0) } }
+
+    /// Creates todos. Each key is `prefix` and a number.
+    package static func todos(_ prefix: String, from first: Int = 0, text: String = "Buy groceries and cook dinner")
+        -> Self
+    {
+        Self { HTTPRequestText.create("\(prefix)\(first + $0)", text) }
+    }
+
+    /// Creates records with the fields of a todo. Each id is `prefix` and a number.
+    package static func notes(_ prefix: String, at path: String = "/api/notes") -> Self {
+        Self {
+            let body: String = #"{"id":"\#(prefix)\#($0)","todo":"Buy groceries and cook dinner","completed":false}"#
+            return HTTPRequestText.write("POST", path, body)
+        }
+    }
+
+    /// Completes `count` todos from `todo-0` on, then reopens them, and so on.
+    package static func completions(count: Int) -> Self {
+        Self { HTTPRequestText.complete("todo-\($0 % count)", ($0 / count).isMultiple(of: 2)) }
+    }
+
+    /// Creates the records of the collection `pages` that `pageViews` changes.
+    package static let pages = Self {
+        HTTPRequestText.write("POST", "/api/pages", #"{"id":"page-\#($0)","title":"About our teas","views":0}"#)
+    }
+
+    /// Sets or increments the field `views` of `count` pages, in a scattered order that depends on the round.
+    package static func pageViews(count: Int, round: Int, isIncrement: Bool) -> Self {
+        Self { number in
+            let id: Int = (round * 104_729 + number * 7_919) % count
+            let value: String = isIncrement ? #"{"$add":1}"# : "\(number)"
+            return HTTPRequestText.write("PATCH", "/api/pages/page-\(id)", #"{"views":\#(value)}"#)
+        }
+    }
+
+    /// One writer's share of the creates for these sensors. Each has the time of `clock`, for `QueryReaders`.
+    package static func readings(of sensors: Range<Int>, writer: Int, writerCount: Int, clock: Stopwatch) -> Self {
+        Self { number in
+            let sensor: Int = sensors.lowerBound + (number * writerCount + writer) % sensors.count
+            let body: String = #"{"sensor":\#(sensor),"sent":\#(Int(clock.seconds * 1e6))}"#
+            return HTTPRequestText.write("POST", "/api/readings", body)
+        }
+    }
+
+    /// Creates todos with the keys of `SampleRows`.
+    package static func sampleTodos(from first: Int) -> Self {
+        Self { HTTPRequestText.create(SampleRows.key(first + $0)) }
+    }
+
+    /// Reads of the first `count` `SampleRows`. Each path is `start` and a key. Each round begins at another row.
+    package static func sampleReads(_ start: String, count: Int, round: Int) -> Self {
+        Self { HTTPRequestText.get(start + SampleRows.key((round * 104_729 + $0) % count)) }
+    }
+
+    /// Pages of `SampleRows` in the collection `notes`, by their time. Their first rows are scattered over `starts`.
+    package static func samplePages(starts: Range<Int>, limit: Int, round: Int) -> Self {
+        Self { number in
+            let time: String = SampleRows.time(starts.lowerBound + (round * 104_729 + number * 7_919) % starts.count)
+            return HTTPRequestText.get("/api/notes?created_at:gte=\(time)&sort=created_at&limit=\(limit)")
+        }
+    }
+}

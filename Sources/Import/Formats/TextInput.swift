@@ -1,0 +1,141 @@
+internal import ACSRuntime
+internal import ACSNodeConfiguration
+
+/// A window that moves over a file, in UTF-8. It always holds the longest record, or the rest of the file. So the
+/// parsers are plain functions of bytes, and none of them has to stop in the middle of a record.
+final class TextInput {
+    /// Returns the next piece of a file, of any size, and `nil` at the end.
+    typealias Source = () throws -> [UInt8]?
+
+    private static let firstSize: Int = 1 << 20
+
+    /// The line in which the window begins, from 1. LF, CRLF and CR each end a line.
+    private(set) var line = 1
+    /// The longest record, in bytes of UTF-8.
+    let maxSize: Int
+    /// That of the window. It grows only for a record that needs it.
+    private var size: Int
+    private let encoding: TextEncoding
+    /// `nil` after its end.
+    private var source: Source?
+    private var fork: (() throws -> Source)?
+    /// Bytes of the source that are not yet in `text`.
+    private var raw: [UInt8] = []
+    private var text: [UInt8] = []
+    private var position = 0
+    /// The bytes before `text`.
+    private var droppedCount: Int = 0
+    private var isAfterReturn = false
+    /// Whether the file begins with the byte order mark of UTF-8, which overrules `--encoding`.
+    private var isMarked: Bool = false
+
+    /// `fork` makes a second source of the bytes that `source` has not yet returned.
+    init(encoding: TextEncoding, maxSize: Int, fork: (() throws -> Source)?, source: @escaping Source) throws {
+        (self.maxSize, size, self.fork) = (maxSize, min(maxSize, Self.firstSize), fork)
+        var isOver = false
+        while !isOver, raw.count < TextEncoding.headBytes {
+            if let piece = try source() { raw += piece } else { isOver = true }
+        }
+        self.encoding = try TextEncoding(of: raw.prefix(TextEncoding.headBytes), otherwise: encoding)
+        self.source = isOver ? nil : source
+        isMarked = raw.starts(with: "\u{feff}".utf8)
+        self.encoding.transcode(&raw, into: &text, isLast: isOver)
+    }
+
+    /// Reads ahead of `other`, which stays where it is. Do not use it after `other` has read on.
+    init(aheadOf other: TextInput) {
+        (maxSize, size, encoding, line) = (other.maxSize, other.size, other.encoding, other.line)
+        (raw, text, position, droppedCount) = (other.raw, other.text, other.position, other.droppedCount)
+        guard other.source != nil, let fork = other.fork else { return }
+        var own: Source?
+        source = {
+            if own == nil { own = try fork() }
+            return try own?()
+        }
+    }
+
+    /// The unread text, up to `size`. Its indices hold until the next call.
+    func window() throws -> ArraySlice<UInt8> {
+        if source != nil, !hasMore {
+            // Filling twice the size moves each byte at most once.
+            text.removeFirst(position)
+            (droppedCount, position) = (droppedCount + position, 0)
+            while let source, text.count < 2 * size {
+                if let piece = try source() { raw += piece } else { self.source = nil }
+                encoding.transcode(&raw, into: &text, isLast: self.source == nil)
+            }
+        }
+        return text[position..<min(position + size, text.count)]
+    }
+
+    /// Whether the file goes on behind the window.
+    var hasMore: Bool { text.count - position > size }
+
+    /// The bytes of UTF-8 before the window.
+    var offset: Int { droppedCount + position }
+
+    /// `maxSize` for messages.
+    var sizeText: String { "\(maxSize >> 20) MiB" }
+
+    /// Makes the next window larger; `false`: it has the rest of the file, or the greatest size.
+    func widen() -> Bool {
+        guard hasMore, size < maxSize else { return false }
+        size = min(2 * size, maxSize)
+        return true
+    }
+
+    /// Moves the start of the window to a later `offset`, or to the end of the file.
+    func skip(to end: Int) throws {
+        while offset < end, case let count = try window().count, count > 0 {
+            advance(to: position + min(count, end - offset))
+        }
+    }
+
+    /// The same for the start of a line.
+    func skip(toLine end: Int) throws {
+        while line < end, case let window = try window(), !window.isEmpty {
+            advance(to: window.firstIndex(where: \.isLineBreak).map { $0 + 1 } ?? window.endIndex)
+        }
+    }
+
+    /// Moves the start of the window to `index`.
+    func advance(to index: Int) {
+        line = line(at: index)
+        if index > position { isAfterReturn = text[index - 1] == .carriageReturn }
+        position = index
+    }
+
+    /// The line of an index of the window.
+    func line(at index: Int) -> Int {
+        var (line, isAfterReturn) = (line, isAfterReturn)
+        for byte in text[position..<index] {
+            if byte == .carriageReturn || (byte == .lineFeed && !isAfterReturn) { line += 1 }
+            isAfterReturn = byte == .carriageReturn
+        }
+        return line
+    }
+
+    /// Throws unless the window is valid text up to `index`.
+    func checkEncoding(upTo index: Int) throws(RecordFault) {
+        let bytes = text[position..<index]
+        guard bytes.reduce(0, |) >= 0x80, String(validating: bytes, as: UTF8.self) == nil else { return }
+        let mixed: String = "the text is not UTF-8, although the file begins with the mark of UTF-8. Correct this line"
+        throw RecordFault(line: line, isMarked ? mixed : encoding.fault)
+    }
+}
+
+extension UInt8 {
+    static let lineFeed = UInt8(ascii: "\n")
+    static let carriageReturn = UInt8(ascii: "\r")
+    /// The quote of CSV and JSON.
+    package static let quote = UInt8(ascii: "\"")
+
+    /// Whether this is a line feed or a carriage return.
+    package var isLineBreak: Bool { self == .lineFeed || self == .carriageReturn }
+    var isBlank: Bool { self == UInt8(ascii: " ") || self == UInt8(ascii: "\t") }
+}
+
+extension ArraySlice<UInt8> {
+    /// Files that were joined have a byte order mark in their middle too.
+    var withoutByteOrderMark: Self { first == 0xef && starts(with: "\u{feff}".utf8) ? dropFirst(3) : self }
+}

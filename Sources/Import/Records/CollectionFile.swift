@@ -1,0 +1,229 @@
+internal import ACSCommands
+internal import ACSAPIValues
+package import ACSNodeConfiguration
+internal import ACSReplication
+package import ACSStore
+internal import AutoClusterSyncNode
+
+/// The records of a source, each as a declared collection takes it.
+package struct CollectionFile {
+    /// What an import does with the records that exist.
+    package enum Mode: Sendable {
+        case skip, update
+        /// A JSON object that lacks a field clears it. The columns that a short row lacks are always null.
+        case replace
+    }
+
+    /// The ids that the source has had so far, and those that it may mean.
+    let ids: ScratchSet
+    /// The records so far, also those of other collections.
+    private(set) var count: Int = 0
+
+    private var reader: RecordReader
+    private let reading: FileReading
+    private let layout: CollectionLayout
+    private let mode: Mode
+    private let schema: Schema
+    private var targets: ColumnTargets
+    private var conversion: FieldConversion
+    private var exported: ExportedLines
+    /// `nil` unless the source is CSV or TSV.
+    private var table: SavedTable?
+    /// `nil` unless the collection has a `key`.
+    private var derived: DerivedIDs?
+    private var hasRecordWithoutID: Bool = false
+    private var skippedCount: Int = 0
+    /// For each field that has had one, the first text that was read as null.
+    private var nullTexts: [String: String] = [:]
+
+    /// `isLast`: see `RecordSource.open`.
+    package init(
+        _ source: RecordSource, into declaration: CollectionDeclaration, mode: Mode = .skip, isLast: Bool = true,
+        stored: StoredRecords? = nil, isVerbatim: Bool = false
+    )
+        throws
+    {
+        (reading, layout, self.mode, schema) = (
+            source.reading, declaration.layout, mode, RecordRules(declaration).replace
+        )
+        targets = ColumnTargets(layout, reading: reading)
+        var names: FieldNames = FieldNames(list: source.collection)
+        names.isWanted = targets.isWanted
+        reader = try source.open(names, isLast)
+        conversion = FieldConversion(for: reader, dateOrder: reading.dateOrder, decimalMark: reading.decimalMark)
+        exported = ExportedLines(into: declaration, clearsMissingFields: mode == .replace)
+        ids = try ScratchSet()
+        if !declaration.key.isEmpty { derived = try DerivedIDs(declaration) }
+        if let origin = reader.origin {
+            table = SavedTable(
+                stored, origin: origin, reading: reading, declaration: declaration, updates: mode != .skip,
+                isVerbatim: isVerbatim)
+        }
+    }
+
+    /// Whether a comparison with the node's records is worth an export. Without updates, only a saved export's ids need it.
+    package var needsStoredRecords: Bool { mode == .skip ? reader.origin == .savedExport : reader.isTable }
+
+    /// The first columns for which the collection has no field.
+    var ignored: [String] { targets.ignored }
+
+    /// What was left out or assumed so far, as sentences.
+    var notes: [String] {
+        var notes: [String] = []
+        if !ignored.isEmpty {
+            notes.append(
+                "Ignored what the collection does not declare: \(ignored.map(RecordFault.quote).joined(separator: ", "))."
+            )
+        }
+        if hasRecordWithoutID, !reading.makesNewIDs {
+            notes.append("Records without an id got a new one, so a second import adds them again; see --id.")
+        }
+        notes += derived?.notes ?? []
+        notes += table?.findings.notes ?? []
+        return notes + exported.notes + reader.notes + valueNotes + reader.doubts
+    }
+
+    /// More notes, for an import that both creates and deletes records.
+    var keyNotes: [String] { table?.keyFindings.notes ?? [] }
+
+    /// Those of the notes that a reader without a declaration cannot give.
+    var valueNotes: [String] {
+        let nulls: [String] = nullTexts.sorted { $0.key < $1.key }.map {
+            "\(RecordFault.quote($1)) in \(RecordFault.quote($0))"
+        }
+        return (skippedCount > 0 ? ["Ignored \(skippedCount.counted("line")) of todos or other collections."] : [])
+            + (nulls.isEmpty
+                ? [] : ["Read as null: \(nulls.joined(separator: ", ")). A field of strings keeps such texts."])
+            + conversion.notes
+    }
+
+    /// The next record as JSON, and as the source has it; `nil` at the end. An array has the parts of a very large record.
+    mutating func next() throws -> (json: JSONValue, source: Record)? {
+        while let record = try reader.next() {
+            count += 1
+            if isOfAnother(record) {
+                skippedCount += 1
+            } else if let json = try json(of: record) {
+                return (json, record)
+            }
+        }
+        return nil
+    }
+
+    /// Reads to the end, and returns `ids`.
+    package mutating func readIDs() throws -> ScratchSet {
+        while try next() != nil {}
+        return ids
+    }
+
+    /// In place of `next`: the id of the next row as a table has it. `nil` at the end, and for a table without ids.
+    mutating func nextIDCell() throws -> String? {
+        guard let record = try reader.next(), let id = try cells(of: record).id else { return nil }
+        count += 1
+        return id.cell
+    }
+
+    private mutating func cells(of record: Record) throws -> (id: Record.Field?, fields: [SavedTable.Cell]) {
+        let lacking = reader.columns.dropFirst(record.fields.count).map { Record.Field(name: $0, value: .null) }
+        let columns: [Record.Field] = exported.renaming(
+            (record.fields + lacking).filter { !ColumnNames.isOfExport($0.name) }, of: record)
+        var (id, fields): (Record.Field?, [SavedTable.Cell]) = (nil, [])
+        fields.reserveCapacity(columns.count)
+        for (column, target) in zip(columns, try targets.targets(of: columns, in: record)) {
+            if target.isID { id = column }
+            if let (name, type) = target.field {
+                fields.append(SavedTable.Cell(name: name, type: type, column: column))
+            }
+        }
+        return (id, fields)
+    }
+
+    /// `nil` for a record that only repeats an earlier one with its key.
+    private mutating func json(of record: Record) throws -> JSONValue? {
+        if let json = exported.restored(record, takesID: !reading.makesNewIDs && reading.idColumn ?? "id" == "id") {
+            _ = try id(in: Record.Field(name: "id", value: record["id"]), of: record)
+            return json
+        }
+        var (key, fields): (Record.Field?, [SavedTable.Cell]) = try cells(of: record)
+        let taken: ScratchSet = ids
+        try table?.restore(&key, &fields, in: record, taken: taken)
+        var members: [(String, JSONValue)] = []
+        for cell in fields {
+            members.append((cell.name, try cell.value ?? value(of: cell.column, as: cell.type, in: record)))
+        }
+        guard key != nil || !members.isEmpty || record.fields.isEmpty else {
+            throw RecordFault(record, "the record has no field of the collection")
+        }
+        if mode == .replace, reader.isJSON {
+            // A record without `expires_at` gets the collection's `ttl`.
+            let given: Set<String> = Set(members.map(\.0) + (layout.hasExpiry ? ["expires_at"] : []))
+            members += layout.columns.dropFirst().filter { !given.contains($0.name) }.map { ($0.name, .null) }
+        }
+        let lacksID: Bool = key.map { $0.value == .null } ?? (reading.idColumn == nil)
+        if derived != nil, lacksID {
+            try schema.check(.object(JSONObject(members)), from: record)
+            guard let id = try derived?.id(of: JSONObject(members), from: record, taken: taken) else { return nil }
+            members.append(("id", .string(id)))
+        } else {
+            members.append(("id", .string(try id(in: key, of: record))))
+        }
+        let json: JSONValue = .object(JSONObject(members))
+        try schema.check(json, from: record)
+        guard ImportBatch.canSend(json, from: record) else {
+            throw RecordFault(record, "the record has more than the 8 MiB or 262,144 JSON values of one request")
+        }
+        return json
+    }
+
+    private mutating func value(of column: Record.Field, as type: FieldType, in record: Record) throws(RecordFault)
+        -> JSONValue
+    {
+        if type != .string, type != .json, case .string(let text) = column.value, FieldConversion.isNull(text) {
+            if nullTexts[column.name] == nil, nullTexts.count < CollectionLayout.maxFieldCount {
+                nullTexts[column.name] = text
+            }
+            return .null
+        }
+        let plain: Record.Field =
+            type == .json ? column : Record.Field(name: column.name, value: column.value.unwrapped)
+        return try conversion.value(of: plain, as: type, in: record)
+    }
+
+    /// Whether the record is a line of `rescued list` with a todo, or with a record of another collection.
+    private func isOfAnother(_ record: Record) -> Bool {
+        guard reader.isJSON else { return false }
+        if case .string(let name) = record[ColumnNames.collection] { return name != layout.name }
+        return record.fields.map(\.name) == ["extern_id", "todo", "completed", "created_at"]
+            && !layout.fields.contains { $0.name == "extern_id" || $0.name == "todo" }
+    }
+
+    /// `--new-ids` excludes `--id`, `--update` and `--replace`.
+    private var idAdvice: String {
+        guard mode == .skip else { return "--id names another column" }
+        let option: String = reading.idColumn == nil ? "--new-ids" : "--new-ids without --id"
+        return "--id names another column, and \(option) keeps this one as a field and makes new ids"
+    }
+
+    /// New ids are made here, so that they ascend in the order of the file although requests overlap.
+    private mutating func id(in column: Record.Field?, of record: Record) throws -> String {
+        guard let column, column.value != .null else {
+            guard let heading = targets.idHeading ?? reading.idColumn ?? (mode == .skip ? nil : "id") else {
+                hasRecordWithoutID = true
+                return RecordRules.newID()
+            }
+            let advice: String = targets.idHeading == nil || mode != .skip ? "--id names its column" : idAdvice
+            throw RecordFault(record, field: heading, "the id is missing or empty; \(advice)")
+        }
+        func fault(_ cause: String) -> RecordFault {
+            RecordFault(record, field: column.name, "\(cause); \(idAdvice)")
+        }
+        guard let id = column.value.unwrapped.recordID else {
+            throw fault("expected a text or a whole number as the id, found \(RecordFault.describe(column.value))")
+        }
+        var faults: RequestFaults = RequestFaults()
+        Schema.recordID.checkText(id, at: "", &faults)
+        if let first = faults.list.first { throw fault("\(RecordFault.quote(id)) is no id: \(first.message)") }
+        guard try ids.insert(id) else { throw fault("an earlier record has the id \(RecordFault.quote(id)) too") }
+        return id
+    }
+}

@@ -1,0 +1,159 @@
+internal import ACSCommands
+internal import ACSAPIValues
+internal import ACSNodeConfiguration
+internal import ACSReplication
+internal import ACSRuntime
+internal import ACSStore
+internal import AutoClusterSyncNode
+internal import NIOCore
+
+/// The lines of an import that an export has written. One that is unchanged comes back as the record that it was, whatever
+/// the declaration is now. Any other is new input.
+struct ExportedLines {
+    private static let maxNameCount: Int = 20
+    /// JSON may have 64 levels, and a request puts two around each record. A hidden value is a text.
+    private static let maxDepth: Int = 62
+    /// So many values fit into a request, even if each of their bytes needs an escape.
+    private static let partValueCount: Int = 16
+
+    private let layout: CollectionLayout
+    private let schema: Schema
+    private let clearsMissingFields: Bool
+    private let declaredKeys: Set<String>
+    private var spellings: [String: (name: String, key: String)] = [:]
+    private let now: Int64 = WallClock.milliseconds()
+    private var unshown: [String] = []
+    private var omitted: [String] = []
+    private var expiredCount: Int = 0
+
+    /// See `CollectionFile.Mode.replace`.
+    init(into declaration: CollectionDeclaration, clearsMissingFields: Bool) {
+        (layout, schema, self.clearsMissingFields) = (
+            declaration.layout, RecordRules(declaration).replace, clearsMissingFields
+        )
+        declaredKeys = Set(declaration.layout.columns.map { FieldNames.key($0.name) })
+    }
+
+    /// What a reader of the records would miss, as sentences.
+    var notes: [String] {
+        func list(_ names: [String]) -> String { names.map(RecordFault.quote).joined(separator: ", ") }
+        let notes: [(applies: Bool, text: String)] = [
+            (
+                !unshown.isEmpty,
+                "Kept values that the declaration hides: \(list(unshown)). To convert values to the declared types, "
+                    + "pass the lines through jq -c 'del(.\(ExportedRecord.member))'."
+            ),
+            (
+                !omitted.isEmpty,
+                "Left out the hidden values of lines that were edited, or are of another collection: \(list(omitted))."
+            ),
+            (
+                expiredCount > 0,
+                "Past their expiry, and so not shown: \(expiredCount.counted("record")). Remove expires_at to renew one."
+            ),
+        ]
+        return notes.filter(\.applies).map(\.text)
+    }
+
+    /// The record for the node, if the line is unchanged; an array of its parts, if it exceeds a request. `takesID`: the line's
+    /// `id` is that of the record.
+    mutating func restored(_ record: Record, takesID: Bool) -> JSONValue? {
+        guard case .object(let stored) = record[ExportedRecord.member] else { return nil }
+        let line: JSONObject = JSONObject(record.fields.map { ($0.name, $0.value) })
+        guard takesID, var exported = ExportedRecord(line: line, of: layout.name) else {
+            for member in stored.object("hidden").members { Self.note(member.name, in: &omitted) }
+            return nil
+        }
+        noteUnshown(exported)
+        if stored["hidden"] == nil, let plain = plain(line, exported), ImportBatch.canSend(plain, from: record) {
+            return plain
+        }
+        for field in layout.fields where clearsMissingFields && field != .expiresAt {
+            if !exported.values.contains(where: { $0.name == field.storedName }) {
+                exported.values.append((field.storedName, .null))
+            }
+        }
+        func json(_ values: [RecordWrite.Value]) -> JSONValue? {
+            var (part, text): (ExportedRecord, ByteBuffer) = (exported, ByteBuffer())
+            part.values = values
+            part.write(showing: [], to: &text)
+            return try? JSONValue(parsing: text.readableBytesView)
+        }
+        guard let whole = json(exported.values) else { return nil }
+        guard !ImportBatch.canSend(whole, from: record) else { return whole }
+        // A part without the expiry would bring an expired record back.
+        let expiry: [RecordWrite.Value] = exported.values.filter { $0.name == UserRecord.expiryName }
+        let others: [RecordWrite.Value] = exported.values.filter { $0.name != UserRecord.expiryName }
+        return .array(
+            stride(from: 0, to: others.count, by: Self.partValueCount).compactMap {
+                json(others[$0...].prefix(Self.partValueCount) + expiry)
+            })
+    }
+
+    /// The columns, where one that has the stored name of a renamed field has that field's name. A column with the new name
+    /// comes first.
+    mutating func renaming(_ columns: [Record.Field], of record: Record) -> [Record.Field] {
+        let names: JSONObject =
+            if case .object(let stored) = record[ExportedRecord.member] { stored.object("names") } else { JSONObject() }
+        var (columns, plain): ([Record.Field], [(name: String, key: String)]) = (columns, [])
+        for field in layout.fields where field != .expiresAt {
+            guard !names.members.isEmpty || !field.storedName.elementsEqual(field.name.utf8) else { continue }
+            if plain.isEmpty { plain = columns.map { spelling(of: $0.name) } }
+            let key: String = spelling(of: field.name).key
+            guard !plain.contains(where: { $0.key == key }),
+                let index = columns.indices.first(where: {
+                    (names.string(columns[$0].name) ?? plain[$0].name).utf8.elementsEqual(field.storedName)
+                }), !declaredKeys.contains(plain[index].key)
+            else { continue }
+            (columns[index].name, plain[index]) = (field.name, (field.name, key))
+        }
+        return columns
+    }
+
+    /// The heading as a valid name, and its `FieldNames.key`. Both are slow to make.
+    private mutating func spelling(of heading: String) -> (name: String, key: String) {
+        if let known = spellings[heading] { return known }
+        if spellings.count > 10_000 { spellings = [:] }
+        let name: String = ColumnNames.field(for: heading)
+        spellings[heading] = (name, FieldNames.key(name))
+        return (name, FieldNames.key(name))
+    }
+
+    /// The line as new input, if that makes the same record. This is the usual case, and nodes of 0.3.0 take it too.
+    private func plain(_ line: JSONObject, _ exported: ExportedRecord) -> JSONValue? {
+        let members: ArraySlice<JSONObject.Member> = line.members.dropLast()
+        guard members.map(\.name) == layout.columns.map(\.name),
+            zip(exported.values, layout.fields).allSatisfy({
+                $0.name == $1.storedName && ($0.value.type ?? $1.type) == $1.type
+            })
+        else { return nil }
+        var faults: RequestFaults = RequestFaults()
+        let plain: JSONValue = .object(JSONObject(members.map { ($0.name, $0.value) }))
+        schema.check(plain, at: "", &faults)
+        return faults.list.isEmpty && !Self.isDeeper(plain, than: Self.maxDepth) ? plain : nil
+    }
+
+    private static func isDeeper(_ value: JSONValue, than depth: Int) -> Bool {
+        switch value {
+        case .array(let values): depth == 0 || values.contains { isDeeper($0, than: depth - 1) }
+        case .object(let object): depth == 0 || object.members.contains { isDeeper($0.value, than: depth - 1) }
+        default: false
+        }
+    }
+
+    private mutating func noteUnshown(_ exported: ExportedRecord) {
+        for (name, value) in exported.values where value != .null {
+            guard name != UserRecord.expiryName else {
+                if case .timestamp(let end)? = value.content, end <= now { expiredCount += 1 }
+                continue
+            }
+            let field: CollectionLayout.Column? = layout.fields.first { $0.storedName == name }
+            guard field.map({ value.isHidden(as: $0.type) }) != false else { continue }
+            Self.note(field?.name ?? String(decoding: name, as: UTF8.self), in: &unshown)
+        }
+    }
+
+    private static func note(_ name: String, in names: inout [String]) {
+        if names.count < maxNameCount, !names.contains(name) { names.append(name) }
+    }
+}
