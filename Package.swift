@@ -166,15 +166,14 @@ let package = Package(
         module(
             "ACSNodeConfiguration", in: "NodeConfiguration",
             [
-                "ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "ACSStore", "CACSSodium", "Keys",
-                "Transport",
+                "ACSAPIValues", "ACSMembership", "ACSReplication", "ACSRuntime", "ACSStore", "Keys", "Transport",
                 "TransportKit", logging, nioCore, yams,
             ], settings: unoptimized),
         module(
             "AutoClusterSyncNode", in: "Node",
             [
                 "ACSAPIValues", "ACSCluster", "ACSMembership", "ACSNodeConfiguration", "ACSReplication", "ACSRuntime",
-                "ACSStore", "Keys", "Transport", "TransportKit", lifecycle, logging, nioCore,
+                "ACSStore", "CACSSodium", "Keys", "Transport", "TransportKit", lifecycle, logging, nioCore,
             ]),
         // HTTP.
         module(

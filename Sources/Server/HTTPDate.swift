@@ -1,5 +1,5 @@
-internal import Glibc
 internal import Foundation
+internal import Glibc
 internal import HTTPTypes
 
 /// The header `Date` with the current time. The field is made once a second.

@@ -38,12 +38,12 @@ struct ImportTests {
         ],
         // A node without its program. NIOCore lists the machine's interfaces, and has the buffer for JSON.
         "Node": [
-            "APIValues", "Cluster", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
+            "APIValues", "CSodium", "Cluster", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
             "NodeConfiguration", "Replication", "Runtime", "ServiceLifecycle", "Store", "Synchronization", "Transport",
             "TransportKit",
         ],
         "NodeConfiguration": [
-            "APIValues", "CSodium", "CYaml", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
+            "APIValues", "CYaml", "Foundation", "Glibc", "Keys", "Logging", "Membership", "NIOCore",
             "Replication",
             "Runtime", "Store", "Transport", "TransportKit",
         ],

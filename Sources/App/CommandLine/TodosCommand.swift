@@ -1,6 +1,6 @@
-internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
+internal import ACSImport
 internal import ACSOperations
 internal import ACSREST
 internal import ArgumentParser
@@ -41,7 +41,7 @@ struct TodosCommand: ParsableCommand {
                 while let query = next, remaining > 0 {
                     let page = try await client.page(.listTodos, query: query)
                     let todos = page.items.prefix(remaining)
-                    for todo in todos { table.add(Self.row(todo)) }
+                    for todo in todos where !result.json { table.add(Self.row(todo)) }
                     try result.show(lines: table.takeLines(for: .output), each: todos.map { .object($0) })
                     (next, remaining) = (page.next, remaining - todos.count)
                 }

@@ -1,8 +1,8 @@
-internal import ACSRuntime
-internal import ACSCommands
 internal import ACSAPIValues
+internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import ACSReplication
+internal import ACSRuntime
 internal import ACSStore
 
 /// Reads the result of a query as records. A value that no field can hold becomes null.

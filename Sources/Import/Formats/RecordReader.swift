@@ -1,6 +1,6 @@
-internal import ACSRuntime
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 
 /// Reads the records of a CSV, TSV, JSON or JSON Lines file as a stream. The content decides the format. A table of a
 /// database comes through the same type.

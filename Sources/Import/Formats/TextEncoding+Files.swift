@@ -1,5 +1,5 @@
-internal import ACSRuntime
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 
 extension TextEncoding {
     /// `init(of:otherwise:)` looks at this many bytes.

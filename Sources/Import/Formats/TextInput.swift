@@ -1,5 +1,5 @@
-internal import ACSRuntime
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 
 /// A window that moves over a file, in UTF-8. It always holds the longest record, or the rest of the file. So the
 /// parsers are plain functions of bytes, and none of them has to stop in the middle of a record.

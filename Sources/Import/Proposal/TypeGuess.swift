@@ -1,7 +1,7 @@
-internal import ACSStore
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSReplication
+internal import ACSStore
 internal import Foundation
 
 /// The narrowest type that holds all values of a column without changing one, and what the user should know about it.

@@ -1,5 +1,5 @@
-internal import ACSCommands
 internal import ACSAPIValues
+internal import ACSCommands
 package import ACSNodeConfiguration
 internal import ACSReplication
 package import ACSStore

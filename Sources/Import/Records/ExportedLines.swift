@@ -1,5 +1,5 @@
-internal import ACSCommands
 internal import ACSAPIValues
+internal import ACSCommands
 internal import ACSNodeConfiguration
 internal import ACSReplication
 internal import ACSRuntime

@@ -1,5 +1,5 @@
-internal import ACSCommands
 internal import ACSAPIValues
+internal import ACSCommands
 
 /// Counts the rows of a database whose `created_at` is empty.
 struct MissingTimes {

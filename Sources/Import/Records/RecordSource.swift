@@ -1,7 +1,7 @@
-package import ACSRuntime
 package import ACSAPIValues
 package import ACSNodeConfiguration
 internal import ACSReplication
+package import ACSRuntime
 internal import ACSStore
 internal import NIOCore
 

@@ -1,9 +1,9 @@
-internal import ACSRuntime
 internal import ACSAPIValues
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST
 internal import ACSReplication
+internal import ACSRuntime
 internal import Foundation
 
 /// The todos of a CSV or JSON file, each as `POST /admin/import` takes it. Their columns are fixed, so this type can refuse

@@ -1,5 +1,5 @@
-internal import ACSCommands
 internal import ACSAPIValues
+internal import ACSCommands
 
 /// The warnings about the cells of a table: one for each kind and column, with a count and the first example.
 struct SavedTableFindings {

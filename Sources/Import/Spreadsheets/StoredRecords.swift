@@ -1,7 +1,7 @@
-internal import ACSCommands
-package import NIOCore
 internal import ACSAPIValues
+internal import ACSCommands
 internal import ACSStore
+package import NIOCore
 
 /// The ids of a table, and the node's records that they may stand for. All of it lies in a temporary file.
 package struct StoredRecords {

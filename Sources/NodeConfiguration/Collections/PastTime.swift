@@ -1,6 +1,6 @@
-internal import ACSStore
 internal import ACSAPIValues
 internal import ACSReplication
+internal import ACSStore
 
 /// The time that an undo goes back to.
 package enum PastTime: Sendable {

@@ -1,6 +1,6 @@
-internal import ACSStore
 internal import ACSAPIValues
 internal import ACSReplication
+internal import ACSStore
 
 /// A time to live as declarations and queries have it.
 extension TimeToLive {

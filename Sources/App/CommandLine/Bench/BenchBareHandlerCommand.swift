@@ -1,5 +1,5 @@
-internal import ACSWorkloads
 internal import ACSCommands
+internal import ACSWorkloads
 internal import ArgumentParser
 internal import Foundation
 

@@ -1,9 +1,9 @@
-internal import ACSWorkloads
 internal import ACSBenchmarks
 internal import ACSCommands
 internal import ACSMembership
 internal import ACSNodeConfiguration
 internal import ACSRuntime
+internal import ACSWorkloads
 internal import ArgumentParser
 internal import Keys
 internal import Transport

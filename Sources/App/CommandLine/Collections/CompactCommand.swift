@@ -1,6 +1,6 @@
-internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
+internal import ACSImport
 internal import ACSOperations
 internal import ACSREST
 internal import ArgumentParser

@@ -1,6 +1,6 @@
-internal import ACSImport
-internal import ACSCommands
 internal import ACSAPIValues
+internal import ACSCommands
+internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST

@@ -1,6 +1,6 @@
-internal import ACSImport
 internal import ACSAPIValues
 internal import ACSCommands
+internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSOperations
 internal import ACSREST
@@ -55,7 +55,7 @@ struct RecordsCommand: ParsableCommand {
                     let page: (items: [JSONObject], next: String?) = try await client.page(
                         target.operation(.get), query: query)
                     let records: ArraySlice<JSONObject> = page.items.prefix(remaining)
-                    for record in records {
+                    for record in records where !target.result.json {
                         if table == nil {
                             names = record.members.map(\.name)
                             table = TextTable(names.map { $0.uppercased() })

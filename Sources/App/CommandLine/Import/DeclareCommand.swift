@@ -1,5 +1,5 @@
-internal import ACSImport
 internal import ACSCommands
+internal import ACSImport
 internal import ACSNodeConfiguration
 internal import ACSReplication
 internal import ACSStore

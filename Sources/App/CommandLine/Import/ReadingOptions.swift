@@ -1,8 +1,8 @@
-internal import ACSImport
 internal import ACSAPIValues
-internal import ACSRuntime
 internal import ACSCommands
+internal import ACSImport
 internal import ACSNodeConfiguration
+internal import ACSRuntime
 internal import ArgumentParser
 
 /// The options of the commands that read a file of records.

@@ -1,5 +1,5 @@
-internal import ACSImport
 internal import ACSAPIValues
+internal import ACSImport
 internal import ACSOperations
 internal import ArgumentParser
 internal import Glibc

@@ -1,5 +1,5 @@
-internal import ACSCommands
 internal import ACSAPIValues
+internal import ACSCommands
 internal import ACSOperations
 internal import ACSRuntime
 internal import AutoClusterSyncNode
