@@ -30,7 +30,7 @@ bench: build
 test: build-tests
 	scripts/run-tests lint acceptance swift regressions
 
-test-extended: build-tests install-for-extended
+test-extended: install-for-extended build-tests
 	scripts/run-tests extended quarter measured
 
 test-exhaustive: build-tests

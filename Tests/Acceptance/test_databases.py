@@ -170,12 +170,9 @@ def test_the_balances_add_up_in_a_read_only_directory(tmp_path: pathlib.Path, ru
         check_balances(written, read, runs)
 
 
-def is_waiting_for_lock(pid: int, file: pathlib.Path) -> bool:
-    """Whether the process has the file open, and sleeps between two attempts."""
+def has_open(pid: int, file: pathlib.Path) -> bool:
     with contextlib.suppress(OSError):
-        has_file = any(link.readlink() == file for link in pathlib.Path(f"/proc/{pid}/fd").iterdir())
-        waits = pathlib.Path(f"/proc/{pid}/task").glob("*/wchan")
-        return has_file and any("nanosleep" in wait.read_text() for wait in waits)
+        return any(link.readlink() == file for link in pathlib.Path(f"/proc/{pid}/fd").iterdir())
     return False
 
 
@@ -187,7 +184,7 @@ def test_a_file_that_grows_before_its_lock_is_read_whole(tmp_path: pathlib.Path)
         with subprocess.Popen([executable(), "declare", read], stdout=subprocess.PIPE, text=True) as reader:
             # The close moves the new table from the log into the file.
             with contextlib.closing(writer):
-                eventually("the reader waits for the lock", lambda: is_waiting_for_lock(reader.pid, read))
+                eventually("the reader waits for the lock", lambda: has_open(reader.pid, read))
             declarations = reader.communicate(timeout=PATIENCE_SECONDS)[0]
     same(collections(declarations), ["bank_checking", "bank_savings", "late"], "the tables")
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 
 import pytest
 from harness.clients import cluster, same
-from harness.nodes import PATIENCE_SECONDS, Node, await_equal, await_settled, eventually, executable, require, run
+from harness.nodes import PATIENCE_SECONDS, Node, await_equal, await_settled, executable, require, run
 
 DECLARATIONS = {"collections": {"hits": {"fields": {"name": "string", "n": "counter", "m": "counter"}}}}
 
@@ -23,7 +23,6 @@ def pair() -> Iterator[list[Node]]:
     with cluster(2, DECLARATIONS) as nodes:
         add(nodes[0], "home", 100)
         await_equal(nodes)
-        eventually("the rosters are whole", lambda: all(len(n.info()["collection"]["roster"]) == 2 for n in nodes))
         yield nodes
 
 

@@ -261,7 +261,6 @@ def test_a_member_of_several_teams_names_one_and_moves_no_card(node):
 
 
 def test_streams_follow_a_card_from_team_to_team():
-    # On a node that has had readers, a new stream may begin with an event from just before it.
     with serving({"cards": CARDS}) as [node], contextlib.ExitStack() as ends:
         user(node, "ann", "red").expect(201, f"PUT {CARD}", {"title": "secret"})
         red, blue, author = (

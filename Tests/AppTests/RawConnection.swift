@@ -89,7 +89,7 @@ struct RawConnection: Sendable {
         }
         if wasHeldBack { channel.read() }
         defer { inbox.withLockedValue { $0.limit = $0.bytes.count + 65_536 } }
-        try await eventually("the server says what is expected, or closes", within: .seconds(50)) {
+        try await eventually("the server says what is expected, or closes") {
             !isOpen || condition(bytes)
         }
         return condition(bytes)
@@ -111,7 +111,7 @@ struct RawConnection: Sendable {
     /// Waits until the server has closed, and takes nothing meanwhile. Only a write can tell, since the server's last
     /// packet waits behind the answer.
     func waitForCutOff() async throws {
-        try await eventually("the server closes", within: .seconds(50)) { (try? await send("\r\n")) == nil }
+        try await eventually("the server closes") { (try? await send("\r\n")) == nil }
     }
 
     /// A whole answer without a chunked body, or what came until the server closed.

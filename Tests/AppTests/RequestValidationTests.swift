@@ -1,8 +1,8 @@
-import NIOCore
-import HTTPTypes
 import ACSTestSupport
 import Foundation
+import HTTPTypes
 import HummingbirdCore
+import NIOCore
 import Testing
 import Transport
 

@@ -1,6 +1,6 @@
-import HTTPTypes
 import ACSStore
 import Foundation
+import HTTPTypes
 import HummingbirdCore
 import NIOConcurrencyHelpers
 import Testing

@@ -1,5 +1,5 @@
-import ACSRuntime
 import ACSOperations
+import ACSRuntime
 import Foundation
 import Testing
 import Transport

@@ -1,10 +1,10 @@
-import ACSRuntime
 import ACSAPIValues
+import ACSRuntime
 import Foundation
 import Testing
 
-@testable import ACSNodeConfiguration
 @testable import ACSImport
+@testable import ACSNodeConfiguration
 
 @Suite("Files of todos")
 struct TodoFileTests {

@@ -21,7 +21,7 @@ struct HTTPAnswer: Sendable {
 
     /// - Parameter isHead: whether the request was `HEAD`. Its answer has no body, whatever its fields say.
     init(_ bytes: [UInt8], toHead isHead: Bool) throws {
-        guard let end = bytes.firstRange(of: Array("\r\n\r\n".utf8)) else {
+        guard let end = Data(bytes).range(of: Data("\r\n\r\n".utf8)) else {
             throw Malformed(reason: "no end of the head", bytes: bytes)
         }
         let lines = String(decoding: bytes[..<end.lowerBound], as: UTF8.self).components(separatedBy: "\r\n")
@@ -60,7 +60,7 @@ struct HTTPAnswer: Sendable {
 
     /// The value of a field; `nil` when there is none. The values of several fields are joined with commas.
     subscript(name: String) -> String? {
-        let values = fields.filter { $0.name.lowercased() == name.lowercased() }.map(\.value)
+        let values = fields.filter { strcasecmp($0.name, name) == 0 }.map(\.value)
         return values.isEmpty ? nil : values.joined(separator: ", ")
     }
 

@@ -55,14 +55,15 @@ struct HTTPClient: Sendable {
         defer { close(descriptor) }
         var rest = request[...]
         var answer: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
+        let chunk = UnsafeMutableBufferPointer<UInt8>.allocate(capacity: 65_536)
+        defer { chunk.deallocate() }
         let deadline = ContinuousClock.now + Patience.time
         while ContinuousClock.now < deadline {
             var state = pollfd(fd: descriptor, events: Int16(rest.isEmpty ? POLLIN : POLLIN | POLLOUT), revents: 0)
             guard poll(&state, 1, 100) > 0 else { continue }
             if Int32(state.revents) & (POLLIN | POLLHUP | POLLERR) != 0 {
-                let count = recv(descriptor, &chunk, chunk.count, Int32(MSG_DONTWAIT))
-                if count > 0 { answer += chunk[..<count] }
+                let count = recv(descriptor, chunk.baseAddress, chunk.count, Int32(MSG_DONTWAIT))
+                if count > 0 { answer += UnsafeBufferPointer(start: chunk.baseAddress, count: count) }
                 // A reset ends the answer too. `HTTPAnswer` checks whether it is complete.
                 if count == 0 || (count < 0 && errno != EAGAIN && errno != EINTR) { return answer }
             }

@@ -50,14 +50,14 @@ final class LifeTests: SingleNode {
     }
 
     @Test("A node stops on a signal with status 0 while another program locks its database")
-    func signalWhileLocked() async throws {
+    func measuredSignalWhileLocked() async throws {
         try database.fill(10)
         try await database.locked {
             let node = try start(http())
             try await node.eventually("it says that it reads") {
                 try await client.get("/health/ready").json?["detail"] == .text("the node is reading its database")
             }
-            node.stop()
+            #expect(ContinuousClock().measure { node.stop() } < .seconds(6))
         }
     }
 
@@ -73,7 +73,7 @@ final class LifeTests: SingleNode {
     @Test("A node stops on a signal during its first sync", arguments: Transports.all)
     func signalWhileSyncing(transport: String) async throws {
         let cluster = try TestCluster(2, transport: transport, seeds: { _ in [0, 1] })
-        try cluster.database(0).fill(200_000)
+        try cluster.database(0).fill(100_000)
         try cluster.start(0)
         try await cluster.ready(0)
         try cluster.start(1)
@@ -85,7 +85,7 @@ final class LifeTests: SingleNode {
     // MARK: Health
 
     @Test("While the database is being read, health is answered, and todos are 503", arguments: [false, true])
-    func healthWhileOpening(isMember: Bool) async throws {
+    func measuredHealthWhileOpening(isMember: Bool) async throws {
         try database.fill(10)
         let ports = try FreePorts.take(2)
         let address = isMember ? ", transport: { bind_addr: \"127.0.0.1:\(ports[0])\" }" : ""

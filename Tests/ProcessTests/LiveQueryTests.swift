@@ -12,7 +12,7 @@ struct LiveQueryTests {
         try await cluster.startAll()
         try await put("tea", 10, on: cluster[0])
         try await put("gum", 1, on: cluster[0])
-        try await cluster.converged()
+        try await cluster.settled()
         return cluster
     }
 
@@ -79,7 +79,7 @@ struct LiveQueryTests {
         try await wait(for: "left tea", at: copy, of: cluster)
         #expect(copy.summaries.dropFirst(3).filter { $0 != "ready" } == ["created gum", "left tea"])
 
-        try await cluster.converged()
+        try await cluster.settled()
         let withoutSnapshot = "/events/products?price:gte=10"
         for (index, path, id) in [(0, Self.path, resetID), (1, Self.path, readyID), (1, withoutSnapshot, readyID)] {
             let other = LiveCopy(path, of: cluster[index].client, in: cluster.directory, after: id)

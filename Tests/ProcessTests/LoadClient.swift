@@ -32,7 +32,7 @@ struct LoadClient: Sendable {
         while !stop.isSet {
             let outcome = chance(0.2) ? await writeShared() : await writeOwned()
             // After a failure the client goes on, but more slowly.
-            try? await Task.sleep(for: .milliseconds(outcome == .acknowledged ? 10 : 50))
+            try? await Task.sleep(for: .milliseconds(outcome == .acknowledged ? 25 : 50))
         }
         return ledger
     }

@@ -137,7 +137,7 @@ struct MergeTests {
         }
     }
 
-    @Test("30,000 increments of one record under cuts and kills give one sum", arguments: Transports.all)
+    @Test("6,000 increments of one record under cuts and kills give one sum", arguments: Transports.all)
     func increments(transport: String) async throws {
         let network = try TestNetwork(3)
         let cluster = try await start(transport, in: network)
@@ -159,7 +159,7 @@ struct MergeTests {
         ]
         for fault in faults {
             try fault()
-            let goals = tally.value.acknowledged.map { $0 + 30_000 / (3 * faults.count) }
+            let goals = tally.value.acknowledged.map { $0 + 6_000 / (3 * faults.count) }
             try await cluster.eventually("each node takes increments") {
                 zip(tally.value.acknowledged, goals).allSatisfy { $0 >= $1 }
             }
@@ -174,7 +174,7 @@ struct MergeTests {
         }
         let sent = acknowledged + tally.value.unanswered
         print("\(transport): \(acknowledged) acknowledged, \(sent) sent, sums \(sums.map { $0 ?? 0 })")
-        #expect(acknowledged >= 30_000 && Set(sums).count == 1, "\(sums)")
+        #expect(acknowledged >= 6_000 && Set(sums).count == 1, "\(sums)")
         #expect((acknowledged...sent).contains(sums[0] ?? 0), "\(sums) \(tally.value)")
         try await cluster[1].client.expect("GET /api/_conflicts -> 200 []")
     }

@@ -120,7 +120,11 @@ extension Logged {
         _ claim: String, within time: Duration = Patience.time, sourceLocation: SourceLocation = #_sourceLocation,
         _ condition: () async throws -> Bool
     ) async throws {
-        try await ACSTestSupport.eventually(
-            claim, within: time, showing: output, sourceLocation: sourceLocation, condition)
+        let start = ContinuousClock.now
+        try await ACSTestSupport.eventually(claim, within: time, showing: output, sourceLocation: sourceLocation) {
+            // A look costs requests, so a long wait looks less often.
+            try await Task.sleep(for: min((ContinuousClock.now - start) / 20, .milliseconds(100)))
+            return try await condition()
+        }
     }
 }

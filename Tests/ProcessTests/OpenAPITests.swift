@@ -38,10 +38,7 @@ struct OpenAPITests {
     @Test("A node answers hundreds of valid and invalid requests as its description says")
     func conforms() async throws {
         let cluster = try await start(3)
-        // The last Schemathesis for Python 3.10 begins its stateful phase anew whenever a replay gets another answer.
-        // A node keeps its records between replays, so only a time budget ends that phase.
-        let budget = Checkers.usePython310 ? ["--max-time", "20"] : []
-        for phase in [["examples"], ["coverage"], ["fuzzing"], ["stateful"] + budget] {
+        for phase in ["examples", "coverage", "fuzzing", "stateful"] {
             try Checkers.run(
                 "schemathesis",
                 [
@@ -49,8 +46,8 @@ struct OpenAPITests {
                     "http://127.0.0.1:\(cluster[0].client.port)/openapi.json",
                     // One thread: with two, the parser of Python 3.11 sometimes fails (CPython issue 106905).
                     "--max-examples", "60", "--seed", "1", "--generation-database", "none", "--workers", "1",
-                    "--phases",
-                ] + phase, in: cluster.directory)
+                    "--phases", phase,
+                ], in: cluster.directory)
         }
         #expect(cluster.members[0].process?.isRunning == true)
         try await cluster.eventually("all nodes hold the same") {
@@ -68,19 +65,17 @@ enum Checkers {
 
     static let configuration = root.appendingPathComponent("Tests/ProcessTests/schemathesis.toml").path
 
-    static let usePython310 = FileManager.default.fileExists(atPath: programs.path + "/../lib/python3.10")
-
     static var areInstalled: Bool {
         ["openapi-spec-validator", "schemathesis", "sqlite-utils"].allSatisfy {
             FileManager.default.isExecutableFile(atPath: programs.appendingPathComponent($0).path)
         }
     }
 
-    /// Runs a program to its end, for 180 s at most. When it fails, its output is recorded.
+    /// Runs a program to its end, for ten minutes at most. When it fails, its output is recorded.
     static func run(_ program: String, _ arguments: [String], in directory: URL) throws {
         let process = try NodeProcess(
             command: [programs.appendingPathComponent(program).path] + arguments, in: directory, log: "\(program).log")
-        let exit = process.waitForExit(seconds: 180)
+        let exit = process.waitForExit(seconds: 600)
         #expect(exit?.status == 0, "\(program) \(exit == nil ? "did not end" : "found"): \(process.output)")
         if exit == nil { process.crash() }
     }

@@ -130,7 +130,7 @@ struct RoundTripTests {
     }
 
     @Test("export and import say which records have expired since they were saved")
-    func expired() async throws {
+    func measuredExpiry() async throws {
         try cluster.stop(0)
         try cluster.database(0).run("UPDATE items SET expires_at = strftime('%Y-%m-%dT%H:%M:%fZ', 'now', '+5 seconds')")
         try await cluster.start([0])

@@ -33,7 +33,7 @@ struct KeyringTests {
             try await expectWorking(nodes)
             let exchange = try await nodes[0].exchange(on: .replication, with: nodes[1].boundAddress)
             rings[0].replace(with: Keyring(key: new.key))
-            await #expect(throws: ExchangeError.closed) { try await exchange.receive(within: .seconds(10)) }
+            await #expect(throws: ExchangeError.closed) { try await exchange.receive(within: Patience.time) }
             await #expect(throws: ExchangeError.otherKey) {
                 _ = try await nodes[0].exchange(on: .replication, with: nodes[1].boundAddress)
             }

@@ -224,7 +224,7 @@ struct HostileTests {
             let exchange = try await Self.accept(nodes[0], .replication)
             stream.write([UInt8](repeating: 0, count: 40))
             #expect(try await exchange.receive() == [9])
-            await #expect(throws: ExchangeError.closed) { _ = try await exchange.receive(within: .seconds(10)) }
+            await #expect(throws: ExchangeError.closed) { _ = try await exchange.receive(within: Patience.time) }
         }
     }
 

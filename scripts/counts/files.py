@@ -13,8 +13,7 @@ from rivals.records import Catalogue
 from .budgets import Counts
 from .profile import Profile
 
-# The difference between two sizes leaves out the start of the program.
-ROW_COUNTS: tuple[int, int] = (1_000, 3_000)
+ROW_COUNT: int = 3_000
 TIMEOUT_SECONDS: int = 600
 
 
@@ -26,9 +25,9 @@ class FileNodes(Ours):
         return f"http://{HOST}:{self._ports[0]}"
 
 
-def write_files(directory: Path, row_count: int) -> None:
+def write_files(directory: Path) -> None:
     """Writes the same products as CSV, as JSON lines, and as an SQLite database."""
-    [records] = Catalogue(row_count).batches(row_count)
+    [records] = Catalogue(ROW_COUNT).batches(ROW_COUNT)
     rows = [{"id": key, **fields, "created_at": "2026-01-02 03:04:05"} for key, fields in records.items()]
     (directory / "products.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
     with (directory / "products.csv").open("w", newline="") as file:
@@ -38,9 +37,8 @@ def write_files(directory: Path, row_count: int) -> None:
         database.executemany(f"INSERT INTO products VALUES (:{', :'.join(rows[0])})", rows)
 
 
-def count_commands(program: str, url: str, directory: Path, row_count: int) -> Counts:
-    directory.mkdir()
-    write_files(directory, row_count)
+def count_commands(program: str, url: str, directory: Path) -> Counts:
+    write_files(directory)
     node = ["--collection", "products", "--url", url]
     commands = {
         "declare CSV": ["declare", f"{directory}/products.csv"],
@@ -54,7 +52,8 @@ def count_commands(program: str, url: str, directory: Path, row_count: int) -> C
     for name, arguments in commands.items():
         output_of([*callgrind, program, *arguments], TIMEOUT_SECONDS)
         profile = Profile((directory / "profile").read_text(errors="replace"))
-        counts[name] = {"instructions": profile.own.total(), "allocations": profile.allocation_count}
+        totals = {"instructions": profile.own.total(), "allocations": profile.allocation_count}
+        counts[name] = {unit: round(total / ROW_COUNT) for unit, total in totals.items()}
     return counts
 
 
@@ -63,8 +62,6 @@ def count_rows(program: str, directory: Path) -> Counts:
     nodes = FileNodes(program, directory, TRANSPORTS[0])
     try:
         nodes.start()
-        few, many = (count_commands(program, nodes.url, directory / str(count), count) for count in ROW_COUNTS)
+        return count_commands(program, nodes.url, directory)
     finally:
         nodes.stop()
-    added = ROW_COUNTS[1] - ROW_COUNTS[0]
-    return {name: {unit: round((many[name][unit] - few[name][unit]) / added) for unit in few[name]} for name in few}

@@ -3,6 +3,7 @@
 import collections
 import dataclasses
 import enum
+import itertools
 import math
 import re
 import subprocess
@@ -12,6 +13,14 @@ from pathlib import Path
 
 PYTEST: str = ".build/checkers/bin/pytest"
 ACCEPTANCE: str = "Tests/Acceptance"
+# These Swift suites are campaigns of many seeds, inputs or faults. They belong to the group `extended`.
+CAMPAIGN_SUITES: set[str] = {
+    "FuzzTests.FuzzTests",
+    *(f"ProcessTests.{name}Tests" for name in ["Attack", "DiskFault", "NetworkFault", "OpenAPI", "SerfMember"]),
+    *(f"SimulationTests.{name}Tests" for name in ["Crowd", "Detection", "Meeting", "VirtualDisk"]),
+}
+# The start of the test program takes longer than most suites, so several suites of a module share one.
+SUITES_PER_PROCESS: int = 8
 
 
 class Kind(enum.Enum):
@@ -33,6 +42,8 @@ class Job:
     # The number of tests that the report must have, if it is known.
     test_count: int | None = None
     expected_status: int = 0
+    # The Swift module whose suites may share a process with this one.
+    module: str | None = None
 
 
 def lines_of(*command: str) -> list[str]:
@@ -49,7 +60,7 @@ def swift_testing(build: Path, package: str) -> list[str]:
     return [f"{build}/{package}PackageTests.xctest", "--testing-library", "swift-testing", "--no-parallel"]
 
 
-def swift(build: Path, kind: Kind = Kind.SUITE) -> Iterator[Job]:
+def swift_suites(build: Path, kind: Kind = Kind.SUITE) -> Iterator[Job]:
     program = swift_testing(build, "auto-cluster-sync")
     # A line is Module.Suite/Nested/test(label:), or Module.test() outside of a suite.
     tests = lines_of(*program, "--list-tests")
@@ -58,7 +69,28 @@ def swift(build: Path, kind: Kind = Kind.SUITE) -> Iterator[Job]:
     # Suites with real nodes take longest. The short ones fill the gaps at the end.
     for suite in sorted(suites, key=lambda name: (not name.startswith("ProcessTests."), name)):
         options = ["--filter", f"^{re.escape(suite)}{function}", "--xunit-output"]
-        yield Job(suite[:-1], kind, program + options, suites[suite])
+        module = suite.partition(".")[0]
+        shares = kind == Kind.SUITE and module != "ProcessTests" and suite[:-1] not in CAMPAIGN_SUITES
+        yield Job(suite[:-1], kind, program + options, suites[suite], module=module if shares else None)
+
+
+def swift(build: Path) -> Iterator[Job]:
+    return (job for job in swift_suites(build) if job.name not in CAMPAIGN_SUITES)
+
+
+def batched(jobs: list[Job]) -> Iterator[Job]:
+    """Joins neighbouring suites of one module into one job."""
+    for module, neighbours in itertools.groupby(jobs, key=lambda job: job.module):
+        if module is None:
+            yield from neighbours
+            continue
+        suites = list(neighbours)
+        for start in range(0, len(suites), SUITES_PER_PROCESS):
+            batch = suites[start : start + SUITES_PER_PROCESS]
+            *program, _, report_option = batch[0].command
+            pattern = "^(?:" + "|".join(job.command[-2].removeprefix("^") for job in batch) + ")"
+            name = f"{module}." + ",".join(job.name.removeprefix(f"{module}.") for job in batch)
+            yield Job(name, Kind.SUITE, [*program, pattern, report_option], sum(job.test_count or 0 for job in batch))
 
 
 def pytest_files(marks: str, kind: Kind = Kind.SUITE) -> Iterator[Job]:
@@ -119,11 +151,12 @@ def extended(build: Path) -> Iterator[Job]:
     steps = ["scripts/check-symbols", "scripts/build-examples"]
     yield Job(", ".join(steps), Kind.PREPARATION, ["sh", "-exc", "\n".join(steps)])
     yield Job("Examples/tcp-transport", Kind.SUITE, [*swift_testing(build, "tcp-transport"), "--xunit-output"])
+    yield from (job for job in swift_suites(build) if job.name in CAMPAIGN_SUITES)
     yield from pytest_files("extended and not measured")
 
 
 def measured(build: Path) -> Iterator[Job]:
-    yield from swift(build, Kind.MEASUREMENT)
+    yield from swift_suites(build, Kind.MEASUREMENT)
     yield from pytest_files("measured", Kind.MEASUREMENT)
 
 
@@ -134,6 +167,13 @@ def exhaustive(_: Path) -> Iterator[Job]:
 
 
 GROUPS: dict[str, Callable[[Path], Iterator[Job]]] = {
-    group.__name__: group
-    for group in [lint, acceptance, swift, regressions, extended, quarter, measured, exhaustive, campaigns]
+    "lint": lint,
+    "acceptance": acceptance,
+    "swift": swift,
+    "regressions": regressions,
+    "extended": extended,
+    "quarter": quarter,
+    "measured": measured,
+    "exhaustive": exhaustive,
+    "campaigns": campaigns,
 }

@@ -27,7 +27,8 @@ class Results:
         if run.process.returncode != run.job.expected_status and not faults:
             faults = [f"ended with status {run.process.returncode}, not {run.job.expected_status}", *lines[-8:]]
         place = f"[{self.ended_count:3}/{self.job_count}, {self.elapsed()}]"
-        print(f"{place} {'FAILED' if faults else 'ok'} {run.job.name} ({run.seconds:.0f} s)", flush=True)
+        times = f"{run.seconds:.0f} s, {run.processor_seconds:.0f} s of processor"
+        print(f"{place} {'FAILED' if faults else 'ok'} {run.job.name} ({times})", flush=True)
         if faults:
             print(*lines[-80:], sep="\n", flush=True)
             self.failures.append("\n    ".join([f"FAILED {run.job.name}: see {run.log}", *faults[:10]]))

@@ -43,6 +43,12 @@ def kill_tree(pid: int) -> None:
         os.kill(pid, signal.SIGKILL)
 
 
+def children_seconds() -> float:
+    """The processor time of all jobs whose end has been noticed."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
 class Run:
     """The process of a job, and its files."""
 
@@ -50,6 +56,7 @@ class Run:
         self.job = job
         self.log, self.report = Path(f"{stem}.log"), Path(f"{stem}.xml")
         self.seconds: float = 0
+        self.processor_seconds: float = 0
         self.began = time.monotonic()
         command = {
             Kind.SUITE: [*launcher, *job.command, str(self.report)],
@@ -65,12 +72,14 @@ class Run:
 
     def has_ended(self) -> bool:
         self.seconds = time.monotonic() - self.began
+        before = children_seconds()
         if self.process.poll() is None:
             if self.seconds < LIMIT_SECONDS[self.job.kind]:
                 return False
             with self.log.open("a") as log:
                 log.write(f"\nKilled after {self.seconds:.0f} s.\n")
         self.kill()
+        self.processor_seconds = children_seconds() - before
         return True
 
     def kill(self) -> None:

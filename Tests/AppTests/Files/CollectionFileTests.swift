@@ -1,9 +1,9 @@
-@testable import ACSImport
 import ACSOperations
 import ACSReplication
 import Testing
 
 @testable import ACSAPIValues
+@testable import ACSImport
 @testable import ACSNodeConfiguration
 @testable import AutoClusterSync
 

@@ -1,8 +1,8 @@
-@testable import ACSImport
 import Testing
 import Transport
 
 @testable import ACSAPIValues
+@testable import ACSImport
 @testable import AutoClusterSync
 
 @Suite("Tables in random dialects")

@@ -1,4 +1,3 @@
-@testable import ACSImport
 import ACSReplication
 import ACSStore
 import ArgumentParser
@@ -6,6 +5,7 @@ import NIOCore
 import Testing
 
 @testable import ACSAPIValues
+@testable import ACSImport
 @testable import ACSNodeConfiguration
 @testable import AutoClusterSync
 

@@ -1,10 +1,10 @@
-@testable import ACSImport
 import ACSReplication
 import ACSStore
 import AutoClusterSyncNode
 import NIOCore
 
 @testable import ACSAPIValues
+@testable import ACSImport
 @testable import ACSNodeConfiguration
 @testable import ACSOperations
 @testable import ACSREST
