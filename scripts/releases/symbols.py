@@ -18,7 +18,7 @@ def symbols(build: pathlib.Path) -> list[str]:
     plan = build.resolve().parents[1] / f"{build.resolve().name}.yaml"
     require(plan.exists() and (build / "Modules").is_dir(), f"{build} is no directory that `swift build` has made")
     # The modules in C, as the build has given them to the compiler.
-    command = next(line for line in plan.read_text().splitlines() if '"-module-name","ACSExecutable"' in line)
+    command = "".join(re.findall(r'"-module-name","(?:ACSExecutable|AutoClusterSyncHummingbird)".*', plan.read_text()))
     options = [word for option in re.findall(r'"-Xcc","([^"]*)"', command) for word in ["-Xcc", option]]
     options += ["-target", json.loads(run("swift", "-print-target-info"))["target"]["triple"]]
     products = re.findall(r"\.library\(name: \S+ targets: \[(.*?)\]", MANIFEST.read_text())
@@ -32,7 +32,7 @@ def symbols(build: pathlib.Path) -> list[str]:
 
 
 def read_graphs(directory: pathlib.Path) -> list[str]:
-    """The directory has a folder for each module, as scripts/check-documentation leaves them."""
+    """The directory has a folder for each module."""
     return sorted({line for file in directory.glob("*/*.symbols.json") for line in lines(file)})
 
 
