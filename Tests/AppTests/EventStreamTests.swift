@@ -92,20 +92,18 @@ struct EventStreamTests {
         }
     }
 
-    @Test("A new reader gets no event that was sent before it came")
-    func earlierEvents() async throws {
+    @Test("A new reader gets no event that was sent before it came", arguments: 1...20)
+    func earlierEvents(round: Int) async throws {
         try await serve { server in
             let first = try await server.reader()
-            for round in 1...4 {
-                server.stream.send([Note(text: "pause \(round)")])
-                try await first.gets("pause \(round)")
-                // The stream pauses after a round, so this event usually waits.
-                server.stream.send([Note(text: "earlier \(round)")])
-                let second = try await server.reader()
-                server.stream.send([Note(text: "later \(round)")])
-                for reader in [first, second] { try await reader.gets("later \(round)") }
-                #expect(first.text.contains("earlier \(round)") && !second.text.contains("earlier"))
-            }
+            server.stream.send([Note(text: "pause")])
+            try await first.gets("pause")
+            // The stream pauses after a round, so this event usually waits.
+            server.stream.send([Note(text: "earlier")])
+            let second = try await server.reader()
+            server.stream.send([Note(text: "later")])
+            for reader in [first, second] { try await reader.gets("later") }
+            #expect(first.text.contains("earlier") && !second.text.contains("earlier"))
         }
     }
 

@@ -81,18 +81,20 @@ struct TLSContextTests {
     }
 
     @Test("A key that all can read, and a certificate that is not valid now, are warned of")
-    func warnings() throws {
+    func warnings() async throws {
         chmod(certificates.path("a.key"), 0o600)
         #expect(try TLSContext.load(files("a.pem", "a.key")).warnings == [])
         chmod(certificates.path("a.key"), 0o604)
         #expect(try TLSContext.load(files("a.pem", "a.key")).warnings.count == 1)
         try certificates.openssl(
             [
-                "x509", "-in", certificates.path("a.pem"), "-signkey", certificates.path("a.key"), "-days", "-1",
+                "x509", "-in", certificates.path("a.pem"), "-signkey", certificates.path("a.key"), "-days", "0",
                 "-out",
                 certificates.path("old.pem"),
             ])
-        #expect(try TLSContext.load(files("old.pem", "a.key")).warnings.count == 2)
+        try await eventually("the certificate has ended") {
+            try TLSContext.load(files("old.pem", "a.key")).warnings.count == 2
+        }
     }
 
     @Test("A CA of clients that can vouch for nobody is refused, and warned of where another one can")
