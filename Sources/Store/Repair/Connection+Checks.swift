@@ -31,10 +31,17 @@ extension Connection {
     /// The first fault that `PRAGMA quick_check` finds in the file's trees; `nil`: none. SQLite reports a read that
     /// has failed like damage, in words. For such a report this throws `ioError`.
     borrowing func treeFault(path: String) throws(StoreError) -> String? {
-        let report: String
-        do throws(StoreError) { report = try text("PRAGMA quick_check(1)") } catch {
+        // SQLite 3.46 also counts the entries of each index here. Such an index is a sound tree, and can be built anew.
+        let miscount: String = "wrong # of entries in index"
+        var report: String
+        do throws(StoreError) {
+            report = try text("PRAGMA quick_check(1)")
+            if report.hasPrefix(miscount) {
+                report = try texts("PRAGMA quick_check").first { !$0.hasPrefix(miscount) } ?? "ok"
+            }
+        } catch {
             guard error.lacksFunction else { throw error }
-            report = try faultsOfParts(by: "quick_check").first ?? "ok"
+            report = try faultsOfParts(by: "quick_check").first { !$0.hasPrefix(miscount) } ?? "ok"
         }
         if let code = Self.readFailure(in: report) { throw .ioError(path: path, reason: "code \(code)") }
         return report == "ok" ? nil : report
